@@ -117,9 +117,6 @@ class Attributes:
 
         ``matched`` is the API version that the webhook's or policy's rules matched, which may not be the client's.
         """
-        user = self.user
-        extra = {key: list(values) for key, values in user.extra.items()}
-        user_info = {"username": user.name, "uid": user.uid, "groups": list(user.groups), "extra": extra}
         request = {
             "kind": matched.kind._asdict(),
             "resource": matched.resource._asdict(),
@@ -130,7 +127,7 @@ class Attributes:
             "name": self.name,
             "namespace": self.namespace,
             "operation": self.operation,
-            "userInfo": {key: value for key, value in user_info.items() if value},
+            "userInfo": {key: value for key, value in self.user.to_user_info().items() if value},
             "dryRun": self.dry_run,
             "options": self.options,
         }

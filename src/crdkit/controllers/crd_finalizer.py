@@ -10,6 +10,7 @@ from typing_extensions import override
 from crdkit.controllers.controller import Controller
 from crdkit.crd import status
 from crdkit.meta import time
+from crdkit.meta.errors import join_messages
 from crdkit.meta.types import JsonObject
 from crdkit.registry.delete_options import DeleteOptions
 from crdkit.registry.field_management import APISERVER_MANAGER
@@ -82,8 +83,7 @@ class CRDFinalizer(Controller):
             # Built here because the storage version need not be served.
             resource = CustomResource(crd.storage_version, self.registry.crds.get, self.registry.crds.converter(crd))
             if errors := await self.client.delete_all(resource, _instance_prefix(key), DeleteOptions()):
-                summary = errors[0] if len(errors) == 1 else f"[{', '.join(errors)}]"
-                await self._update(key, status.fail_cleanup, f"could not issue all deletes: {summary}")
+                await self._update(key, status.fail_cleanup, f"could not issue all deletes: {join_messages(errors)}")
                 self.queue.add_after(key, RETRY_SECONDS)
                 return
             if self._has_instances(key):

@@ -35,19 +35,6 @@ MIN_DURATION: Final = 1.5
 _POLL_INTERVAL: Final = 0.25
 _USER: Final = User("system:kube-controller-manager", (MASTERS,))
 _REQUIRED_VERBS: Final = ("update", "patch", "list")
-_UNSERVED_CORE_RESOURCES: Final = {
-    "endpoints",
-    "limitranges",
-    "nodes",
-    "persistentvolumeclaims",
-    "persistentvolumes",
-    "pods",
-    "podtemplates",
-    "replicationcontrollers",
-    "resourcequotas",
-    "services",
-}
-"""Every cluster has these, so migrating them succeeds even where crdkit does not serve them."""
 
 
 class _MigrationFailed(Exception):
@@ -144,13 +131,12 @@ class StorageMigrationController(Controller):
         resource = await self._discover(name, target)
         await self._mark_crd(name, target)  # the CRD may have been created in the meantime
         await self._update_status(name, lambda migration: _with_resource_version(migration, self.cache.revision))
-        if resource is not None:
-            self.cache.require_readable(resource.info.prefix)
-            async for entry in time_sliced(self.cache.list(resource.info.prefix).entries):
-                if not entry.value.startswith(resource.stored_head):
-                    await self._rewrite(resource, entry)
+        self.cache.require_readable(resource.info.prefix)
+        async for entry in time_sliced(self.cache.list(resource.info.prefix).entries):
+            if not entry.value.startswith(resource.stored_head):
+                await self._rewrite(resource, entry)
 
-    async def _discover(self, name: str, target: str) -> Resource | None:
+    async def _discover(self, name: str, target: str) -> Resource:
         """Wait until ``target`` (``plural.group``), the resource of the migration ``name``, is served, and return it.
 
         Raises `_MigrationFailed` if it does not appear in time or cannot be listed and updated.
@@ -160,8 +146,6 @@ class StorageMigrationController(Controller):
             raise _unsupported(group, "v1", plural)
         deadline = asyncio.get_running_loop().time() + self._discovery_timeout
         while (resource := self._find(group, plural)) is None:
-            if not group and plural in _UNSERVED_CORE_RESOURCES:
-                return None
             if asyncio.get_running_loop().time() >= deadline:
                 raise _MigrationFailed("resource does not exist in discovery")
             if self.cache.get(self.prefix + name) is None:

@@ -35,8 +35,8 @@ _GO_MESSAGES: Final = {
     "invalid character class range": "invalid character class range",
     "invalid named capture group": "invalid named capture",
 }
-_TOKEN: Final = re.compile(r"\\Q.*?(?:\\E|\Z)|\\.|\[\^?\]?(?:\[:\^?[a-z]{1,6}:\]|\\.|[^\]\\])*+\]?|[()]", re.DOTALL)
-"""A quoted literal, an escape, a character class or a parenthesis."""
+_TOKEN: Final = re.compile(r"\\Q.*?(?:\\E|\Z)|\\.|\[\^?\]?(?:\[:\^?[a-z]{1,6}:\]|\\.|[^\]\\])*+\]?|[()|]", re.DOTALL)
+"""A quoted literal, an escape, a character class, a parenthesis or a bar."""
 
 _cache: Final[LRUCache[str, Regexp]] = LRUCache(32 << 20)
 
@@ -99,6 +99,17 @@ def _compile(pattern: str, max_bytes: int) -> _re2.RE2:
     options.max_mem = max_bytes
     # A search through the public wrapper costs six times as much, and its cache is not bounded in bytes.
     return _re2.RE2(pattern.encode("utf-8", "surrogatepass"), options)
+
+
+def split_alternatives(pattern: str) -> list[str]:
+    """Split a regular expression at each ``|`` outside groups and character classes."""
+    alternatives, start, depth = [], 0, 0
+    for match in _TOKEN.finditer(pattern):
+        depth += (match[0] == "(") - (match[0] == ")")
+        if match[0] == "|" and depth == 0:
+            alternatives.append(pattern[start : match.start()])
+            start = match.end()
+    return [*alternatives, pattern[start:]]
 
 
 def _check_before_compiling(pattern: str) -> None:

@@ -64,7 +64,7 @@ async def run_coroutine_in_thread(coroutine: Coroutine[Any, Any, T]) -> T:
     The thread has no event loop, so the coroutine must not wait for I/O or timers. Raises `RuntimeError` if it does.
     """
     try:
-        return await run_in_thread(_run_to_completion, coroutine)
+        return await run_in_thread(run_sync, coroutine)
     except asyncio.CancelledError:
         if inspect.getcoroutinestate(coroutine) == inspect.CORO_CREATED:
             coroutine.close()
@@ -85,7 +85,8 @@ async def _run(pool: ThreadPoolExecutor, call: Callable[[], T]) -> T:
     return await loop.run_in_executor(pool, call)
 
 
-def _run_to_completion(coroutine: Coroutine[Any, Any, T]) -> T:
+def run_sync(coroutine: Coroutine[Any, Any, T]) -> T:
+    """Run a coroutine without an event loop and return its result. Raises `RuntimeError` if it waits for anything."""
     try:
         coroutine.send(None)
     except StopIteration as stop:

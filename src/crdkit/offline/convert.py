@@ -15,6 +15,7 @@ from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run import conversion
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
 from crdkit.offline.manifests.documents import Document, DocumentError, Input
+from crdkit.offline.manifests.identity import group_kind
 from crdkit.webhooks.client import HttpCaller
 from crdkit.webhooks.services import ServiceResolver
 
@@ -71,11 +72,6 @@ def split_inputs(inputs: Iterable[Input], kube: KubeVersion) -> tuple[dict[tuple
             raise InvalidInput(f"{file}:{document.line()}: {error}") from error
         crds[crd.group, crd.kind] = crd
     return crds, objects
-
-
-def group_kind(obj: JsonObject) -> tuple[str, str]:
-    """Return an object's API group and kind, which are empty if missing."""
-    return str(obj.get("apiVersion") or "").rpartition("/")[0], str(obj.get("kind") or "")
 
 
 def converter_for(crd: CRD, function: ConversionFunction | None, factory: ConverterFactory) -> Converter:

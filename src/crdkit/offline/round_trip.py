@@ -12,10 +12,11 @@ from crdkit.conversion.losses import find_losses
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.convert import InvalidInput, converter_for, group_kind, split_inputs
+from crdkit.offline.convert import InvalidInput, converter_for, split_inputs
 from crdkit.offline.dry_run import conversion
 from crdkit.offline.dry_run.crd import CRD
 from crdkit.offline.manifests.documents import Document, Input
+from crdkit.offline.manifests.identity import group_kind
 from crdkit.offline.samples.nodes import format_path
 from crdkit.offline.samples.sampler import Sampler
 from crdkit.webhooks.client import HttpCaller

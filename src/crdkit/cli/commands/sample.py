@@ -13,6 +13,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
 from crdkit.offline.manifests.documents import Document, DocumentError, Input
+from crdkit.offline.manifests.identity import defined_kind
 from crdkit.offline.samples import sampler
 
 
@@ -64,18 +65,11 @@ def _select_crds(inputs: list[Input], kind: str | None) -> list[Document]:
     for file, document in inputs:
         if isinstance(document, DocumentError):
             reporting.fail(f"{file}:{document.line}: {document}")
-        if is_crd(document.value) and (kind is None or _defines(document.value, kind)):
+        if is_crd(document.value) and (kind is None or defined_kind(document.value).kind.lower() == kind.lower()):
             crds.append(document)
     if not crds:
         reporting.fail(f"no CRD of kind {kind} found" if kind else "no CRDs found")
     return crds
-
-
-def _defines(manifest: JsonObject, kind: str) -> bool:
-    match manifest:
-        case {"spec": {"names": {"kind": str(defined)}}}:
-            return defined.lower() == kind.lower()
-    return False
 
 
 def _render(objects: list[JsonObject], output: str) -> str:

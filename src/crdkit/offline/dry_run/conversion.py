@@ -2,15 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Coroutine
-from typing import Any, TypeVar
-
 from crdkit.conversion.converter import ConversionFailed, Converter
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.meta.types import JsonObject
 from crdkit.registry.metadata import metadata_of
-
-T = TypeVar("T")
 
 
 def version_of(crd: CRD, api_version: str) -> CRDVersion:
@@ -53,15 +48,3 @@ def _prune(version: CRDVersion, obj: JsonObject, losses: list[str] | None) -> No
     pruned = version.compiled.coerce(obj)
     if losses is not None:
         losses.extend(f"{path} is lost: it is not in {version.name}" for path in pruned)
-
-
-def run_sync(coroutine: Coroutine[Any, Any, T]) -> T:
-    """Run a coroutine that never suspends, without an event loop, and return its result."""
-    try:
-        coroutine.send(None)
-    except StopIteration as done:
-        result: T = done.value
-        return result
-    coroutine.close()
-    msg = "the work waits for something"
-    raise RuntimeError(msg)

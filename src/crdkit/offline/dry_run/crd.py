@@ -13,6 +13,7 @@ from crdkit.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.conversion.none import NoneConverter
 from crdkit.crd import decoding, model, status
 from crdkit.meta import time
+from crdkit.meta.offload import run_sync
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.meta.version import DEFAULT, KubeVersion
@@ -212,7 +213,7 @@ class CRD:
             raise NeedsWebhook(f"{self.name} converts with a webhook")
         else:
             converter = NoneConverter()
-        return conversion.run_sync(conversion.convert(self.stored, deep_copy(obj), version, converter))
+        return run_sync(conversion.convert(self.stored, deep_copy(obj), version, converter))
 
     def prune(self, obj: JsonObject, version: str | None = None) -> JsonObject:
         """Return a copy of the object without unknown fields. Raises `ValueError` if the version is not served."""

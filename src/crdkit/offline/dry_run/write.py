@@ -7,10 +7,10 @@ from dataclasses import field
 from typing import Final
 
 from crdkit.gocompat import json
+from crdkit.meta.offload import run_sync
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
-from crdkit.offline.dry_run import conversion
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult, status_errors
 from crdkit.offline.manifests.identity import DEFAULT_NAMESPACE
 from crdkit.registry import metadata
@@ -71,7 +71,7 @@ class DryRunWrite:
         request = Request("update" if old else "create", info.group, info.version, info.plural, warnings=self.warnings)
         ctx = WriteContext(info, request, WriteOptions(field_validation=self.validation))
         try:
-            obj = conversion.run_sync(prepare_write(ctx, self.endpoint, self._build, old, AdmissionChain()))
+            obj = run_sync(prepare_write(ctx, self.endpoint, self._build, old, AdmissionChain()))
         except StatusError as error:
             return ValidationResult(
                 error.code, None, self._causes(error), self.warnings, self.unknown_fields, str(error)

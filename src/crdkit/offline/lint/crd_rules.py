@@ -5,45 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from crdkit.conversion.losses import find_pruned_fields
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.meta.records import record
 from crdkit.offline.lint.rules import CRDRule, Rule, Violation, rule
 from crdkit.offline.report.formats import abbreviate
-
-_BUILTIN_SHORT_NAMES: Final = frozenset(
-    [
-        "cm",
-        "cs",
-        "ep",
-        "ev",
-        "limits",
-        "ns",
-        "no",
-        "pvc",
-        "pv",
-        "po",
-        "rc",
-        "quota",
-        "sa",
-        "svc",
-        "crd",
-        "crds",
-        "ds",
-        "deploy",
-        "rs",
-        "sts",
-        "hpa",
-        "cj",
-        "csr",
-        "ing",
-        "netpol",
-        "pdb",
-        "pc",
-        "sc",
-        "leases",
-    ]
-)
-"""Short names of built-in resources."""
+from crdkit.scheme.kinds import all_kinds
 
 
 @rule(
@@ -70,41 +37,7 @@ def conversion_loses_fields(crd: CRD) -> Iterator[Violation]:
 
 def _pruned_fields(version: CRDVersion, other: CRDVersion) -> list[str]:
     """Return the outermost fields of ``version`` that ``other`` prunes."""
-    lost: list[str] = []
-    _compare(version.schema, other.schema, "", lost)
-    return lost
-
-
-def _compare(source: dict[str, object], target: dict[str, object], field: str, lost: list[str]) -> None:
-    if target.get("x-kubernetes-preserve-unknown-fields") and not target.get("properties"):
-        return
-    names, other_names = _children(source), _children(target)
-    for name, child in names.items():
-        path = f"{field}{name}"
-        if name in other_names:
-            _compare(child, other_names[name], path, lost)
-        elif not _preserves_unknown(target):
-            lost.append(path)
-
-
-def _children(schema: dict[str, object]) -> dict[str, dict[str, object]]:
-    children: dict[str, dict[str, object]] = {}
-    properties, items, values = schema.get("properties"), schema.get("items"), schema.get("additionalProperties")
-    if isinstance(properties, dict):
-        children.update({f".{name}": child or {} for name, child in properties.items()})
-    if isinstance(items, dict):
-        children["[]"] = items
-    if isinstance(values, dict):
-        children[".*"] = values
-    return children
-
-
-def _preserves_unknown(schema: dict[str, object]) -> bool:
-    """Return whether a schema preserves fields that it does not declare."""
-    return any(
-        schema.get(key)
-        for key in ("x-kubernetes-preserve-unknown-fields", "additionalProperties", "x-kubernetes-embedded-resource")
-    )
+    return [f".{path}" for path in find_pruned_fields(version.compiled.structural, other.compiled.structural)]
 
 
 @record
@@ -124,7 +57,7 @@ def short_name_taken(target: CRDWithPeers) -> Iterator[Violation]:
     """Report short names that another resource already uses."""
     for index, name in enumerate(target.crd.spec_names.short_names):
         path = f"spec.names.shortNames[{index}]"
-        if name in _BUILTIN_SHORT_NAMES:
+        if any(name in (kind.plural, *kind.short_names) for kind in all_kinds(target.crd.kube)):
             yield Violation(path, f'short name "{name}" is also used by a built-in resource')
         if other := next(
             (peer for peer in target.previous if name in _names(peer) and peer.name != target.crd.name), None

@@ -7,10 +7,10 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
+from crdkit.gocompat.regexp import split_alternatives
 from crdkit.offline.lint.rules import Node, NodeRule, Violation, rule
 from crdkit.offline.report.formats import abbreviate
 
-_PATTERN_TOKEN: Final = re.compile(r"\\Q.*?(?:\\E|\Z)|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]])*+\]?|.", re.DOTALL)
 _START_ANCHOR: Final = re.compile(r"(?:\(\?[a-zA-Z-]*[:)]|\()*(?:\^|\\A|\.[*+])")
 _END_ANCHOR: Final = re.compile(r"(?<!\\)(?:\$|\\z|\.[*+])\)*\Z")
 _DOCUMENTED_ABSENCE: Final = re.compile(
@@ -40,24 +40,12 @@ _BOUNDS: Final = (
 def pattern_alternation(node: Node) -> Iterator[Violation]:
     """Report patterns like ``^on|off$``, which look anchored but have an alternative that lacks ``^`` or ``$``."""
     pattern = node.schema.get("pattern")
-    if pattern and _is_anchored(pattern) and not all(map(_is_anchored, _alternatives(pattern))):
+    if pattern and _is_anchored(pattern) and not all(map(_is_anchored, split_alternatives(pattern))):
         yield Violation(f"{node.path}.pattern", f"an alternative in {pattern!r} is not anchored")
 
 
 def _is_anchored(pattern: str) -> bool:
     return bool(_START_ANCHOR.match(pattern) and _END_ANCHOR.search(pattern))
-
-
-def _alternatives(pattern: str) -> list[str]:
-    """Split a regular expression at each ``|`` outside groups and character classes."""
-    alternatives, depth = [""], 0
-    for part in _PATTERN_TOKEN.findall(pattern):
-        depth += (part == "(") - (part == ")")
-        if part == "|" and depth == 0:
-            alternatives.append("")
-        else:
-            alternatives[-1] += part
-    return alternatives
 
 
 @rule(
