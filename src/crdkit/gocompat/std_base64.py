@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import base64
-import binascii
+from contextlib import suppress
 from typing import Final
 
 _ALPHABET: Final = frozenset("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/")
@@ -20,10 +20,12 @@ class CorruptInput(ValueError):
 
 def decode(encoded: str) -> bytes:
     """Decode standard base64. Raises `CorruptInput`."""
-    try:
-        return base64.b64decode(encoded.translate({13: None, 10: None}), validate=True)
-    except (binascii.Error, ValueError):
-        raise CorruptInput(_error_offset(encoded)) from None
+    data = encoded.translate({13: None, 10: None})
+    # Python accepts surplus padding after a complete block of four, but Go does not.
+    if len(data) % 4 == 0 and not data.endswith("==="):
+        with suppress(ValueError):
+            return base64.b64decode(data, validate=True)
+    raise CorruptInput(_error_offset(encoded))
 
 
 def _error_offset(encoded: str) -> int:
