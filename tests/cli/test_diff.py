@@ -134,3 +134,23 @@ def test_git_revisions(monkeypatch):
     assert run("diff HEAD:missing crds").exit_code == 2
     monkeypatch.chdir("crds")
     assert run("diff HEAD .").output == expected
+
+
+def test_full_sample_names_the_fields_that_it_omits():
+    impossible = {
+        "type": "object",
+        "required": ["n"],
+        "properties": {"n": {"type": "integer", "minimum": 2, "maximum": 1}},
+    }
+    spec = {"type": "object", "properties": {"size": {"type": "integer"}, "limits": impossible}}
+    crd = manifest()
+    crd["spec"]["versions"][0] |= {
+        "schema": {"openAPIV3Schema": {"type": "object", "properties": {"spec": spec, "status": spec}}},
+        "subresources": {"status": {}},
+    }
+    write("crd.json", crd)
+    result = run("sample crd.json --full -o json")
+    assert (result.exit_code, json.loads(result.stdout)["spec"]) == (0, {"size": 1})
+    (warning,) = result.stderr.splitlines()
+    assert "omitted spec.limits: " in warning
+    assert not run("sample crd.json").stderr

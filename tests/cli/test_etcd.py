@@ -78,3 +78,10 @@ def test_missing_grpc_library_gives_an_install_hint(monkeypatch: pytest.MonkeyPa
     monkeypatch.delitem(sys.modules, "crdkit.storage.etcd.client", raising=False)
     with pytest.raises(StorageError, match=r"pip install '\.\[etcd\]'"):
         importlib.import_module("crdkit.storage.etcd.client")
+
+
+@pytest.mark.parametrize("endpoints", ["", " ,"])
+def test_empty_endpoints_do_not_select_the_data_directory(endpoints: str, tmp_path: Path) -> None:
+    code, message = crdkit("restore", __file__, "--data-dir", str(tmp_path), "--etcd-endpoints", endpoints)
+    assert code == 2
+    assert "expected at least one URL" in message

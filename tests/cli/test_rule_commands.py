@@ -191,3 +191,19 @@ class TestCel:
     @pytest.mark.parametrize("option", ["--field=spec", "--var=object", "--self={"])
     def test_invalid_option_exits_with_2(self, option: str) -> None:
         assert crdkit("cel", "true", option).exit_code == 2
+
+
+@pytest.mark.parametrize("change", [{"metadata": "a"}, {"spec": "a"}, {"spec": {"versions": ["v1"]}}])
+def test_malformed_crd_is_reported(change: Json, tmp_path: Path) -> None:
+    file = write(tmp_path / "crd.json", make_crd() | change)
+    for result, code in ((crdkit("cost", file), 1), (crdkit("cel", "self", "--schema", file), 2)):
+        assert result.exit_code == code
+        assert "cannot unmarshal string" in result.output
+
+
+def test_cost_does_not_skip_a_v1beta1_crd(tmp_path: Path) -> None:
+    write(tmp_path / "new.json", make_crd())
+    write(tmp_path / "old.json", make_crd() | {"apiVersion": "apiextensions.k8s.io/v1beta1", "spec": {"version": "v1"}})
+    result = crdkit("cost", tmp_path)
+    assert result.exit_code == 1
+    assert "crdkit upgrade" in result.output

@@ -43,7 +43,7 @@ def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
         **kwargs: Any,
     ) -> Any:
         etcd = None
-        if etcd_endpoints:
+        if etcd_endpoints is not None:
             etcd = EtcdSettings(
                 endpoints=_endpoints(etcd_endpoints),
                 root=_root(etcd_prefix),
@@ -63,8 +63,11 @@ def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def _endpoints(value: str) -> tuple[Endpoint, ...]:
+    urls = [url.strip() for url in value.split(",") if url.strip()]
+    if not urls:  # An unset shell variable must not make a restore overwrite the data directory instead.
+        raise click.BadParameter("expected at least one URL", param_hint="--etcd-endpoints")
     try:
-        return tuple(Endpoint.parse(url.strip()) for url in value.split(",") if url.strip())
+        return tuple(map(Endpoint.parse, urls))
     except BadEndpoint as error:
         raise click.BadParameter(str(error), param_hint="--etcd-endpoints") from error
 

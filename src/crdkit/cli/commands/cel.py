@@ -12,6 +12,8 @@ from typing_extensions import Unpack
 
 from crdkit.cel.errors import CelError
 from crdkit.cli import options, reporting
+from crdkit.crd import decoding
+from crdkit.crd.decoding import DecodeError
 from crdkit.gocompat import json, yaml
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import Json, JsonObject
@@ -69,7 +71,7 @@ def cel(*, expression: str, kube_version: KubeVersion, output: str, **inputs: Un
     Exits with 0 on success, 1 if compilation or evaluation fails, and 2 if the input could not be read.
     """
     try:
-        result = _run(expression, _read_variables(inputs), kube_version)
+        result = _run(expression, _read_variables(inputs, kube_version), kube_version)
     except FieldPathError as error:
         reporting.fail(str(error))
     except CelError as error:
@@ -101,11 +103,11 @@ def _as_text(result: JsonObject) -> str:
     return f"value: {result['value']}\ntype:  {result['type']}\ncost:  {result['cost']:,}{estimate}"
 
 
-def _read_variables(inputs: _Inputs) -> expressions.Variables:
+def _read_variables(inputs: _Inputs, kube: KubeVersion) -> expressions.Variables:
     schema, path, version = inputs["schema"], inputs["path"], inputs["version"]
     if schema is None and (path or version):
         reporting.fail("--field and --version require --schema")
-    field, kind = (None, "") if schema is None else _read_field(schema, path or "", version)
+    field, kind = (None, "") if schema is None else _read_field(schema, path or "", version, kube)
     values = dict(map(_read_assignment, inputs["assignments"]))
     for name, source in (("self", inputs["new"]), ("oldSelf", inputs["old"])):
         if source is not None:
@@ -115,7 +117,7 @@ def _read_variables(inputs: _Inputs) -> expressions.Variables:
     return expressions.Variables(values, field, inputs["optional_old_self"])
 
 
-def _read_field(file: str, path: str, version: str | None) -> tuple[SchemaField, str]:
+def _read_field(file: str, path: str, version: str | None, kube: KubeVersion) -> tuple[SchemaField, str]:
     """Return the schema field selected by --field, and the kind that the CRD defines."""
     try:
         crds = [document.value for document in documents.read_file(file) if is_crd(document.value)]
@@ -126,8 +128,9 @@ def _read_field(file: str, path: str, version: str | None) -> tuple[SchemaField,
     if len(crds) != 1:
         reporting.fail(f"{file} contains {len(crds)} CRDs, expected one")
     try:
-        return expressions.find_field(crds[0], path, version), crds[0]["spec"]["names"]["kind"]
-    except expressions.FieldPathError as error:
+        crd = decoding.decode(crds[0], kube=kube).value
+        return expressions.find_field(crd, path, version), crd["spec"]["names"]["kind"]
+    except (DecodeError, FieldPathError) as error:
         reporting.fail(f"{file}: {error}")
 
 

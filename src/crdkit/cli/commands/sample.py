@@ -44,18 +44,23 @@ def sample(
     Exits with 0 on success, 1 if no valid object was found for a CRD, and 2 if the input could not be read or
     contains no CRD.
     """
-    objects, errors = [], []
+    objects, warnings, errors = [], [], []
     with reporting.progress() as progress:
         crds = _select_crds(reporting.read([*paths, *filenames], progress), kind)
         progress.begin("Generating", len(crds))
         for document in crds:
             try:
-                objects.append(sampler.sample(CRD.from_manifest(document.value, kube_version), version, full=full))
+                crd = CRD.from_manifest(document.value, kube_version)
+                objects.append(sampler.sample(crd, version, full=full))
+                warnings += (
+                    f"warning: {crd.name}: omitted {path}: found no value that keeps the object valid"
+                    for path in (sampler.omitted_fields(crd, objects[-1]) if full else ())
+                )
             except (InvalidCRD, sampler.SampleError) as error:
                 errors.append(f"{document.file}:{document.line()}: {error}")
             progress.advance()
     click.echo(_render(objects, output), nl=False)
-    for message in errors:
+    for message in (*warnings, *errors):
         click.echo(message, err=True)
     sys.exit(1 if errors else 0)
 

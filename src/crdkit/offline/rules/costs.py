@@ -18,10 +18,12 @@ from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.manifests.documents import Document, DocumentError, Input
+from crdkit.offline.manifests.identity import string_at
 from crdkit.offline.report.formats import counted
 from crdkit.schema.rules.cost_report import CostEstimate, Suggestion, estimate_rules
 from crdkit.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT, Bound
 from crdkit.schema.structural import NotStructural
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 
 _MAX_EXPRESSION_WIDTH: Final = 72
 
@@ -78,7 +80,10 @@ def estimate_costs(inputs: Iterable[Input], kube: KubeVersion, *, advance: Calla
 
 
 def _estimate_crd(file: str, document: Document, kube: KubeVersion) -> Iterator[VersionCosts]:
-    name = str((document.value.get("metadata") or {}).get("name") or "")
+    name = string_at(document.value, "metadata", "name")
+    if document.value["apiVersion"] != CUSTOM_RESOURCE_DEFINITION.api_version:
+        yield VersionCosts(file, name, "", error="not a v1 CRD; crdkit upgrade converts v1beta1 to v1")
+        return
     try:
         crd: JsonObject = decoding.decode(deep_copy(document.value), kube=kube).value
     except DecodeError as error:
@@ -87,6 +92,7 @@ def _estimate_crd(file: str, document: Document, kube: KubeVersion) -> Iterator[
     for index, version in enumerate(crd["spec"].get("versions") or ()):
         schema = (version.get("schema") or {}).get("openAPIV3Schema")
         if schema is None:
+            yield VersionCosts(file, name, version["name"])
             continue
         schema_path = (ROOT / "spec" / "versions").index(index) / "schema" / "openAPIV3Schema"
         try:

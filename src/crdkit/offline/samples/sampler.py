@@ -13,7 +13,7 @@ from crdkit.offline.dry_run.crd import CRD
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.samples.generator import Generator
-from crdkit.offline.samples.nodes import Node, SchemaPath, value_at
+from crdkit.offline.samples.nodes import Node, SchemaPath, format_path, value_at
 from crdkit.schema.structural import ABSENT, RESOURCE_FIELDS
 
 
@@ -33,6 +33,20 @@ def sample(crd: CRD, version: str | None = None, *, full: bool = False) -> JsonO
     if version not in crd.versions:
         raise SampleError(f"{crd.name} serves {', '.join(crd.versions)}, not {version!r}")
     return Sampler(crd, version).sample(full=full)
+
+
+def omitted_fields(crd: CRD, obj: JsonObject) -> list[str]:
+    """Return the paths of the outermost fields that a CRD declares but its sample ``obj`` does not set.
+
+    A status that can only be written through its subresource does not count.
+    """
+    sampler = Sampler(crd, obj["apiVersion"])
+    return [
+        format_path(path)
+        for path, _ in _descendants(sampler.root, ())
+        if value_at(obj, path) is ABSENT and value_at(obj, path[:-1]) is not ABSENT
+        if not (path == ("status",) and sampler.version.has_status)
+    ]
 
 
 class Sampler:
