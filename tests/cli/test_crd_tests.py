@@ -43,7 +43,9 @@ def test_validate_skips_test_files() -> None:
 
 
 def test_the_documented_output() -> None:
-    content, console = re.findall(r"```(?:yaml|console)\n(.*?)```", (ROOT / "docs/crd-tests.md").read_text(), re.DOTALL)
+    content, console = re.findall(
+        r"```(?:yaml|console)\n(.*?)```", (ROOT / "docs/guides/crd-tests.md").read_text(), re.DOTALL
+    )
     result = run(content)
     assert (result.exit_code, f"$ crdkit test\n{result.output}") == (0, console)
     assert run(content, "--min-coverage", "1").exit_code == 1

@@ -10,7 +10,7 @@ import pytest
 from tests.support.pytest_process import run_pytest
 
 ROOT = Path(__file__).parents[2]
-PAGE = (ROOT / "docs/pytest.md").read_text()
+PAGE = (ROOT / "docs/guides/pytest.md").read_text()
 FILES = dict(re.findall(r"[Ss]ave this as `(\S+)`[^\n]*\n\n```\w+\n(.*?)^```$", PAGE, re.MULTILINE | re.DOTALL))
 
 

@@ -1,4 +1,4 @@
-"""Run the examples in docs/versions.md."""
+"""Run the examples in docs/guides/versions.md."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from click.testing import CliRunner
 
 from crdkit.cli.main import main
 
-PAGE = (Path(__file__).parents[2] / "docs" / "versions.md").read_text()
+PAGE = (Path(__file__).parents[2] / "docs/guides/versions.md").read_text()
 FENCES = re.findall(r"^```(\w+)(?: ([\w.]+))?\n(.*?)^```$", PAGE, re.MULTILINE | re.DOTALL)
 
 

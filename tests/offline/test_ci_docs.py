@@ -1,4 +1,4 @@
-"""Runs the examples in docs/ci.md, and the commands of the GitHub Action and the pre-commit hook."""
+"""Runs the examples in docs/guides/ci.md, and the commands of the GitHub Action and the pre-commit hook."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_quick_start() -> None:
-    page, commands = (ROOT / "docs/ci.md").read_text(), 0
+    page, commands = (ROOT / "docs/guides/ci.md").read_text(), 0
     for language, file, content in re.findall(r"(?ms)^```(\w+) ?(\S*)\n(.*?)^```$", page):
         if file:
             write({file: content})

@@ -1,4 +1,4 @@
-"""Runs the examples in docs/validate.md, docs/rules.md and docs/diff.md."""
+"""Runs the examples in docs/guides/validate.md, docs/guides/rules.md and docs/guides/diff.md."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from click.testing import CliRunner
 from crdkit.cli.main import main
 from crdkit.offline.lint.linter import RULES
 
-DOCS = Path(__file__).parents[2] / "docs"
+DOCS = Path(__file__).parents[2] / "docs/guides"
 PAGES = "".join((DOCS / page).read_text() for page in ("validate.md", "rules.md", "diff.md"))
 FENCES = re.findall(r"^```(\w+)(?: ([\w.]+))?\n(.*?)^```$", PAGES, re.MULTILINE | re.DOTALL)
 

@@ -1,6 +1,6 @@
 """Base classes for strategies, which hold the defaults and validation of a built-in kind or subresource.
 
-``docs/adding-a-kind.md`` shows how to extend them.
+``docs/development/adding-a-kind.md`` shows how to extend them.
 """
 
 from __future__ import annotations
