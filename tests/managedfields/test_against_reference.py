@@ -5,6 +5,7 @@ from __future__ import annotations
 import copy
 from typing import Any
 
+import orjson
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -30,8 +31,15 @@ def fields_in(managed: Any) -> Any:
 def test_compare_matches_the_reference(old: Any, new: Any) -> None:
     result = compare(TYPE, old, new)
     expected = reference.compare(EVERYTHING, old, new)
-    actual = reference.Changes(*(set(sets.paths(part)) for part in result))
-    assert actual == reference.Changes(*(part - {()} for part in expected))
+    assert set(sets.paths(result.written)) == (expected.modified | expected.added) - {()}
+    assert set(sets.paths(result.removed)) == expected.removed - {()}
+
+
+@given(SPECS, SPECS)
+def test_field_sets_have_sorted_keys(old: Any, new: Any) -> None:
+    written, specified = compare(TYPE, old, new).written, to_field_set(TYPE, old)
+    field_sets = [written, specified, sets.union(written, specified), sets.difference(written, specified)]
+    assert orjson.dumps(field_sets) == orjson.dumps(field_sets, option=orjson.OPT_SORT_KEYS)
 
 
 @given(SPECS, SPECS)

@@ -34,6 +34,15 @@ def test_config_map_keys_are_owned_separately() -> None:
     assert fields(obj) == [{"f:data": {".": {}, "f:a": {}}, "f:immutable": {}}]
 
 
+def test_list_item_without_a_key_leaves_the_object_untracked() -> None:
+    accounts, live = manager("ServiceAccount", empty={}), config(kind="ServiceAccount", secrets=[{"name": "a"}])
+    created, updated = (config(kind="ServiceAccount", secrets=[{}]) for _ in range(2))
+    accounts.create(live, "upd", NOW)
+    accounts.create(created, "upd", NOW)
+    run(accounts.update(live, updated, "upd", NOW))
+    assert [len(fields(obj)) for obj in (live, created, updated)] == [1, 0, 0]
+
+
 def test_unknown_field_is_rejected() -> None:
     work = manager("ConfigMap").apply(None, config(nope=1), "ann", force=False, now=NOW)
     assert rejection(lambda: run(work)) == (

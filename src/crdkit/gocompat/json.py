@@ -23,9 +23,10 @@ __all__ = [
 ]  # fmt: skip
 
 _DIGITS_TO_ZERO: Final = bytes.maketrans(b"123456789", b"000000000")
-_MAX_MANTISSA_BYTES: Final = 24
 _STRING_OR_NEGATIVE_ZERO: Final = re.compile(rb'"(?:[^"\\]++|\\.)*+"?|-0(?=[,}\]]|\Z)')
 _ESCAPED_COLON: Final = re.compile(rb"\\u003[aA]")
+_ZERO_FRACTION: Final = re.compile(rb"\.0[,\]}]")
+_EXPONENT: Final = re.compile(rb"e(?<=\de)[-+]?\d{1,3}[,\]}]")
 _NON_GO_FLOAT: Final = re.compile(rb"[:\[,]-?\d++(?:\.0[,\]}]|(?:\.\d++)?e)")
 
 
@@ -58,9 +59,10 @@ def decode_strict(data: bytes) -> tuple[Any, list[str]]:
     """
     try:
         value = _loads(data)
+        encoded = orjson.dumps(value)
         # Dropping a duplicate field loses a colon, unless an escaped colon makes up for it.
-        unique = orjson.dumps(value).count(b":") == data.count(b":") and not (
-            b"\\" in data and _ESCAPED_COLON.search(data)
+        unique = data.startswith(encoded) or (
+            encoded.count(b":") == data.count(b":") and not (ord("\\") in data and _ESCAPED_COLON.search(data))
         )
     except (orjson.JSONDecodeError, orjson.JSONEncodeError):
         value, unique = None, False
@@ -71,7 +73,7 @@ def _loads(data: bytes) -> Any:
     value = orjson.loads(data)
     # Integers from 2**63 up must become floats, but orjson keeps them. They have at least 19 digits, so a look at every
     # fourth byte is enough to rule them out in most documents.
-    if b"0000" in data[::4].translate(_DIGITS_TO_ZERO) and b"0" * 19 in data.translate(_DIGITS_TO_ZERO):
+    if data[::4].translate(_DIGITS_TO_ZERO).find(b"0000") >= 0 and b"0" * 19 in data.translate(_DIGITS_TO_ZERO):
         return _limit_to_int64(value)
     return value
 
@@ -130,15 +132,7 @@ def _may_have_floats(data: bytes) -> bool:
 
     This is a quick filter with false positives. It saves most documents a regex search that is ten times slower.
     """
-    if b".0" in data and (b".0," in data or b".0}" in data or b".0]" in data):
-        return True
-    digits = data.translate(_DIGITS_TO_ZERO)
-    position = digits.find(b"0e")
-    while position >= 0:
-        if digits[max(0, position - _MAX_MANTISSA_BYTES) : position].rstrip(b"0.-")[-1:] in b":,[":
-            return True
-        position = digits.find(b"0e", position + 2)
-    return False
+    return bool(_ZERO_FRACTION.search(data) or _EXPONENT.search(data))
 
 
 def _with_go_floats(value: Any) -> Any:

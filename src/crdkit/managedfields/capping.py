@@ -15,6 +15,8 @@ def cap_update_managers(managed: ManagedFields) -> None:
 
     The oldest entries are merged under the field manager ``ancient-changes``, which has one entry per API version.
     """
+    if len(managed) <= MAX_UPDATE_MANAGERS:
+        return
     updaters = [manager for manager in managed if manager.operation == UPDATE]
     excess = len(updaters) - MAX_UPDATE_MANAGERS
     if excess <= 0:
@@ -27,10 +29,8 @@ def cap_update_managers(managed: ManagedFields) -> None:
             continue
         bucket = ManagerId("ancient-changes", UPDATE, owned.api_version, "")
         merged = managed.get(bucket) or managed.pop(first, owned)
-        managed[bucket] = owned._replace(fields=sets.union(merged.fields, owned.fields))
+        managed[bucket] = owned.with_fields(sets.union(merged.fields, owned.fields))
         del managed[manager]  # even if it is the bucket itself, as in kube-apiserver
         excess -= 1
         if not excess:
             break
-    for manager, owned in managed.items():
-        managed[manager] = owned._replace(fields=sets.ordered(owned.fields))

@@ -9,6 +9,7 @@ from crdkit.gocompat import fmt
 from crdkit.managedfields.fieldpath import sets
 from crdkit.managedfields.fieldpath.elements import InvalidElement
 from crdkit.managedfields.fieldpath.sets import FieldSet
+from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 
 APPLY: Final = "Apply"
@@ -46,12 +47,17 @@ class ManagerId(NamedTuple):
         return f"{description} using {self.api_version}" if self.operation == UPDATE else description
 
 
-class VersionedSet(NamedTuple):
+@record
+class VersionedSet:
     """The fields that a manager owns, their API version, and the time of its last change, if known."""
 
     fields: FieldSet
     api_version: str
     time: str = ""
+
+    def with_fields(self, fields: FieldSet) -> VersionedSet:
+        """Return a copy that has other fields and the same API version and time."""
+        return VersionedSet(fields, self.api_version, self.time)
 
 
 ManagedFields: TypeAlias = dict[ManagerId, VersionedSet]
@@ -84,7 +90,7 @@ def _canonical_entry(entry: JsonObject, index: int) -> JsonObject:
     if fields_type != _FIELDS_TYPE:
         raise InvalidManagedFields(f"invalid fieldsType {fmt.quote(fields_type)} in managed fields entry {index}")
     try:
-        return {**entry, "fieldsV1": sets.ordered(sets.decode(entry.get("fieldsV1")))}
+        return {**entry, "fieldsV1": sets.decode(entry.get("fieldsV1"))}
     except InvalidElement as error:
         raise InvalidManagedFields(f"error decoding set: {error}") from error
 

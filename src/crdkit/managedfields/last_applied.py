@@ -34,10 +34,8 @@ def allowed_conflicts(live: TypedObject) -> FieldSet:
         return EMPTY
     if not isinstance(last, dict) or last.get("apiVersion") != live.api_version or not last.get("kind"):
         return EMPTY
-    fields = to_field_set(live.type, last)
-    for changed in compare(live.type, last, live.value):
-        fields = sets.difference(fields, changed)
-    return fields
+    change = compare(live.type, last, live.value)
+    return sets.difference(to_field_set(live.type, last), sets.union(change.written, change.removed))
 
 
 def update_annotation(obj: JsonObject, config: JsonObject) -> None:

@@ -32,6 +32,8 @@ class FieldManager:
 
     ``reset`` maps each API version to the fields that requests cannot set here, such as ``status``. ``empty`` is how
     Go serializes an object with nothing set; a create does not own those fields.
+
+    Only built-in kinds have ``empty``. Decoding has checked their field types, so `create` and `update` do not.
     """
 
     def __init__(
@@ -50,13 +52,19 @@ class FieldManager:
         self.subresource: Final = subresource
         self._updater = Updater(versions, reset or {}, kube)
         self._type = versions.merge_type(api_version)
+        self._is_builtin = empty is not None
         self._empty = self._typed({"metadata": {}, **(empty or {}), "apiVersion": api_version, "kind": kind})
 
     def create(self, obj: JsonObject, manager: str, now: str) -> None:
         """Replace the managedFields of a new, defaulted object with one entry that owns all its fields."""
         obj["metadata"].pop("managedFields", None)
-        if not find_errors(self._type, _content(obj, shared_with={}), duplicates=True):
-            _set_managed_fields(obj, self._updater.create(self._empty, obj, self._updater_id(manager), now))
+        if not self._is_builtin and find_errors(self._type, obj | {"metadata": None}, duplicates=True):
+            return
+        try:
+            managed = self._updater.create(self._empty, obj, self._updater_id(manager), now)
+        except InvalidListItem:
+            return
+        _set_managed_fields(obj, managed)
 
     async def update(self, live: JsonObject, new: JsonObject, manager: str, now: str) -> None:
         """Set the managedFields of ``new`` so that ``manager`` owns the fields changed from the stored object ``live``.
@@ -68,12 +76,14 @@ class FieldManager:
         managed = self._initial_entries(live, new["metadata"].pop("managedFields", None))
         if (not managed and live["metadata"].get("uid")) or not _is_same_group_kind(live, new):
             return
-        old = self._typed(live)
+        if not self._is_builtin and (
+            find_errors(self._type, _content(new, shared_with=live), duplicates=True)
+            or find_errors(self._type, _differing_content(live, new), duplicates=True)
+        ):
+            return
         try:
-            validate(self._type, _content(new, shared_with=live), duplicates=True)
-            validate(self._type, _differing_content(old.value, new), duplicates=True)
-            managed = await self._updater.update(old, new, managed, self._updater_id(manager), now)
-        except (ConversionFailed, ValidationErrors):
+            managed = await self._updater.update(self._typed(live), new, managed, self._updater_id(manager), now)
+        except (ConversionFailed, InvalidListItem):
             return
         cap_update_managers(managed)
         _set_managed_fields(new, managed)
@@ -219,6 +229,8 @@ def _is_same_group_kind(live: JsonObject, new: JsonObject) -> bool:
     """Return whether an update keeps the object's API group and kind. Omitted values count as unchanged."""
     if new.get("kind") and new["kind"] != live.get("kind"):
         return False
+    if new.get("apiVersion") == live.get("apiVersion"):
+        return True
     api_version = _string(new, "apiVersion")
     return not api_version or api_version.rpartition("/")[0] == _string(live, "apiVersion").rpartition("/")[0]
 

@@ -99,7 +99,7 @@ class ScaleHandler:
             if not self._owns_replicas(owned) or scale_entries.pop(manager, None) is not None:
                 result[manager] = owned
             elif fields := sets.difference(owned.fields, sets.from_paths(self._paths[owned.api_version])):
-                result[manager] = owned._replace(fields=fields)
+                result[manager] = owned.with_fields(fields)
         for manager, owned in scale_entries.items():
             if sets.has(owned.fields, _REPLICAS):
                 time = parent_entries[manager].time if manager in parent_entries else ""

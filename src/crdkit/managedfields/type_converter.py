@@ -22,6 +22,7 @@ _PREFIX: Final = "#/components/schemas/"
 _OBJECT_META: Final = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta"
 _QUANTITY: Final = "io.k8s.apimachinery.pkg.api.resource.Quantity"
 _RAW_EXTENSION: Final = "io.k8s.apimachinery.pkg.runtime.RawExtension"
+_SCALARS: Final = {scalar: Type(scalar) for scalar in Scalar}
 _lock: Final = threading.Lock()
 
 
@@ -42,12 +43,12 @@ def _builtin_types(kube: KubeVersion) -> _OpenApiBuilder:
     return _OpenApiBuilder(kube)
 
 
-def _scalar(kind: str, format: str) -> Type:
+def _scalar(kind: str, format: str) -> Scalar:
     if kind in _NUMERIC:
-        return Type(scalar=Scalar.NUMERIC)
+        return Scalar.NUMERIC
     if kind == "boolean":
-        return Type(scalar=Scalar.BOOLEAN)
-    return Type(scalar=Scalar.STRING if kind == "string" and format in _STRING_FORMATS else Scalar.UNTYPED)
+        return Scalar.BOOLEAN
+    return Scalar.STRING if kind == "string" and format in _STRING_FORMATS else Scalar.UNTYPED
 
 
 class _StructuralBuilder:
@@ -66,14 +67,14 @@ class _StructuralBuilder:
         if schema.type == "array":
             return Type(list=self._list(schema, preserve=preserve))
         if schema.type:
-            return _scalar(schema.type, schema.format)
+            return _SCALARS[_scalar(schema.type, schema.format)]
         map_ = self._map(schema, preserve=preserve, resource=resource or schema.embedded_resource)
         return Type(scalar=Scalar.UNTYPED, list=self._list(schema, preserve=preserve), map=map_)
 
     def _map(self, schema: Structural, *, preserve: bool, resource: bool) -> MapType:
         fields = {name: self.type_of(child, preserve=preserve) for name, child in schema.properties.items()}
         if resource:
-            fields["apiVersion"] = fields["kind"] = Type(scalar=Scalar.STRING)
+            fields["apiVersion"] = fields["kind"] = _SCALARS[Scalar.STRING]
             fields["metadata"] = from_builtin(_OBJECT_META, self._kube)
         defaults = {name: child.default for name, child in schema.properties.items() if child.has_default}
         return MapType(
@@ -112,27 +113,23 @@ class _OpenApiBuilder:
         self._named: dict[str, Type] = {_QUANTITY: Type(scalar=Scalar.UNTYPED), _RAW_EXTENSION: UNTYPED_ATOMIC}
 
     def named(self, name: str) -> Type:
-        type_ = self._named.get(name)
-        if type_ is None:
-            type_ = self._named[name] = Type()  # registered first, since it may refer to itself
-            self._populate(type_, openapi_schema(name, self._kube))
-        return type_
+        return self._named.get(name) or self._build(openapi_schema(name, self._kube), name)
 
-    def _populate(self, type_: Type, schema: JsonObject) -> None:
+    def _build(self, schema: JsonObject, name: str = "") -> Type:
         kind = schema.get("type", "")
+        type_ = Type(None if kind in ("array", "object") else _scalar(kind, schema.get("format", "")))
+        if name:
+            self._named[name] = type_  # registered first, since it may refer to itself
         if kind in ("", "array"):
             type_.list = self._list(schema)
         if kind in ("", "object"):
             type_.map = self._map(schema)
-        if kind not in ("array", "object"):
-            type_.scalar = _scalar(kind, schema.get("format", "")).scalar
+        return type_
 
     def _type_of(self, schema: JsonObject) -> Type:
         name = _reference(schema)
         if not name:
-            type_ = Type()
-            self._populate(type_, schema)
-            return type_
+            return self._build(schema)
         type_ = self.named(name)
         map_type = schema.get("x-kubernetes-map-type")
         if map_type is None or type_.map is None:

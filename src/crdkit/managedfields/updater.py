@@ -6,7 +6,7 @@ This is the counterpart of the Updater in Kubernetes' structured-merge-diff libr
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Final, NamedTuple
+from typing import Final
 
 from crdkit.managedfields.conflicts import Conflicts
 from crdkit.managedfields.entries import ManagedFields, ManagerId, VersionedSet
@@ -19,6 +19,7 @@ from crdkit.managedfields.typed.reconcile import reconcile
 from crdkit.managedfields.typed.to_field_set import to_field_set
 from crdkit.managedfields.value import equals
 from crdkit.managedfields.versions import TypedObject, Versions
+from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 
@@ -32,14 +33,8 @@ _NEVER_OWNED: Final = sets.from_paths(
 _NO_ENTRY: Final = VersionedSet(EMPTY, "")
 
 
-class _Change(NamedTuple):
-    """The fields that a request wrote and removed, in one API version."""
-
-    written: FieldSet
-    removed: FieldSet
-
-
-class Updater(NamedTuple):
+@record
+class Updater:
     """Computes an object's new managedFields after a create, an update or a server-side apply.
 
     ``reset`` maps each API version to the fields that the write cannot change and so does not come to own, such as
@@ -52,8 +47,9 @@ class Updater(NamedTuple):
 
     def create(self, empty: TypedObject, new: JsonObject, manager: ManagerId, now: str) -> ManagedFields:
         """Return the managedFields of a new object: ``manager`` owns every field in which it differs from ``empty``."""
-        change = self._change(compare(empty.type, empty.value, new), empty.api_version)
-        return _drop_empty({manager: _updated_entry(_NO_ENTRY, change, empty.api_version, now)})
+        written = self._without_reset(compare(empty.type, empty.value, new).written, empty.api_version)
+        owned = sets.difference(written, _NEVER_OWNED)
+        return {manager: VersionedSet(owned, empty.api_version, now)} if owned else {}
 
     async def update(
         self, live: TypedObject, new: JsonObject, managed: ManagedFields, manager: ManagerId, now: str
@@ -78,44 +74,48 @@ class Updater(NamedTuple):
         Returns the new object, its managedFields, and the fields taken from other managers. The caller must reject
         the apply for those conflicts unless it is forced. Raises `ConversionFailed` or `InvalidListItem`.
         """
-        managed = await self._reconcile(live, managed)
-        last = managed.get(manager, _NO_ENTRY)
         specified = self._without_reset(to_field_set(live.type, config), live.api_version)
         owned = sets.difference(specified, _NEVER_OWNED)
+        managed = await self._reconcile(live, managed, owned)
+        last = managed.get(manager, _NO_ENTRY)
         managed[manager] = VersionedSet(specified, live.api_version)
 
         new = live.with_value(merge(live.type, live.value, config))
         if last.fields and not (last.api_version == live.api_version and sets.is_subset(last.fields, owned)):
             new = await Pruner(self.versions, self.kube).prune(new, managed, last)
         comparison = compare(live.type, live.value, new.value)
-        change = self._change(comparison, live.api_version)
-        conflicts = await self._take_from_others(live, new, change, managed, manager)
-
+        conflicts: Conflicts = {}
         if comparison.is_same and equals(live.value, new.value):
             new, now = live, last.time
-        owned = last.fields if owned == last.fields else sets.ordered(owned)
+        else:
+            change = self._change(comparison, live.api_version)
+            conflicts = await self._take_from_others(live, new, change, managed, manager)
+        owned = last.fields if owned == last.fields else owned  # kube-apiserver may have stored it in another order
         managed[manager] = VersionedSet(owned, live.api_version, now)
         return new.value, _drop_empty(managed), conflicts
 
-    async def _reconcile(self, live: TypedObject, managed: ManagedFields) -> ManagedFields:
+    async def _reconcile(self, live: TypedObject, managed: ManagedFields, current: FieldSet = EMPTY) -> ManagedFields:
         """Return an object's managedFields adjusted for schema changes since they were recorded.
 
         Entries for API versions that no longer exist are dropped. A manager that owned part of a map or list that
         has become atomic now owns all of it.
+        An entry whose fields equal ``current``, a set just derived from the schema of ``live``, needs no adjustment.
         """
         result: ManagedFields = {}
         by_version: dict[str, TypedObject | None] = {live.api_version: live}
         for manager, entry in managed.items():
-            api_version = entry.api_version
-            if api_version not in by_version:
-                by_version[api_version] = await live.convert(api_version, self.versions)
-            if converted := by_version[api_version]:
+            if entry.api_version not in by_version:
+                by_version[entry.api_version] = await live.convert(entry.api_version, self.versions)
+            converted = by_version[entry.api_version]
+            if converted is live and entry.fields == current:
+                result[manager] = entry
+            elif converted:
                 fields = reconcile(converted.type, entry.fields)
-                result[manager] = entry if fields is entry.fields else entry._replace(fields=fields)
+                result[manager] = entry if fields is entry.fields else entry.with_fields(fields)
         return result
 
     async def _take_from_others(
-        self, old: TypedObject, new: TypedObject, change: _Change, managed: ManagedFields, writer: ManagerId
+        self, old: TypedObject, new: TypedObject, change: Comparison, managed: ManagedFields, writer: ManagerId
     ) -> Conflicts:
         """Remove the changed fields from every field manager in ``managed`` except ``writer``, in place.
 
@@ -123,44 +123,42 @@ class Updater(NamedTuple):
         """
         by_version = {old.api_version: change}
         conflicts: Conflicts = {}
-        for manager, (fields, api_version, time) in managed.items():
+        for manager, entry in managed.items():
             if manager == writer:
                 continue
-            if api_version not in by_version:
-                by_version[api_version] = await self._change_in_version(old, new, api_version)
-            written, removed = by_version[api_version]
-            if taken := sets.intersection(fields, written):
+            if entry.api_version not in by_version:
+                by_version[entry.api_version] = await self._change_in_version(old, new, entry.api_version)
+            change = by_version[entry.api_version]
+            if taken := sets.intersection(entry.fields, change.written):
                 conflicts[manager] = taken
-            if taken or removed:
-                managed[manager] = VersionedSet(sets.difference(fields, sets.union(taken, removed)), api_version, time)
+            if lost := sets.union(taken, change.removed):
+                managed[manager] = entry.with_fields(sets.difference(entry.fields, lost))
         return conflicts
 
-    async def _change_in_version(self, old: TypedObject, new: TypedObject, api_version: str) -> _Change:
+    async def _change_in_version(self, old: TypedObject, new: TypedObject, api_version: str) -> Comparison:
         before = await old.convert(api_version, self.versions, "failed to convert old object: ")
         after = await new.convert(api_version, self.versions, "failed to convert new object: ")
         assert before is not None  # _reconcile has dropped the obsolete versions
         assert after is not None
         return self._change(compare(before.type, before.value, after.value), api_version)
 
-    def _change(self, comparison: Comparison, api_version: str) -> _Change:
+    def _change(self, comparison: Comparison, api_version: str) -> Comparison:
         removed = comparison.removed and self._without_reset(comparison.removed, api_version)
-        return _Change(self._without_reset(comparison.written, api_version), removed)
+        return Comparison(self._without_reset(comparison.written, api_version), removed)
 
     def _without_reset(self, fields: FieldSet, api_version: str) -> FieldSet:
         return sets.difference(fields, self.reset.get(api_version, EMPTY), recursive=True)
 
 
-def _updated_entry(entry: VersionedSet, change: _Change, api_version: str, now: str) -> VersionedSet:
+def _updated_entry(entry: VersionedSet, change: Comparison, api_version: str, now: str) -> VersionedSet:
     """Return a manager's Update entry in managedFields, with the fields that it just wrote added.
 
     Fields that it removed are dropped. The entry's time is set to ``now`` only if it wrote a field.
     """
-    kept = sets.difference(entry.fields, change.removed)
-    if kept:
+    kept, written = sets.difference(entry.fields, change.removed), sets.difference(change.written, _NEVER_OWNED)
+    if written is not change.written:
         kept = sets.difference(kept, sets.intersection(change.written, _NEVER_OWNED))
-    if written := sets.difference(change.written, _NEVER_OWNED):
-        return VersionedSet(sets.ordered(sets.union(kept, written), entry.fields), api_version, now)
-    return entry._replace(fields=kept)
+    return VersionedSet(sets.union(kept, written), api_version, now) if written else entry.with_fields(kept)
 
 
 def _drop_empty(managed: ManagedFields) -> ManagedFields:

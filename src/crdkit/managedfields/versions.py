@@ -6,10 +6,11 @@ version.
 
 from __future__ import annotations
 
-from typing import NamedTuple, Protocol
+from typing import Protocol
 
 from crdkit.managedfields.typed.schema import Type
 from crdkit.managedfields.typed.validate import ValidationErrors, validate
+from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 
 
@@ -27,7 +28,8 @@ class Versions(Protocol):
         """Return a copy of ``obj`` in ``api_version``, or None if that version is gone. Raises `ConversionFailed`."""
 
 
-class TypedObject(NamedTuple):
+@record
+class TypedObject:
     """An object together with its API version and the server-side apply schema that it conforms to."""
 
     value: JsonObject

@@ -29,7 +29,10 @@ def fingerprint(value: Json) -> bytes | None:
 
 def same_fingerprint(left: Json, right: Json) -> bool:
     """Return whether two values encode to the same key-sorted JSON, which is much faster than walking them."""
-    return (encoded := fingerprint(left)) is not None and encoded == fingerprint(right)
+    try:
+        return orjson.dumps(left, option=orjson.OPT_SORT_KEYS) == orjson.dumps(right, option=orjson.OPT_SORT_KEYS)
+    except orjson.JSONEncodeError:
+        return False
 
 
 def deep_equal(left: Json, right: Json) -> bool:

@@ -77,9 +77,9 @@ def reset_metadata(new: JsonObject, old: JsonObject) -> None:
 def set_managed_fields(obj: JsonObject, entries: list[JsonObject] | None) -> None:
     """Set an object's managedFields, or remove the field if there are no entries."""
     if entries:
-        obj["metadata"]["managedFields"] = entries
+        metadata_of(obj)["managedFields"] = entries
     else:
-        obj["metadata"].pop("managedFields", None)
+        metadata_of(obj).pop("managedFields", None)
 
 
 def generate_name(prefix: str) -> str:

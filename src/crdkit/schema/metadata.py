@@ -14,6 +14,7 @@ from crdkit.scheme.decoding import decode
 from crdkit.scheme.types import OBJECT_META
 
 _Predicate: TypeAlias = Callable[[Json], bool]
+_STRING_FIELDS: Final = frozenset(("name", "namespace", "generateName", "uid", "resourceVersion"))
 _STRING_TYPE: Final = frozenset((str,))
 _UNSET_CREATION_TIME: Final = {"creationTimestamp": None}
 """Go clients send this with every new object."""
@@ -34,12 +35,12 @@ def decode_metadata(metadata: Json, kube: KubeVersion, *, drop_invalid: bool = F
     """
     if type(metadata) is not dict:
         return _decode(metadata, kube)
-    canonical, pending = {}, {}
+    canonical, pending = metadata.copy(), {}
     for name, value in metadata.items():
-        if _CANONICAL.get(name, _never)(value):
-            canonical[name] = value
-        else:
-            pending[name] = value
+        if name in _STRING_FIELDS and type(value) is str and value:
+            continue
+        if name not in _CANONICAL or not _CANONICAL[name](value):
+            pending[name] = canonical.pop(name)
     if not pending or pending == _UNSET_CREATION_TIME:
         return Metadata(canonical if pending else metadata, [])
     if drop_invalid:
@@ -71,10 +72,6 @@ def _is_decodable(metadata: JsonObject, kube: KubeVersion) -> bool:
     except DecodeError:
         return False
     return True
-
-
-def _never(_: Json) -> bool:
-    return False
 
 
 def _is_string(value: Json) -> bool:
@@ -113,7 +110,10 @@ def _has_field_types(value: Json, types: Mapping[str, type]) -> bool:
     """Return whether a value is an object whose fields all have the given types and are not empty strings."""
     if type(value) is not dict:
         return False
-    return list(map(type, value.values())) == list(map(types.get, value)) and "" not in value.values()
+    for name, member in value.items():  # noqa: SIM110 (a generator takes twice as long)
+        if type(member) is not types.get(name) or member == "":
+            return False
+    return True
 
 
 _OWNER_IDENTITY: Final = frozenset(("apiVersion", "kind", "name", "uid"))
@@ -126,7 +126,6 @@ _MANAGED_FIELDS_ENTRY: Final[dict[str, type]] = {
     "fieldsV1": dict,
 }
 _CANONICAL: Final[dict[str, _Predicate]] = {
-    **dict.fromkeys(("name", "namespace", "generateName", "uid", "resourceVersion"), _is_string),
     "generation": lambda value: type(value) is int and 0 < value < 1 << 63,
     "creationTimestamp": _is_time,
     "deletionTimestamp": _is_time,

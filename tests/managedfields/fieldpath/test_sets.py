@@ -35,9 +35,9 @@ def test_set_contains_its_paths(paths: Any) -> None:
 
 @given(PATH_SETS)
 def test_encoding_round_trips(paths: Any) -> None:
-    written = json.encode(sets.ordered(to_set(paths)))
+    written = json.encode(to_set(paths))
     assert to_paths(sets.decode(json.decode(written))) == paths
-    assert json.encode(sets.ordered(sets.decode(json.decode(written)))) == written
+    assert json.encode(sets.decode(json.decode(written))) == written
 
 
 @given(PATH_SETS, PATH_SETS)

@@ -76,13 +76,16 @@ def _normalize_json(container: Any, depth: int) -> bool:
     Returns False if it has such long keys or deep nesting that the YAML parser might reject it. The caller must then
     run that parser.
     """
-    is_map = type(container) is dict
-    if depth > _SAFE_DEPTH or (is_map and container and max(map(len, container)) > _SAFE_KEY_LENGTH):
+    if depth > _SAFE_DEPTH:
         return False
+    is_map = type(container) is dict
     for key, child in container.items() if is_map else enumerate(container):
-        if type(child) is float:
+        if is_map and len(key) > _SAFE_KEY_LENGTH:
+            return False
+        kind = type(child)
+        if kind is float:
             container[key] = _json_number(child)
-        elif type(child) in (dict, list) and not _normalize_json(child, depth + 1):
+        elif (kind is dict or kind is list) and not _normalize_json(child, depth + 1):
             return False
     return True
 

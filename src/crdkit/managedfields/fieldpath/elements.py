@@ -21,6 +21,7 @@ Element: TypeAlias = str
 
 _FIELD, _KEY, _VALUE, _INDEX = _PREFIXES = "f:", "k:", "v:", "i:"
 _LONG_ESCAPES: Final = {r"\b": r"\u0008", r"\f": r"\u000c"}
+_needs_no_escapes: Final = re.compile(r"[-\w./]*", re.ASCII).fullmatch
 _ESCAPE: Final = re.compile(r"\\.")
 
 
@@ -38,16 +39,19 @@ def keyed(keys: Iterable[tuple[str, Json]]) -> Element:
 
     ``keys`` has the item's key fields as ``(name, value)`` pairs, sorted by name.
     """
-    return "k:{" + ",".join([f"{_encode_string(name)}:{_encode(key)}" for name, key in keys]) + "}"
+    members = ""
+    for name, key in keys:
+        members += f",{_encode_string(name)}:{_encode(key)}"
+    return f"k:{{{members[1:]}}}"
 
 
 def _encode(item: Json) -> str:
     if type(item) is str:
-        return _encode_string(item)
+        return f'"{item}"' if _needs_no_escapes(item) else _encode_string(item)
     if type(item) is float:
         # Negative zero is the same item as zero. Unlike in encoding/json, an exponent has two digits: 1e-07.
         return fmt.format_float(item, low=-6, high=21) if item else "0"
-    return fmt.to_json(item)
+    return str(item) if type(item) is int else fmt.to_json(item)
 
 
 @cache_short_strings

@@ -2,6 +2,7 @@
 
 A path is a member if its node is empty or has the key ``"."``. For example, ``{"f:spec": {".": {}, "f:size": {}}}``
 contains ``.spec`` and ``.spec.size``. Sets are never modified, so results share nodes with the operands.
+The keys of every node are sorted, so a set can be serialized as it is.
 """
 
 from __future__ import annotations
@@ -50,6 +51,11 @@ def make_node(children: FieldSet, *, member: bool) -> FieldSet | None:
     return {SELF: LEAF, **children} if member else children
 
 
+def sorted_node(node: FieldSet) -> FieldSet:
+    """Return a node with its own keys sorted. Its children are not visited."""
+    return dict(sorted(node.items())) if len(node) > 1 else node
+
+
 def _children(node: FieldSet) -> FieldSet:
     return {element: child for element, child in node.items() if element != SELF} if SELF in node else node
 
@@ -63,13 +69,14 @@ def union(left: FieldSet, right: FieldSet) -> FieldSet:
     changed: FieldSet = {}
     for element, node in right.items():
         existing = left.get(element)
-        merged = node if existing is None else _union_nodes(existing, node)
+        merged = node if existing is None else union_nodes(existing, node)
         if merged is not existing:
             changed[element] = merged
-    return left | changed if changed else left
+    return sorted_node(left | changed) if changed else left
 
 
-def _union_nodes(left: FieldSet, right: FieldSet) -> FieldSet:
+def union_nodes(left: FieldSet, right: FieldSet) -> FieldSet:
+    """Merge two nodes below the root of a set, where an empty node is a member instead of an empty set."""
     merged = union(left, right)
     return merged if (left and right) or is_member(merged) else {SELF: LEAF, **merged}
 
@@ -77,9 +84,9 @@ def _union_nodes(left: FieldSet, right: FieldSet) -> FieldSet:
 def intersection(left: FieldSet, right: FieldSet) -> FieldSet:
     """Return the paths in both sets."""
     common: FieldSet = {}
-    for element in left.keys() & right.keys():
-        if element != SELF:
-            first, second = left[element], right[element]
+    for element, first in left.items():
+        if element in right and element != SELF:
+            second = right[element]
             node = make_node(intersection(first, second), member=is_member(first) and is_member(second))
             if node is not None:
                 common[element] = node
@@ -94,9 +101,10 @@ def difference(left: FieldSet, right: FieldSet, *, recursive: bool = False) -> F
     if not left or not right:
         return left
     result = left
-    for element in left.keys() & right.keys():
-        node = left[element]
-        remaining = node if element == SELF else _subtract_node(node, right[element], recursive)
+    for element, node in left.items():
+        if element not in right or element == SELF:
+            continue
+        remaining = _subtract_node(node, right[element], recursive)
         if remaining is node:
             continue
         if result is left:
@@ -109,10 +117,8 @@ def difference(left: FieldSet, right: FieldSet, *, recursive: bool = False) -> F
 
 
 def _subtract_node(node: FieldSet, other: FieldSet, recursive: bool) -> FieldSet | None:
-    if not node and not other:
-        return None
     if is_member(other):
-        return None if recursive else _children(difference(node, other)) or None
+        return None if recursive or not node else _children(difference(node, other)) or None
     remaining = difference(node, other, recursive=recursive)
     return node if remaining is node else make_node(_children(remaining), member=SELF in node)
 
@@ -147,20 +153,6 @@ def format_path(path: Path) -> str:
     return "".join(map(elements.format_element, path))
 
 
-def ordered(fields: FieldSet, previous: FieldSet = EMPTY) -> FieldSet:
-    """Return a FieldsV1 tree with the keys of every node sorted, as they must be in managedFields.
-
-    ``previous`` is an earlier, sorted version of the tree. Subtrees shared with it are not sorted again.
-    """
-    if fields is previous:
-        return fields
-    result: FieldSet = {}
-    for element in sorted(fields):
-        node = fields[element]
-        result[element] = node and ordered(node, previous.get(element, EMPTY))
-    return result
-
-
 def decode(fields: Json) -> FieldSet:
     """Validate and normalize the ``fieldsV1`` of a managedFields entry from a client. Raises `InvalidElement`.
 
@@ -177,10 +169,10 @@ def _decode_node(fields: Json) -> FieldSet:
         if key != SELF and (element := elements.canonical(key)):
             spellings.setdefault(element, []).append(_decode_node(child))
     children = {element: _union_all(nodes) for element, nodes in spellings.items()}
-    return make_node(children, member=SELF in (fields or ())) or LEAF
+    return make_node(sorted_node(children), member=SELF in (fields or ())) or LEAF
 
 
 def _union_all(nodes: list[FieldSet]) -> FieldSet:
     """Return the union of FieldsV1 subtrees. Each half is merged first, since one by one would take quadratic time."""
     middle = len(nodes) // 2
-    return _union_nodes(_union_all(nodes[:middle]), _union_all(nodes[middle:])) if middle else nodes[0]
+    return union_nodes(_union_all(nodes[:middle]), _union_all(nodes[middle:])) if middle else nodes[0]

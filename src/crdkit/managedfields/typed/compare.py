@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, TypeAlias
 
 from crdkit.managedfields.fieldpath import sets
 from crdkit.managedfields.fieldpath.elements import Element
@@ -10,37 +10,33 @@ from crdkit.managedfields.fieldpath.sets import LEAF, SELF, FieldSet
 from crdkit.managedfields.typed.list_items import item_element
 from crdkit.managedfields.typed.schema import UNTYPED_ATOMIC, Atom, ListType, MapType, Type
 from crdkit.managedfields.value import equals
+from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import same_fingerprint
 
-_Nodes: TypeAlias = tuple[FieldSet | None, ...]
-"""The node of one element in the removed, modified and added sets; None where a set does not have it."""
-_UNCHANGED: Final = (None, None, None)
-_MODIFIED: Final = (None, LEAF, None)
+_Nodes: TypeAlias = tuple[FieldSet | None, FieldSet | None]
+"""The node of one element in the written set and in the removed set; None where a set does not have it."""
+_UNCHANGED: Final = (None, None)
+_MODIFIED: Final = (LEAF, None)
 
 
-class Comparison(NamedTuple):
-    """The fields that were removed, modified and added between two versions of an object, each as a FieldsV1 tree."""
+@record
+class Comparison:
+    """The fields written (added or modified) and removed between two versions of an object, as FieldsV1 trees."""
 
+    written: FieldSet
     removed: FieldSet
-    modified: FieldSet
-    added: FieldSet
 
     @property
     def is_same(self) -> bool:
         """Whether no field differs. The items of lists with list type ``map`` or ``set`` may still differ in order."""
-        return not any(self)
-
-    @property
-    def written(self) -> FieldSet:
-        """The modified and the added fields."""
-        return sets.union(self.modified, self.added)
+        return not (self.written or self.removed)
 
 
 def compare(type_: Type, old: Json, new: Json) -> Comparison:
     """Return the fields removed, modified and added from ``old`` to ``new``. Both must match the schema ``type_``."""
-    removed, modified, added = _compare(type_, old, new)
-    return Comparison(removed or {}, modified or {}, added or {})
+    written, removed = _compare(type_, old, new)
+    return Comparison(written or {}, removed or {})
 
 
 def _compare(type_: Type, old: Json, new: Json) -> _Nodes:
@@ -53,8 +49,14 @@ def _compare(type_: Type, old: Json, new: Json) -> _Nodes:
     if old_atom is new_atom:
         return nodes
     # A map that became a scalar, say, has both lost its fields and been modified.
-    pairs = zip(nodes, _compare_as(new_atom, old, new), strict=True)
-    return tuple(second if first is None else first for first, second in pairs)
+    written, removed = map(_merge_nodes, nodes, _compare_as(new_atom, old, new))
+    return written, removed
+
+
+def _merge_nodes(first: FieldSet | None, second: FieldSet | None) -> FieldSet | None:
+    if first is None:
+        return second
+    return first if second is None else sets.union_nodes(first, second)
 
 
 def _compare_as(atom: Atom, old: Json, new: Json) -> _Nodes:
@@ -75,43 +77,35 @@ def _compare_as(atom: Atom, old: Json, new: Json) -> _Nodes:
 
 
 def _compare_maps(map_: MapType, old: JsonObject, new: JsonObject) -> _Nodes:
-    changes: dict[Element, _Nodes] = {}
+    written: FieldSet = {}
+    removed: FieldSet = {}
     fields, undeclared = map_.fields, map_.values or UNTYPED_ATOMIC
     for name, value in new.items():
         if name not in old:
-            changes["f:" + name] = None, None, _all_fields(fields.get(name, undeclared), value)
-        elif type(value) is not str or value != old[name]:
-            nodes = _compare(fields.get(name, undeclared), old[name], value)
-            if nodes is not _UNCHANGED:
-                changes["f:" + name] = nodes
-    for name in old.keys() - new.keys():
-        changes["f:" + name] = _all_fields(fields.get(name, undeclared), old[name]), None, None
-    return _parent_nodes(changes)
+            written["f:" + name] = LEAF if type(value) is str else _all_fields(fields.get(name, undeclared), value)
+        elif value is not old[name] and (type(value) is not str or value != old[name]):
+            written_node, removed_node = _compare(fields.get(name, undeclared), old[name], value)
+            if written_node is not None:
+                written["f:" + name] = written_node
+            if removed_node is not None:
+                removed["f:" + name] = removed_node
+    for name, value in old.items():
+        if name not in new:
+            removed["f:" + name] = _all_fields(fields.get(name, undeclared), value)
+    return sets.sorted_node(written) if written else None, sets.sorted_node(removed) if removed else None
 
 
 def _compare_lists(list_: ListType, old: list[Json], new: list[Json]) -> _Nodes:
+    written: FieldSet = {}
+    removed: FieldSet = {}
     before, after = _group_items(list_, old), _group_items(list_, new)
-    return _parent_nodes(
-        {key: _compare_items(list_.items, before.get(key, []), after.get(key, [])) for key in before | after}
-    )
-
-
-def _parent_nodes(changes: dict[Element, _Nodes]) -> _Nodes:
-    """Combine the changes to the children of a map or list into its own ``(removed, modified, added)`` field sets.
-
-    ``changes`` has such a triple for each child, by FieldsV1 key. In a triple, None means no fields.
-    """
-    if not changes:
-        return _UNCHANGED
-    removed, modified, added = {}, {}, {}
-    for element, (removed_node, modified_node, added_node) in changes.items():
+    for element in sorted(before | after):
+        written_node, removed_node = _compare_items(list_.items, before.get(element, []), after.get(element, []))
+        if written_node is not None:
+            written[element] = written_node
         if removed_node is not None:
             removed[element] = removed_node
-        if modified_node is not None:
-            modified[element] = modified_node
-        if added_node is not None:
-            added[element] = added_node
-    return removed or None, modified or None, added or None
+    return written or None, removed or None
 
 
 def _group_items(list_: ListType, items: list[Json]) -> dict[Element, list[Json]]:
@@ -130,7 +124,7 @@ def _compare_items(type_: Type, old: list[Json], new: list[Json]) -> _Nodes:
         return _compare(type_, old[0], new[0])
     if len(old) > 1 and len(new) > 1:
         return _UNCHANGED if equals(old, new) else _MODIFIED
-    return _item_fields(type_, old), None, _item_fields(type_, new)
+    return _item_fields(type_, new), _item_fields(type_, old)
 
 
 def _item_fields(type_: Type, items: list[Json]) -> FieldSet | None:
@@ -141,12 +135,16 @@ def _item_fields(type_: Type, items: list[Json]) -> FieldSet | None:
 
 def _all_fields(type_: Type, value: Json) -> FieldSet:
     """Return the field set that contains an added or removed value and everything inside that value."""
-    node: FieldSet = {SELF: LEAF}
-    if type(value) is dict and (map_ := type_.map) and not map_.atomic:
-        fields, undeclared = map_.fields, map_.values or UNTYPED_ATOMIC
-        for name, child in value.items():
+    if value and type(value) is dict and (map_ := type_.map) and not map_.atomic:
+        node, fields, undeclared = {SELF: LEAF}, map_.fields, map_.values or UNTYPED_ATOMIC
+        for name in sorted(value):
+            child = value[name]
             node["f:" + name] = LEAF if type(child) is str else _all_fields(fields.get(name, undeclared), child)
-    elif type(value) is list and (list_ := type_.list) and not list_.atomic:
-        for element, items in _group_items(list_, value).items():
-            node[element] = _item_fields(list_.items, items)
-    return node if len(node) > 1 else LEAF
+        return node
+    if value and type(value) is list and (list_ := type_.list) and not list_.atomic:
+        node = {}
+        for item in value:
+            element = item_element(list_, item)
+            node[element] = LEAF if element in node else _all_fields(list_.items, item)
+        return {SELF: LEAF, **sets.sorted_node(node)}
+    return LEAF

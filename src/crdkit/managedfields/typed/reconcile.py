@@ -13,15 +13,21 @@ def reconcile(type_: Type, fields: FieldSet) -> FieldSet:
     no adjustment. Returns ``fields`` itself if nothing changes.
     """
     changed: FieldSet = {}
-    map_, items = type_.map, type_.list.items if type_.list else None
+    map_, list_ = type_.map, type_.list
     for element, node in fields.items():
-        child = node and (map_.fields.get(element[2:], map_.values) if map_ else items)
-        if child and (child.is_atomic or any(node.values())) and not _is_schemaless(child):
-            reconciled = LEAF if child.is_atomic else reconcile(child, node)
-            if reconciled is not node:
-                changed[element] = reconciled
+        if not node:
+            continue
+        child = map_.fields.get(element[2:], map_.values) if map_ else list_ and list_.items
+        if child is None:
+            continue
+        if child.map:
+            if child.map.values is DEDUCED and not child.map.fields:  # no schema
+                continue
+            is_atomic = child.map.atomic
+        else:
+            is_atomic = child.scalar is None and child.list is not None and child.list.atomic
+        if is_atomic:
+            changed[element] = LEAF
+        elif any(node.values()) and (reconciled := reconcile(child, node)) is not node:
+            changed[element] = reconciled
     return fields | changed if changed else fields
-
-
-def _is_schemaless(type_: Type) -> bool:
-    return type_.map is not None and type_.map.values is DEDUCED and not type_.map.fields

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import enum
 from dataclasses import dataclass, field
-from functools import cached_property
 from typing import Final, TypeAlias
 
 from crdkit.meta.types import Json
@@ -54,7 +53,7 @@ class ListType:
 Atom: TypeAlias = MapType | ListType | Scalar
 
 
-@dataclass(eq=False)
+@dataclass(slots=True, eq=False)
 class Type:
     """The server-side apply schema of a value: a scalar, a list, a map or, for untyped fields, any of the three.
 
@@ -64,6 +63,11 @@ class Type:
     scalar: Scalar | None = None
     list: ListType | None = None
     map: MapType | None = None
+    scalar_classes: tuple[type, ...] = field(init=False)
+    """The Python classes of the scalars that this type allows."""
+
+    def __post_init__(self) -> None:
+        self.scalar_classes = self.scalar.value if self.scalar else ()
 
     def atom(self, value: Json) -> Atom:
         """Return this type's map, list or scalar definition, whichever matches the JSON type of the value.
@@ -75,18 +79,6 @@ class Type:
         atom = fitting or self.map or self.scalar or self.list
         assert atom is not None
         return atom
-
-    @cached_property
-    def scalar_classes(self) -> tuple[type, ...]:
-        """The Python classes of the scalars that this type allows."""
-        return self.scalar.value if self.scalar else ()
-
-    @cached_property
-    def is_atomic(self) -> bool:
-        """Whether this is an atomic map or an atomic list."""
-        if self.map is not None:
-            return self.map.atomic
-        return self.scalar is None and self.list is not None and self.list.atomic
 
 
 UNTYPED_ATOMIC: Final = Type(scalar=Scalar.UNTYPED)

@@ -28,17 +28,20 @@ def to_field_set(type_: Type, value: Json) -> FieldSet:
 
 def _map_fields(map_: MapType, value: JsonObject) -> FieldSet:
     fields: FieldSet = {}
-    for name, child in value.items():
-        if type(child) not in (dict, list) or child == {}:
+    for name in sorted(value):
+        child = value[name]
+        if type(child) is not list and (type(child) is not dict or not child):
             fields["f:" + name] = LEAF
         elif type_ := map_.fields.get(name, map_.values):
-            atom = type_.atom(child)
-            if isinstance(atom, Scalar) or atom.atomic:
+            atom = type_.map if type(child) is dict else type_.list
+            if atom is None or atom.atomic:
                 fields["f:" + name] = LEAF
                 continue
-            children = _map_fields(atom, child) if isinstance(atom, MapType) else _list_fields(atom, child)
-            if (node := sets.make_node(children, member=name not in map_.fields)) is not None:
-                fields["f:" + name] = node
+            children = _map_fields(atom, value[name]) if isinstance(atom, MapType) else _list_fields(atom, value[name])
+            if name not in map_.fields:
+                fields["f:" + name] = sets.make_node(children, member=True)
+            elif children:
+                fields["f:" + name] = children
     return fields
 
 
@@ -51,4 +54,4 @@ def _list_fields(list_: ListType, value: list[Json]) -> FieldSet:
     for item in value:
         element = _NULL_ITEM if item is None else item_element(list_, item)
         fields[element] = LEAF if element in fields else sets.make_node(to_field_set(list_.items, item), member=True)
-    return fields
+    return sets.sorted_node(fields)

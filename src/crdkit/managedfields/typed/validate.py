@@ -12,7 +12,7 @@ from crdkit.managedfields.fieldpath import elements
 from crdkit.managedfields.typed.list_items import InvalidListItem, item_element, item_keys
 from crdkit.managedfields.typed.schema import Atom, ListType, MapType, Scalar, Type
 from crdkit.managedfields.value import NonJsonValue
-from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.types import Json
 
 
 class Mismatch(NamedTuple):
@@ -46,25 +46,18 @@ def find_errors(type_: Type, value: Json, duplicates: bool) -> list[Mismatch]:
 
     ``duplicates`` allows several items of a list to have the same key.
     """
-    kind = type(value)
-    if kind is dict and type_.map:
-        return _map_errors(type_.map, value, duplicates)
-    if kind is list and type_.list:
-        return _list_errors(type_.list, value, duplicates)
-    if value is None or kind in type_.scalar_classes:
-        return []
-    return [Mismatch("", _type_error(type_.atom(None), value))]
-
-
-def _map_errors(map_: MapType, value: JsonObject, duplicates: bool) -> list[Mismatch]:
     errors: list[Mismatch] = []
-    fields, undeclared = map_.fields, map_.values
-    for name, child in value.items():
-        type_ = fields.get(name, undeclared)
-        if type_ is None:
-            return [*errors, Mismatch(f".{name}", "field not declared in schema")]
-        if type(child) not in type_.scalar_classes and (nested := find_errors(type_, child, duplicates)):
-            errors += _with_prefix(f".{name}", nested)
+    if type(value) is dict and (map_ := type_.map):
+        for name, child in value.items():
+            child_type = map_.fields.get(name, map_.values)
+            if child_type is None:
+                return [*errors, Mismatch(f".{name}", "field not declared in schema")]
+            if type(child) not in child_type.scalar_classes and (nested := find_errors(child_type, child, duplicates)):
+                errors += _with_prefix(f".{name}", nested)
+    elif type(value) is list and type_.list:
+        return _list_errors(type_.list, value, duplicates)
+    elif value is not None and type(value) not in type_.scalar_classes:
+        return [Mismatch("", _type_error(type_.atom(None), value))]
     return errors
 
 

@@ -35,13 +35,11 @@ def check_create(
 
     ``name_check`` is the kind's rule for names: a function that returns error messages for an invalid one.
     """
-    field_errors = list(_check_name(metadata, path, name_check))
-    field_errors += _check_namespace(metadata.get("namespace") or "", path / "namespace", namespaced=namespaced)
-    field_errors += _check_not_negative(metadata.get("generation") or 0, path)
-    field_errors += _check_common(metadata, path, kube)
+    field_errors = [*_check_identity(metadata, path, name_check, namespaced), *_check_common(metadata, path, kube)]
     if finalizers := metadata.get("finalizers"):
         field_errors += check_finalizers(finalizers, path / "finalizers", kube)
-    field_errors += managers.check_managed_fields(metadata.get("managedFields") or [], path / "managedFields", kube)
+    if managed_fields := metadata.get("managedFields"):
+        field_errors += managers.check_managed_fields(managed_fields, path / "managedFields", kube)
     return field_errors
 
 
@@ -61,13 +59,14 @@ def check_transition(new: JsonObject, old: JsonObject, path: FieldPath) -> list[
     finalizer during deletion.
     """
     field_errors: list[FieldError] = []
-    if old.get("deletionTimestamp"):
-        field_errors += check_no_new_finalizers(
-            new.get("finalizers") or [], old.get("finalizers") or [], path / "finalizers"
-        )
+    if old.get("deletionTimestamp") and (finalizers := new.get("finalizers")):
+        field_errors += check_no_new_finalizers(finalizers, old.get("finalizers") or [], path / "finalizers")
     if not new.get("resourceVersion"):
         field_errors.append(errors.invalid(path / "resourceVersion", "", "must be specified for an update"))
-    field_errors += _check_generation(new, old, path)
+    if (generation := new.get("generation") or 0) < 0:
+        field_errors.append(_negative_generation(generation, path))
+    if generation < (old.get("generation") or 0):
+        field_errors.append(errors.invalid(path / "generation", generation, "must not be decremented"))
     for field in _IMMUTABLE:
         if new.get(field) != old.get(field):
             field_errors.append(errors.invalid(path / field, _immutable_value(new, field), "field is immutable"))
@@ -81,41 +80,34 @@ def _immutable_value(metadata: JsonObject, field: str) -> object:
     return "" if value is None and field in ("name", "namespace", "uid") else value
 
 
-def _check_name(metadata: JsonObject, path: FieldPath, name_check: NameCheck) -> Iterator[FieldError]:
-    prefix, name = metadata.get("generateName") or "", metadata.get("name") or ""
-    if prefix:
+def _check_identity(
+    metadata: JsonObject, path: FieldPath, name_check: NameCheck, namespaced: bool
+) -> Iterator[FieldError]:
+    """Yield the errors in generateName, name, namespace and generation."""
+    if prefix := metadata.get("generateName"):
         # A random suffix will follow, so a trailing dash is allowed.
         masked = prefix[:-1] + "a" if prefix.endswith("-") and len(prefix) > 1 else prefix
         for message in name_check(masked):
             yield errors.invalid(path / "generateName", prefix, message)
-    if not name:
-        yield errors.required(path / "name", "name or generateName is required")
-        return
-    for message in name_check(name):
-        yield errors.invalid(path / "name", name, message)
-
-
-def _check_namespace(namespace: str, path: FieldPath, *, namespaced: bool) -> Iterator[FieldError]:
-    if not namespaced:
-        if namespace:
-            yield errors.forbidden(path, "not allowed on this type")
-    elif not namespace:
-        yield errors.required(path)
+    if name := metadata.get("name"):
+        for message in name_check(name):
+            yield errors.invalid(path / "name", name, message)
     else:
+        yield errors.required(path / "name", "name or generateName is required")
+    namespace = metadata.get("namespace")
+    if namespace and namespaced:
         for message in names.dns1123_label(namespace):
-            yield errors.invalid(path, namespace, message)
+            yield errors.invalid(path / "namespace", namespace, message)
+    elif namespace:
+        yield errors.forbidden(path / "namespace", "not allowed on this type")
+    elif namespaced:
+        yield errors.required(path / "namespace")
+    if (generation := metadata.get("generation") or 0) < 0:
+        yield _negative_generation(generation, path)
 
 
-def _check_not_negative(generation: int, path: FieldPath) -> Iterator[FieldError]:
-    if generation < 0:
-        yield errors.invalid(path / "generation", generation, "must be greater than or equal to 0")
-
-
-def _check_generation(new: JsonObject, old: JsonObject, path: FieldPath) -> Iterator[FieldError]:
-    generation = new.get("generation") or 0
-    yield from _check_not_negative(generation, path)
-    if generation < (old.get("generation") or 0):
-        yield errors.invalid(path / "generation", generation, "must not be decremented")
+def _negative_generation(generation: int, path: FieldPath) -> FieldError:
+    return errors.invalid(path / "generation", generation, "must be greater than or equal to 0")
 
 
 def _check_common(metadata: JsonObject, path: FieldPath, kube: KubeVersion) -> list[FieldError]:
@@ -143,8 +135,7 @@ def check_annotations(annotations: dict[str, str], path: FieldPath, kube: KubeVe
     for key in annotations:
         for message in names.label_key(key.lower(), kube):
             yield errors.invalid(path, key, message)
-    strings = (*annotations, *annotations.values())
-    if sum(len(string.encode("utf-8", "surrogatepass")) for string in strings) > ANNOTATIONS_LIMIT:
+    if len("".join((*annotations, *annotations.values())).encode("utf-8", "surrogatepass")) > ANNOTATIONS_LIMIT:
         yield errors.too_long(path, ANNOTATIONS_LIMIT, kube)
 
 

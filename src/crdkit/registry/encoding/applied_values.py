@@ -34,8 +34,7 @@ class AppliedValues:
     ``applied`` holds the fields before decoding and ``normalized`` is the object after it.
     """
 
-    def __init__(self, applied: JsonObject | None = None, normalized: JsonObject | None = None) -> None:
-        applied, normalized = applied or {}, normalized or {}
+    def __init__(self, applied: JsonObject, normalized: JsonObject) -> None:
         metadata = applied.get("metadata") or {}
         self._has_self_link = "selfLink" in metadata
         self._metadata = _compare(metadata, normalized.get("metadata") or {}, _CLIENT_METADATA)
@@ -67,8 +66,11 @@ class AppliedValues:
 
 
 def _compare(applied: JsonObject, normalized: JsonObject, names: Iterable[str]) -> _Differences:
-    pairs = {name: (applied[name], normalized.get(name, _ABSENT)) for name in names if name in applied}
-    return {name: (before, after) for name, (before, after) in pairs.items() if before != after}
+    return {
+        name: (applied[name], after)
+        for name in names
+        if name in applied and applied[name] != (after := normalized.get(name, _ABSENT))
+    }
 
 
 def _restore(fields: JsonObject, differences: _Differences) -> JsonObject:
@@ -76,3 +78,6 @@ def _restore(fields: JsonObject, differences: _Differences) -> JsonObject:
         return fields
     restored = {name: before for name, (before, after) in differences.items() if fields.get(name, _ABSENT) == after}
     return fields | restored if restored else fields
+
+
+NO_APPLIED_VALUES: Final = AppliedValues({}, {})

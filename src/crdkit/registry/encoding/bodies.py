@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple
+from typing import Final
 
 from crdkit.gocompat import json
 from crdkit.gocompat.json_scanner import JsonError, NumberError
 from crdkit.gocompat.protobuf_wire import ProtobufError
+from crdkit.meta.records import record
 from crdkit.meta.status import StatusError, bad_request
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
@@ -21,7 +22,8 @@ _NO_TYPE_META: Final = "couldn't get version/kind; json parse error: "
 _SUMMARY_BYTES: Final = 30
 
 
-class Body(NamedTuple):
+@record
+class Body:
     """A parsed request body. ``duplicates`` are the strict decoding errors for repeated keys."""
 
     value: JsonObject
@@ -79,8 +81,8 @@ def type_meta(value: Json) -> tuple[str, str]:
     if type(value) is not dict:
         raise BodyError(_NO_TYPE_META + cannot_unmarshal(value, "value", TYPE_META))
     for field in ("apiVersion", "kind"):
-        if not isinstance(value.get(field), str | None):
-            raise BodyError(_NO_TYPE_META + cannot_unmarshal(value[field], f"struct field .{field}", "string"))
+        if (member := value.get(field)) is not None and not isinstance(member, str):
+            raise BodyError(_NO_TYPE_META + cannot_unmarshal(member, f"struct field .{field}", "string"))
     api_version = value.get("apiVersion") or ""
     if api_version.count("/") > 1:
         raise BodyError(f"unexpected GroupVersion string: {api_version}")

@@ -14,7 +14,7 @@ from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding import bodies
-from crdkit.registry.encoding.applied_values import AppliedValues
+from crdkit.registry.encoding.applied_values import NO_APPLIED_VALUES, AppliedValues
 from crdkit.registry.options import IGNORE, STRICT, WriteOptions
 from crdkit.registry.request import Request
 from crdkit.scheme.decode_errors import DecodeError, converter_message
@@ -60,7 +60,7 @@ class Codec(ABC):
         Returns the applied values that decoding dropped but that must still be stored, such as ``labels: {}``.
         """
         self.decode_object(obj)
-        return AppliedValues()
+        return NO_APPLIED_VALUES
 
     @cached_property
     def field_manager(self) -> FieldManager:

@@ -13,7 +13,7 @@ from crdkit.meta.values import deep_copy, deep_equal
 from crdkit.registry import field_management, metadata
 from crdkit.registry.context import WriteContext
 from crdkit.registry.encoding import bodies
-from crdkit.registry.encoding.applied_values import AppliedValues
+from crdkit.registry.encoding.applied_values import NO_APPLIED_VALUES, AppliedValues
 from crdkit.registry.encoding.codec import Codec, ObjectDecodeError, apply_field_validation
 from crdkit.registry.options import IGNORE
 from crdkit.registry.resource import Endpoint
@@ -68,11 +68,14 @@ def _decode(codec: Codec, merged: JsonObject, live: JsonObject | None) -> tuple[
     Returns the defaulted object, and the applied values that decoding dropped but that must still be stored, such as
     ``labels: {}``. As in kube-apiserver, defaulting is skipped if the apply changed only managedFields.
     """
-    if live is not None:
-        if deep_equal(without_managed_fields(merged), without_managed_fields(live)):
-            # The strategies and admission plugins of built-in kinds modify nested values in place.
-            return deep_copy(merged) if codec.type_name else merged, AppliedValues()
-        managed_fields = merged["metadata"].get("managedFields")
-        merged = deep_copy(without_managed_fields(merged))  # Defaulting must not modify the old object.
-        metadata.set_managed_fields(merged, managed_fields)
-    return merged, codec.decode_applied(merged)
+    if live is None:
+        return merged, codec.decode_applied(merged)
+    content = without_managed_fields(merged)
+    if deep_equal(content, without_managed_fields(live)):
+        # The strategies and admission plugins of built-in kinds modify nested values in place.
+        content, applied = deep_copy(content) if codec.type_name else content, NO_APPLIED_VALUES
+    else:
+        content = deep_copy(content)  # Defaulting must not modify the old object.
+        applied = codec.decode_applied(content)
+    metadata.set_managed_fields(content, merged["metadata"].get("managedFields"))
+    return content, applied

@@ -9,6 +9,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.gocompat import fmt, json
+from crdkit.managedfields.manager import without_managed_fields
 from crdkit.meta.status import StatusError, bad_request, failure, unknown
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy
@@ -43,7 +44,10 @@ class Patcher(ABC):
 
     @abstractmethod
     def apply(self, original: JsonObject) -> JsonObject:
-        """Return a patched copy of ``original``."""
+        """Return a patched copy of ``original``.
+
+        The copy may omit managedFields that the patch leaves alone, because the update then keeps the stored ones.
+        """
 
     @abstractmethod
     def error_value(self, original: JsonObject) -> str:
@@ -71,7 +75,7 @@ class _MergePatcher(Patcher):
 
     @override
     def apply(self, original: JsonObject) -> JsonObject:
-        return merge_patch.apply_patch(deep_copy(original), self._parse())
+        return merge_patch.apply_patch(deep_copy(without_managed_fields(original)), self._parse())
 
     @override
     def error_value(self, original: JsonObject) -> str:
@@ -95,6 +99,8 @@ class _JsonPatcher(Patcher):
     @override
     def apply(self, original: JsonObject) -> JsonObject:
         operations = self._parse()
+        if not any(map(_may_use_managed_fields, operations)):
+            original = without_managed_fields(original)
         patched = self._run(operations, original)
         if self._strict:
             duplicates = self.strict_errors
@@ -134,6 +140,11 @@ class _JsonPatcher(Patcher):
             raise StatusError(failure(422, "Invalid", message, {})) from error
 
 
+def _may_use_managed_fields(operation: JsonObject) -> bool:
+    """Return whether a JSON Patch operation might read ``metadata.managedFields`` or change a part of it."""
+    return operation.get("op") not in ("add", "remove", "replace") or "managedFields" in str(operation.get("path"))
+
+
 def _operation_type_errors(patch: Json) -> Iterator[str]:
     if not isinstance(patch, list | None):
         yield bodies.cannot_unmarshal(patch, "value", "[]handlers.jsonPatchOp")
@@ -149,9 +160,9 @@ def _operation_type_errors(patch: Json) -> Iterator[str]:
 
 def _unknown_members(operations: list[JsonObject]) -> Iterator[str]:
     for index, operation in enumerate(operations):
-        yield from (
-            f'unknown field "[{index}].{name}"' for name in operation if name not in (*_STRING_MEMBERS, "value")
-        )
+        for name in operation:
+            if name != "value" and name not in _STRING_MEMBERS:
+                yield f'unknown field "[{index}].{name}"'
 
 
 class _StrategicPatcher(Patcher):
