@@ -28,6 +28,8 @@ def encode_varint(number: int) -> bytes:
     """Encode an integer as a varint, using 64-bit two's complement if it is negative."""
     if 0 <= number < 0x80:
         return number.to_bytes()
+    if 0 <= number < 0x4000:
+        return bytes((number & 0x7F | 0x80, number >> 7))
     number &= _UINT64_MASK
     encoded = bytearray()
     while number >= 0x80:
@@ -46,22 +48,25 @@ def iter_fields(data: memoryview, message: str) -> Iterator[tuple[int, int, Payl
     offset, end = 0, len(data)
     while offset < end:
         start, tag = offset, data[offset]
-        tag, offset = (tag, offset + 1) if tag < 0x80 else _read_varint(data, offset)
-        number, wire_type = tag >> 3 if tag < 1 << 34 else to_int32(tag >> 3), tag & 7
-        if wire_type == GROUP_END:
-            raise ProtobufError(f"proto: {message}: wiretype end group for non-group")
-        if number <= 0:
-            raise ProtobufError(f"proto: {message}: illegal tag {number} (wire type {tag})")
+        offset += 1
+        if not 8 <= tag < 0x80:
+            tag, offset = _read_tag(data, start, message)
+        wire_type = tag & 7
         if wire_type == LENGTH:
-            start, offset = _read_span(data, offset)
-            yield number, wire_type, data[start:offset]
+            if offset < end and (size := data[offset]) < 0x80 and offset + size < end:
+                start, offset = offset + 1, offset + 1 + size
+            else:
+                start, offset = _read_span(data, offset)
+            yield tag >> 3, wire_type, data[start:offset]
         elif wire_type == VARINT:
             value, offset = _read_varint(data, offset)
-            yield number, wire_type, value
+            yield tag >> 3, wire_type, value
+        elif wire_type == GROUP_END:
+            raise ProtobufError(f"proto: {message}: wiretype end group for non-group")
         else:
             offset = _skip_field(data, start)
             if wire_type == FIXED_64:
-                yield number, wire_type, data[offset - 8 : offset]
+                yield tag >> 3, wire_type, data[offset - 8 : offset]
 
 
 def to_int64(number: int) -> int:
@@ -77,19 +82,27 @@ def to_int32(number: int) -> int:
 
 def _read_varint(data: memoryview, offset: int) -> tuple[int, int]:
     """Return a varint's value and the offset after it."""
-    end = len(data)
-    if offset < end and (first := data[offset]) < 0x80:
-        return first, offset + 1
-    value = 0
-    for shift in range(0, 64, 7):
-        if offset >= end:
-            raise ProtobufError(_TRUNCATED)
-        byte = data[offset]
-        offset += 1
-        value |= (byte & 0x7F) << shift
-        if byte < 0x80:
-            return value & _UINT64_MASK, offset
-    raise ProtobufError("proto: integer overflow")
+    try:
+        value, shift = data[offset], 7
+        while data[offset] >= 0x80:
+            if shift >= 64:
+                raise ProtobufError("proto: integer overflow")
+            offset += 1
+            value += (data[offset] - 1) << shift  # subtracting 1 clears the continuation bit of the previous byte
+            shift += 7
+    except IndexError:
+        raise ProtobufError(_TRUNCATED) from None
+    return value if shift < 64 else value & _UINT64_MASK, offset + 1
+
+
+def _read_tag(data: memoryview, offset: int, message: str) -> tuple[int, int]:
+    """Return a field's tag, with its field number truncated to 32 bits as in Go, and the offset after it."""
+    tag, offset = _read_varint(data, offset)
+    if 8 <= tag < 1 << 34:
+        return tag, offset
+    if (number := to_int32(tag >> 3)) <= 0 and tag & 7 != GROUP_END:
+        raise ProtobufError(f"proto: {message}: illegal tag {number} (wire type {tag})")
+    return number << 3 | tag & 7, offset
 
 
 def _read_span(data: memoryview, offset: int) -> tuple[int, int]:

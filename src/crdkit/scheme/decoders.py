@@ -6,7 +6,7 @@ import base64
 from collections.abc import Callable, Mapping
 from decimal import Decimal
 from functools import cached_property
-from typing import Final, NamedTuple
+from typing import Final, TypeAlias
 
 from typing_extensions import override
 
@@ -146,14 +146,11 @@ class MapDecoder(Decoder):
         return None if state.as_stored and not result else result
 
 
-class _FieldPlan(NamedTuple):
-    """Cached details for decoding one struct field, such as its output position and whether to drop it if empty."""
+_FieldPlan: TypeAlias = tuple[int, type | None, Callable[[Json, DecodeState], Json], FieldStep, bool]
+"""A struct field's output position, `Decoder.passthrough`, decode method, path step and whether it is dropped if empty.
 
-    position: int
-    passthrough: type | None
-    decoder: Decoder
-    step: FieldStep
-    omit_empty: bool
+A named tuple would take several times as long to unpack.
+"""
 
 
 class StructDecoder(Decoder):
@@ -185,11 +182,11 @@ class StructDecoder(Decoder):
             if plan is None:
                 state.add_unknown_field(name)
                 continue
-            position, passthrough, decoder, step, omit_empty = plan
+            position, passthrough, decode, step, omit_empty = plan
             decoded = item
             if type(item) is not passthrough and item is not None:
                 path.append(step)
-                decoded = decoder.decode(item, state)
+                decoded = decode(item, state)
                 path.pop()
             if decoded or (decoded is not None and (not omit_empty or (state.keep_empty and decoded in ([], {})))):
                 result[name] = decoded
@@ -197,7 +194,10 @@ class StructDecoder(Decoder):
         for name, zero in self._always_written:
             if name not in result:
                 result[name], ordered = zero(), False
-        return result if ordered else {name: result[name] for name in sorted(result, key=self._positions.__getitem__)}
+        return result if ordered else self._in_order(result)
+
+    def _in_order(self, struct: JsonObject) -> JsonObject:
+        return {name: struct[name] for name in sorted(struct, key=self._positions.__getitem__)}
 
     @override
     def zero(self) -> Json:
@@ -210,7 +210,7 @@ class StructDecoder(Decoder):
         decoder = self._resolve(field.type)
         step = FieldStep(self.go_name.rpartition(".")[2], name, field.embedded_in)
         omit_empty = not field.pointer and self._is_omitted_when_unset(field)
-        plan = self._plans[name] = _FieldPlan(self._positions[name], decoder.passthrough, decoder, step, omit_empty)
+        plan = self._plans[name] = self._positions[name], decoder.passthrough, decoder.decode, step, omit_empty
         return plan
 
     @cached_property

@@ -5,7 +5,7 @@ from __future__ import annotations
 import copy
 from collections.abc import Callable, Iterable, Mapping
 from functools import cache, partial
-from typing import Final, NamedTuple
+from typing import Final
 
 from typing_extensions import override
 
@@ -13,6 +13,7 @@ from crdkit.gocompat import rfc3339
 from crdkit.gocompat.lru import cache_short_strings
 from crdkit.gocompat.numeric import canonical
 from crdkit.meta import quantity
+from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
@@ -25,7 +26,8 @@ _SCHEMA: Final = "apiextensions.v1.JSONSchemaProps"
 _ZERO_TIMES: Final = ("0001-01-01T00:00:00Z", "0001-01-01T00:00:00.000000Z")
 
 
-class Decoded(NamedTuple):
+@record
+class Decoded:
     """The result of decoding JSON as a built-in type: the normalized value and its unknown or duplicate fields."""
 
     value: Json

@@ -62,7 +62,7 @@ def _merge_nodes(first: FieldSet | None, second: FieldSet | None) -> FieldSet | 
 def _compare_as(atom: Atom, old: Json, new: Json) -> _Nodes:
     """Compare two values as the map, list or scalar that the schema ``atom`` describes.
 
-    Returns FieldsV1 subtrees of the ``(removed, modified, added)`` fields, each None if there are none. Where a map
+    Returns FieldsV1 subtrees of the ``(written, removed)`` fields, each None if there are none. Where a map
     or list is expected, a value of another type counts as an empty one.
     """
     if isinstance(atom, MapType) and not atom.atomic:
@@ -116,7 +116,7 @@ def _group_items(list_: ListType, items: list[Json]) -> dict[Element, list[Json]
 
 
 def _compare_items(type_: Type, old: list[Json], new: list[Json]) -> _Nodes:
-    """Return the ``(removed, modified, added)`` fields between the old and new list items that have one key.
+    """Return the ``(written, removed)`` fields between the old and new list items that have one key.
 
     Each side normally has one item or none. Several items with the same key are treated as one atomic value.
     """

@@ -50,6 +50,8 @@ class LimitRanger(AdmissionPlugin):
         if old is not None and (old["metadata"].get("deletionTimestamp") or not can_resize):
             return []
         ranges = await list_objects(self.cluster, _LIMIT_RANGE, ctx.request.namespace)
+        if not ranges:
+            return []
         by_range = [obj["spec"]["limits"] or [] for obj in ranges]
         bounds = sum(len(limit[key]) for limits in by_range for limit in limits for key in limit if key != "type")
         if bounds * len(all_containers(new["spec"])) > _MAX_COMPARISONS:

@@ -6,10 +6,12 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.gocompat import json
+from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
 from crdkit.registry.admission import AdmissionPlugin
 from crdkit.registry.context import WriteContext
-from crdkit.resources.admission_plugins.common import get_object, list_objects, rejection
+from crdkit.resources.admission_plugins.common import get_object, rejection
 from crdkit.resources.builtin.fields import set_missing
 from crdkit.scheme.kinds import find_kind
 
@@ -57,5 +59,9 @@ class Priority(AdmissionPlugin):
 
     async def _default_class(self) -> JsonObject | None:
         """Return the PriorityClass with ``globalDefault``, or None. If there are several, the lowest value wins."""
-        defaults = [obj for obj in await list_objects(self.cluster, _PRIORITY_CLASS) if obj.get("globalDefault")]
+        defaults = [
+            obj
+            async for entry in time_sliced(self.cluster.cache.list(_PRIORITY_CLASS.prefix).entries)
+            if b"globalDefault" in entry.value and (obj := json.decode(entry.value)).get("globalDefault")
+        ]
         return min(defaults, key=lambda obj: obj["value"], default=None)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator, Mapping
+from functools import cached_property
 from typing import Final, NamedTuple
 
 from typing_extensions import override
@@ -160,7 +161,8 @@ class BuiltinStrategy(Strategy):
     def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         if old is None:
             if self.has_status and not self.keeps_status_on_create:
-                copy_field(new, normalize(self.kind.type_name, {}, kube=self.kube), "status")
+                new.pop("status", None)
+                new |= deep_copy(self._empty_status)
             if self.tracks_generation:
                 new["metadata"]["generation"] = 1
             self.prepare_for_create(new)
@@ -170,6 +172,12 @@ class BuiltinStrategy(Strategy):
         self.prepare_for_update(new, old)
         if self.tracks_generation and self.changes_generation(new, old):
             new["metadata"]["generation"] = old["metadata"].get("generation", 0) + 1
+
+    @cached_property
+    def _empty_status(self) -> JsonObject:
+        """An object with only the ``status`` field of the kind's zero value, if that has one."""
+        empty = normalize(self.kind.type_name, {}, kube=self.kube)
+        return {"status": empty["status"]} if "status" in empty else {}
 
     @override
     def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:

@@ -11,7 +11,7 @@ import struct
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable
 from functools import cached_property
-from typing import Final
+from typing import Final, TypeAlias
 
 from typing_extensions import override
 
@@ -31,6 +31,9 @@ from crdkit.meta.types import Json, JsonObject
 
 MAX_DEPTH: Final = 200
 """The limit on nested messages, which keeps decoding within the interpreter's recursion limit."""
+_SHORT_LENGTHS: Final = [encode_varint(size) for size in range(0x80)]
+
+Encoder: TypeAlias = Callable[[Json], bytes]
 
 
 class Codec(ABC):
@@ -49,6 +52,16 @@ class Codec(ABC):
         If a message field occurs twice, protobuf merges the two: ``previous`` is the value decoded so far. ``depth``
         is the current nesting level, which is limited.
         """
+
+    def field_encoder(self, number: int) -> Encoder:
+        """Return a function that encodes a value as the field with this number, including its tag and length."""
+        tag, encode_payload = encode_varint(number << 3 | self.wire_type), self.encode
+
+        def encode(value: Json) -> bytes:
+            size = len(payload := encode_payload(value))
+            return tag + (_SHORT_LENGTHS[size] if size < 0x80 else encode_varint(size)) + payload
+
+        return encode if self.wire_type == LENGTH else lambda value: tag + encode_payload(value)
 
 
 class Scalar(Codec):
@@ -83,7 +96,8 @@ def _decode_json(payload: Payload) -> Json:
 class _String(Codec):
     @override
     def encode(self, value: Json) -> bytes:
-        return str.encode(value or "", "utf-8", "surrogatepass")
+        string: str = value or ""
+        return string.encode("utf-8", "surrogatepass")
 
     @override
     def decode(self, payload: Payload, previous: Json = None, depth: int = 0) -> Json:
@@ -112,13 +126,10 @@ class Field:
     def __init__(self, name: str, number: int, codec: Codec, *, always: bool = False, go_name: str = "") -> None:
         self.name, self.number, self.codec, self.always = name, number, codec, always
         self.go_name = go_name or name
-        self.wire_type = codec.wire_type
-        self._tag = encode_varint(number << 3 | codec.wire_type)
 
-    def encode(self, value: Json) -> bytes:
-        """Encode a JSON value as a complete protobuf field: the tag, the length if needed, and the content."""
-        payload = self.codec.encode(value)
-        return self._tag + encode_varint(len(payload)) + payload if self.wire_type == LENGTH else self._tag + payload
+    def encoder(self) -> Encoder:
+        """Return a function that encodes the field's value, including tags and lengths."""
+        return self.codec.field_encoder(self.number)
 
     def decode_into(self, obj: JsonObject, payload: Payload, depth: int) -> None:
         """Decode one occurrence of this protobuf field and store it in ``obj``, the JSON form of its message."""
@@ -137,8 +148,9 @@ class RepeatedField(Field):
     """A repeated field, which is a list in JSON. Kubernetes' messages are proto2, so numbers are not packed."""
 
     @override
-    def encode(self, value: Json) -> bytes:
-        return b"".join(map(super().encode, value))
+    def encoder(self) -> Encoder:
+        encode_item = super().encoder()
+        return lambda items: b"".join([encode_item(item) for item in items])
 
     @override
     def decode_into(self, obj: JsonObject, payload: Payload, depth: int) -> None:
@@ -154,9 +166,9 @@ class MapField(Field):
         self._entry = Message(name, lambda: (self._key, self._value))
 
     @override
-    def encode(self, value: Json) -> bytes:
-        entries = [self._key.encode(key) + self._value.encode(value[key]) for key in sorted(value)]
-        return b"".join(map(super().encode, entries))
+    def encoder(self) -> Encoder:
+        entry, key, value = super().encoder(), self._key.encoder(), self._value.encoder()
+        return lambda items: b"".join([entry(key(name) + value(items[name])) for name in sorted(items)])
 
     @override
     def decode_into(self, obj: JsonObject, payload: Payload, depth: int) -> None:
@@ -174,41 +186,60 @@ class Message(Codec):
         self._name, self._make_fields = name, fields
 
     @cached_property
-    def _by_number(self) -> dict[int, Field]:
-        return {field.number: field for field in sorted(self._make_fields(), key=lambda field: field.number)}
+    def _encoders(self) -> tuple[list[bytes], dict[str, tuple[int, Encoder]], list[tuple[int, Encoder]]]:
+        """The encoding of each unset field in output order; the positions and encoders of named and inline fields."""
+        unset, named, inline = [], {}, []
+        for position, field in enumerate(sorted(self._make_fields(), key=lambda field: field.number)):
+            encode = field.encoder()
+            unset.append(encode(None) if field.always else b"")
+            if isinstance(field, InlineField):
+                inline.append((position, encode))
+            else:
+                named[field.name] = position, encode
+        return unset, named, inline
 
     @cached_property
-    def _by_name(self) -> dict[str, Field]:
-        return {field.name: field for field in self._by_number.values() if not isinstance(field, InlineField)}
-
-    @cached_property
-    def _inline(self) -> list[Field]:
-        return [field for field in self._by_number.values() if isinstance(field, InlineField)]
-
-    @cached_property
-    def _unset(self) -> dict[int, bytes]:
-        """The bytes to write for each field that has no value, by field number in ascending order."""
-        return {number: field.encode(None) if field.always else b"" for number, field in self._by_number.items()}
+    def _decoders(self) -> dict[int, tuple[Field, int, str, bool, bool]]:
+        """By field number: the field, its wire type, name and ``always`` flag, and whether it is a single string."""
+        return {
+            field.number: (
+                field,
+                field.codec.wire_type,
+                field.name,
+                field.always,
+                type(field) is Field and field.codec is STRING,
+            )
+            for field in self._make_fields()
+        }
 
     @override
     def encode(self, value: Json) -> bytes:
-        parts, fields = self._unset.copy(), self._by_name
+        unset, named, inline = self._encoders
+        parts = unset.copy()
         for name, item in value.items() if value else ():
-            if item is not None and (field := fields.get(name)):
-                parts[field.number] = field.encode(item)
-        for field in self._inline:
-            parts[field.number] = field.encode(value)
-        return b"".join(parts.values())
+            if item is not None and name in named:
+                position, encode = named[name]
+                parts[position] = encode(item)
+        for position, encode in inline:
+            parts[position] = encode(value)
+        return b"".join(parts)
 
     @override
     def decode(self, payload: Payload, previous: Json = None, depth: int = 0) -> Json:
         if depth > MAX_DEPTH:
             raise ProtobufError(f"proto: {self._name}: exceeded the maximum nesting depth of {MAX_DEPTH}")
-        obj, fields = {} if previous is None else previous, self._by_number
+        obj, decoders = {} if previous is None else previous, self._decoders
         for number, wire_type, content in iter_fields(payload, self._name):
-            if field := fields.get(number):
-                if wire_type != field.wire_type:
-                    raise ProtobufError(f"proto: wrong wireType = {wire_type} for field {field.go_name}")
+            if number not in decoders:
+                continue
+            field, expected_wire_type, name, always, is_string = decoders[number]
+            if wire_type != expected_wire_type:
+                raise ProtobufError(f"proto: wrong wireType = {wire_type} for field {field.go_name}")
+            if always and not content and name not in obj:
+                continue  # Go writes these fields even when they are unset.
+            if is_string:
+                obj[name] = str(content, "utf-8", "crdkit.go")
+            else:
                 field.decode_into(obj, content, depth + 1)
         return obj
 

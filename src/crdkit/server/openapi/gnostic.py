@@ -22,6 +22,7 @@ from crdkit.scheme.protobuf.codec import (
     STRING,
     Adapter,
     Codec,
+    Encoder,
     Field,
     InlineField,
     MapField,
@@ -83,12 +84,15 @@ class _Extensions(InlineField):
 
     def __init__(self, number: int) -> None:
         super().__init__("extensions", number, _ANY)
-        self._pairs = MapField("extensions", number, _ANY)
+        self._encode_pairs = MapField("extensions", number, _ANY).encoder()
 
     @override
-    def encode(self, value: Json) -> bytes:
+    def encoder(self) -> Encoder:
+        return self._encode
+
+    def _encode(self, value: Json) -> bytes:
         extensions = {key: item for key, item in value.items() if key.startswith("x-")}
-        return self._pairs.encode(extensions) if extensions else b""
+        return self._encode_pairs(extensions) if extensions else b""
 
 
 def _validation_fields(first: int) -> Iterator[Field]:

@@ -14,9 +14,15 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.admission import AdmissionPlugin
 from crdkit.registry.context import WriteContext
-from crdkit.resources.admission_plugins.common import get_object, rejection
+from crdkit.resources.admission_plugins.common import rejection
 from crdkit.resources.admission_plugins.pod_security.controls import find_violations
-from crdkit.resources.admission_plugins.pod_security.policy import LABEL_PREFIX, Policy, policy_for, validate_labels
+from crdkit.resources.admission_plugins.pod_security.policy import (
+    LABEL_PREFIX,
+    PRIVILEGED,
+    Policy,
+    policy_for,
+    validate_labels,
+)
 from crdkit.resources.admission_plugins.pod_security.subject import plural
 from crdkit.resources.core.pod.traversal import all_containers
 from crdkit.scheme.kinds import NAMESPACE, find_kind
@@ -35,7 +41,12 @@ class PodSecurity(AdmissionPlugin):
         is_pod = ctx.info.kind == _POD.kind
         if is_pod and old is not None and _images(new) == _images(old):
             return
-        labels = _labels(get_object(self.cluster, NAMESPACE, ctx.request.namespace))
+        namespace = self.cluster.cache.get(NAMESPACE.prefix + ctx.request.namespace)
+        if namespace is None or LABEL_PREFIX.encode() not in namespace.value:
+            if is_pod:
+                ctx.request.annotations[f"{LABEL_PREFIX}enforce-policy"] = str(PRIVILEGED)
+            return
+        labels = _labels(json.decode(namespace.value))
         pod = new if is_pod else _template_of(new)
         if audited := await _describe_violations(ctx, pod, policy_for(labels, "audit")):
             ctx.request.annotations[f"{LABEL_PREFIX}audit-violations"] = f"would violate {audited}"

@@ -37,13 +37,17 @@ class Policy(NamedTuple):
         return kube.minor if self.version == "latest" else min(kube.minor, int(self.version.removeprefix("v1.")))
 
 
+PRIVILEGED: Final = Policy("privileged", "latest")
+"""The policy of a namespace without Pod Security labels."""
+
+
 def policy_for(labels: Mapping[str, str], mode: str) -> Policy:
     """Return the Pod Security level and version that a namespace's labels set for ``enforce``, ``audit`` or ``warn``.
 
     The default is ``privileged:latest``, except that ``warn`` defaults to the enforced policy.
     """
     level, version = labels.get(LABEL_PREFIX + mode), labels.get(f"{LABEL_PREFIX}{mode}-version", "")
-    default = policy_for(labels, "enforce") if mode == "warn" and level is None else Policy("privileged", "latest")
+    default = policy_for(labels, "enforce") if mode == "warn" and level is None else PRIVILEGED
     if level is not None and level not in LEVELS:  # Stored while the plugin was disabled.
         level = "restricted" if mode == "enforce" else "privileged"
     return Policy(level or default.level, version if _VERSION.fullmatch(version) else default.version)

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Final
+from functools import cache
+from typing import Final, TypeAlias
 
 from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
@@ -51,6 +52,11 @@ _STATUS_FIELDS: Final[Mapping[str, Feature | None]] = {
     **{f"{name[:-1]}Statuses.allocatedResourcesStatus": Feature.POD_DEVICE_STATUS for name in CONTAINER_LISTS},
     **{f"{name[:-1]}Statuses.volumeMounts.volumeStatus": None for name in CONTAINER_LISTS},
 }
+_FIELDS: Final = {"spec": _SPEC_FIELDS, "container": _CONTAINER_FIELDS, "status": _STATUS_FIELDS}
+
+_Tree: TypeAlias = dict[str, "_Tree"]
+"""Field paths as nested dictionaries. The key `_DISABLED` marks the end of a path."""
+_DISABLED: Final = ""
 
 
 def drop_disabled_spec_fields(spec: JsonObject, old: JsonObject, kube: KubeVersion) -> None:
@@ -59,12 +65,12 @@ def drop_disabled_spec_fields(spec: JsonObject, old: JsonObject, kube: KubeVersi
     ``old`` is the stored spec, or empty on create.
     """
     containers = all_containers(spec)
-    images = _holders([spec], "volumes.image")
+    images = [volume for volume in spec.get("volumes", ()) if "image" in volume]
     signals_only = [container for container in containers if container.get("lifecycle", {}).keys() == {"stopSignal"}]
-    _drop(_SPEC_FIELDS, [spec], [old], kube)
-    _drop(_CONTAINER_FIELDS, containers, all_containers(old), kube)
+    _drop(_disabled_fields("spec", kube), [spec], [old])
+    _drop(_disabled_fields("container", kube), containers, all_containers(old))
     if kube.has(Feature.DROP_CONTAINER_RESTART_POLICY):
-        _drop({"restartPolicy": None}, _non_sidecars(spec), _non_sidecars(old), kube)
+        _drop({"restartPolicy": {_DISABLED: {}}}, _non_sidecars(spec), _non_sidecars(old))
     for container in signals_only:
         if not container["lifecycle"]:
             del container["lifecycle"]
@@ -75,19 +81,44 @@ def drop_disabled_spec_fields(spec: JsonObject, old: JsonObject, kube: KubeVersi
 
 def drop_disabled_status_fields(status: JsonObject, old: JsonObject, kube: KubeVersion) -> None:
     """Remove the pod status fields whose feature gates are off, unless the stored status ``old`` already uses them."""
-    _drop(_STATUS_FIELDS, [status], [old], kube)
+    _drop(_disabled_fields("status", kube), [status], [old])
 
 
-def _drop(
-    fields: Mapping[str, Feature | None], new: list[JsonObject], old: list[JsonObject], kube: KubeVersion
-) -> None:
-    present = {name for obj in new for name in obj}
-    for path, feature in fields.items():
-        if path.partition(".")[0] not in present:
-            continue
-        if not (feature and kube.has(feature)) and (holders := _holders(new, path)) and not _holders(old, path):
-            for holder in holders:
-                del holder[path.rpartition(".")[2]]
+@cache
+def _disabled_fields(struct: str, kube: KubeVersion) -> _Tree:
+    """Return the fields of a pod's ``spec``, ``container`` or ``status`` that a release does not enable."""
+    tree: _Tree = {}
+    for path, feature in _FIELDS[struct].items():
+        if not (feature and kube.has(feature)):
+            node = tree
+            for name in (*path.split("."), _DISABLED):
+                node = node.setdefault(name, {})
+    return tree
+
+
+def _drop(disabled: _Tree, new: list[JsonObject], old: list[JsonObject]) -> None:
+    """Remove each disabled field from the ``new`` structs, unless one of the ``old`` structs has it."""
+    used: set[str] = set()
+    for obj in new:
+        used |= obj.keys() & disabled.keys()
+    for name in used:
+        if _DISABLED in disabled[name] and not any(name in obj for obj in old):
+            for obj in new:
+                obj.pop(name, None)
+        else:
+            _drop(disabled[name], _children(new, name), _children(old, name))
+
+
+def _children(objects: list[JsonObject], name: str) -> list[JsonObject]:
+    """Return the structs that the objects have in one field, directly or as list items."""
+    children = []
+    for obj in objects:
+        child = obj.get(name)
+        if type(child) is dict:
+            children.append(child)
+        elif type(child) is list and child and type(child[0]) is dict:
+            children += child
+    return children
 
 
 def _non_sidecars(spec: JsonObject) -> list[JsonObject]:
@@ -99,16 +130,3 @@ def _drop_named(objects: list[JsonObject], name: str, dropped: set[str]) -> None
     for obj in objects:
         if kept := [item for item in obj.pop(name, ()) if item["name"] not in dropped]:
             obj[name] = kept
-
-
-def _holders(objects: list[JsonObject], path: str) -> list[JsonObject]:
-    """Follow a dotted path from each of ``objects``, and return the dicts in which its last field is set.
-
-    Lists are searched item by item. For pod specs and ``volumes.image``, this returns the image volumes.
-    """
-    name, _, rest = path.partition(".")
-    objects = [obj for obj in objects if obj.get(name) is not None]
-    if not objects or not rest:
-        return objects
-    children = (obj[name] for obj in objects)
-    return _holders([item for child in children for item in (child if isinstance(child, list) else [child])], rest)
