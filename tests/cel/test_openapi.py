@@ -200,6 +200,20 @@ def test_invalid_data_fails_on_access(string: str, raw: object, message: str) ->
     assert Rule(ANY, string).failure(raw) == message
 
 
+@pytest.mark.parametrize("expression", ["self == self", "self != self", "size(self + self) == 1"])
+@pytest.mark.parametrize(
+    ("items", "item", "go_type"),
+    [
+        ({"type": "object"}, {}, "map[string]interface {}"),
+        ({"type": "array", "items": {"type": "integer"}}, [1], "[]interface {}"),
+    ],
+)
+def test_set_operations_fail_on_non_scalar_items(expression: str, items: dict, item: object, go_type: str) -> None:
+    rule = Rule({"type": "array", "x-kubernetes-list-type": "set", "items": items}, expression)
+    assert rule.failure([item]) == f"internal error: runtime error: hash of unhashable type {go_type}"
+    assert rule.value([]) is (expression == "self == self")
+
+
 def test_null_properties_break_equality_in_1_33() -> None:
     assert Rule(ANY, "self == self", V1_36).value({"n": None}) is True
     assert Rule(ANY, "self == self", V1_33).value({"n": None}) is False

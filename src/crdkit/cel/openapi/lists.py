@@ -6,10 +6,11 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from crdkit.cel.comparison import equal
-from crdkit.cel.errors import EvaluationError, no_such_overload
+from crdkit.cel.errors import EvaluationError, Panic, no_such_overload
 from crdkit.cel.limits import ELEMENT_BYTES, reserve
 from crdkit.cel.openapi.unstructured import Unstructured, underlying_json
 from crdkit.cel.values import LISTS, MAPS, MISSING, ListValue, Value, find
+from crdkit.gocompat import fmt
 from crdkit.meta.types import Json
 
 Adapter = Callable[[Any], Value]
@@ -72,18 +73,25 @@ class SetList(UnstructuredList):
             raise no_such_overload()
         if len(self.raw) != len(other):
             return False
-        present = {_hash_key(value) for value in self}
-        return all(_hash_key(value) in present for value in other)
+        present = {_set_key(value) for value in self}
+        return all(_set_key(value) in present for value in other)
 
     def plus(self, other: Value) -> Value:
         """Return the union: this list, followed by the elements of ``other`` that are not in this list."""
         result = list(self)
-        seen = {_hash_key(value) for value in result}
+        seen = {_set_key(value) for value in result}
         for value in other:
-            if (key := _hash_key(value)) not in seen:
+            if (key := _set_key(value)) not in seen:
                 seen.add(key)
                 result.append(value)
         return SetList(result, lambda value: value)
+
+
+def _set_key(value: Value) -> tuple[type, Value]:
+    """Return a hashable key for an item of a set. As in kube-apiserver, a JSON object or array raises `Panic`."""
+    if isinstance(value, Unstructured) and isinstance(value.raw, dict | list):
+        raise Panic(f"runtime error: hash of unhashable type {fmt.type_of(value.raw)}")
+    return _hash_key(value)
 
 
 def _hash_key(value: Value) -> tuple[type, Value]:
