@@ -43,6 +43,7 @@ def test_long_strings_are_handled_in_linear_time(expression: str, string: str, e
         ("", "double(self)", "0x" + "1" * LONG + "x", "type conversion error"),
         ("", "double(self)", "ınf", "type conversion error"),
         ("", "timestamp(0).getHours(self)", "a/" * LONG + "a", "unknown time zone"),
+        ("", "timestamp(0).getHours(self)", "9" * 20 + ":00", "strconv.Atoi: parsing"),
         ("", "timestamp(0).getHours(self)", "__init__/a", "unknown time zone"),
         ("duration", "self[0]", "1" * LONG, "Invalid duration"),
         ("duration", "self[0]", "1" * LONG + " days", "Invalid duration"),

@@ -35,7 +35,6 @@ class Kind(Enum):
     OBJECT = auto()
     OPAQUE = auto()
     DYN = auto()
-    ANY = auto()
     WRAPPER = auto()
     PARAMETER = auto()
     ERROR = auto()
@@ -62,7 +61,6 @@ _DISPLAY_NAMES: Final = {
     Kind.TIMESTAMP: "timestamp",
     Kind.DURATION: "duration",
     Kind.ERROR: "!error!",
-    Kind.ANY: "any",
 }
 
 BOOL: Final = Type(Kind.BOOL, "bool")

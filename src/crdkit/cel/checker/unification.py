@@ -8,17 +8,15 @@ from typing import Final
 from crdkit.cel.errors import TooComplex
 from crdkit.cel.types import DYN, PRIMITIVES, Kind, Type
 
-_NULLABLE: Final = frozenset(
-    {Kind.NULL, Kind.OPAQUE, Kind.OBJECT, Kind.ANY, Kind.DURATION, Kind.TIMESTAMP, Kind.WRAPPER}
-)
+_NULLABLE: Final = frozenset({Kind.NULL, Kind.OPAQUE, Kind.OBJECT, Kind.DURATION, Kind.TIMESTAMP, Kind.WRAPPER})
 _COMPOUND: Final = frozenset({Kind.OPAQUE, Kind.LIST, Kind.MAP})
-_WILDCARDS: Final = frozenset({Kind.DYN, Kind.ANY, Kind.ERROR})
+_WILDCARDS: Final = frozenset({Kind.DYN, Kind.ERROR})
 _PRIMITIVES: Final = frozenset(type_.kind for type_ in PRIMITIVES.values())
 
 
 def is_dyn(type_: Type) -> bool:
     """Return whether a type allows any value."""
-    return type_.kind is Kind.DYN or type_.kind is Kind.ANY
+    return type_.kind is Kind.DYN
 
 
 def is_dyn_or_error(type_: Type) -> bool:

@@ -17,6 +17,7 @@ from crdkit.cel.time_values import format_seconds, format_timestamp
 from crdkit.cel.types import Type
 from crdkit.cel.values import LISTS, MAPS, Duration, Timestamp, Uint, Value, find, type_of
 from crdkit.gocompat.fmt import quote
+from crdkit.gocompat.numeric import atoi
 from crdkit.meta.records import record
 
 _DEFAULT_PRECISION: Final = 6
@@ -103,14 +104,10 @@ def _parse_clause(template: str, position: int) -> tuple[Segment, int]:
 
 
 def _parse_precision(digits: str) -> tuple[str, int]:
-    if not digits:
-        return 'error while converting precision to integer: strconv.Atoi: parsing "": invalid syntax', 0
-    if len(digits.lstrip("0")) > 18:
-        return (
-            f"error while converting precision to integer: strconv.Atoi: parsing {quote(digits)}: value out of range",
-            0,
-        )
-    return "", int(digits[-18:])
+    try:
+        return "", atoi(digits)
+    except ValueError as error:
+        return f"error while converting precision to integer: {error}", 0
 
 
 def interpolate(template: str, count: int, render: Render, *, evaluating: bool = True) -> tuple[str, int]:

@@ -38,7 +38,7 @@ def dispatcher(function: Function, overloads: Sequence[Overload]) -> Implementat
 def _has_type(type_: Type, value: Value) -> bool:
     """Return whether a value has a declared type. Like cel-go, this checks only the first element of a container."""
     if type_of(value).name != type_.name:
-        return type_.kind in (Kind.DYN, Kind.ANY, Kind.PARAMETER)
+        return type_.kind in (Kind.DYN, Kind.PARAMETER)
     if type_.kind not in (Kind.LIST, Kind.MAP) or not len(value):
         return True
     first = next(iter(value))

@@ -96,17 +96,12 @@ def _time_zone(name: str) -> tzinfo | int:
 
 
 def _fixed_offset(name: str) -> int:
-    hours, minutes = (_atoi(part) for part in name.split(":", 1))
+    try:
+        hours, minutes = map(numeric.atoi, name.split(":", 1))
+    except ValueError as error:
+        raise EvaluationError(str(error)) from error
     total = hours * 60 - minutes if name[0] == "-" else hours * 60 + minutes
     return total * 60
-
-
-def _atoi(string: str) -> int:
-    """Parse an integer with the error message of Go's strconv.Atoi."""
-    digits = string[1:] if string[:1] in ("+", "-") else string
-    if not (digits.isascii() and digits.isdigit()):
-        raise EvaluationError(f'strconv.Atoi: parsing "{string}": invalid syntax')
-    return numeric.parse_decimal(string)
 
 
 def _local_seconds(value: Timestamp, zone: str) -> int:
