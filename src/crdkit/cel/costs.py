@@ -95,7 +95,7 @@ class Operand(Protocol):
 
     @property
     def literal(self) -> Any:
-        """The value if the argument is a literal, otherwise None."""
+        """The value of this CEL call argument if it is a constant such as ``3``, otherwise None."""
 
     @property
     def element(self) -> Interval | None:

@@ -140,5 +140,5 @@ class Library:
         return register
 
     def equality(self, type_: Type, cost: Cost) -> None:
-        """Set the cost of ``==`` for two values of a type, which otherwise depends on their sizes."""
+        """Set the CEL cost of comparing two values of ``type_`` with ``==``. By default it depends on their sizes."""
         self.declare("_==_").type_costs[type_.name] = cost

@@ -60,7 +60,10 @@ class Expression:
         )
 
     def estimate(self, sizes: SizeHints | None = None) -> Interval:
-        """Return the minimum and maximum cost of evaluation; ``sizes`` bounds the sizes of the variables."""
+        """Estimate the minimum and maximum CEL cost of evaluating the expression.
+
+        ``sizes`` supplies the maximum lengths of the strings, lists and maps that it reads, usually from a schema.
+        """
         return estimate(self.checked, self.functions, sizes)
 
     def program(self) -> Program:

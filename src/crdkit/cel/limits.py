@@ -54,7 +54,7 @@ class _Budget:
 
 
 class InlineTimer:
-    """Limits the total CPU time of a series of evaluations on the event loop."""
+    """Limits the total CPU time of several CEL evaluations, so that they cannot block the server's event loop."""
 
     def __init__(self) -> None:
         self._budget = _Budget(inline=True)

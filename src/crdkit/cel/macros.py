@@ -50,11 +50,11 @@ class NodeFactory:
     offset: int
 
     def literal(self, value: Value) -> Literal:
-        """Create a literal."""
+        """Create the syntax node for a constant."""
         return Literal(self.ids.next(), self.offset, value)
 
     def ident(self, name: str) -> Ident:
-        """Create an identifier."""
+        """Create the syntax node for a reference to a variable."""
         return Ident(self.ids.next(), self.offset, name)
 
     def accumulator(self) -> Ident:
@@ -70,7 +70,7 @@ class NodeFactory:
         return MapLiteral(self.ids.next(), self.offset, [])
 
     def call(self, function: str, *arguments: Node) -> Call:
-        """Create a call of a global function."""
+        """Create the syntax node for ``function(arguments)``."""
         return Call(self.ids.next(), self.offset, function, None, [*arguments])
 
     def member(self, function: str, target: Node, *arguments: Node) -> Call:

@@ -16,7 +16,7 @@ from crdkit.meta.records import record
 
 
 class Kind(Enum):
-    """The category of a type."""
+    """The category of a CEL type, such as int, list or map, regardless of its element types."""
 
     __hash__ = object.__hash__  # faster than Enum's; the checker often looks kinds up in sets
 
@@ -115,7 +115,7 @@ def object_type(name: str) -> Type:
 
 
 def wrapper_of(type_: Type) -> Type:
-    """Return the nullable protobuf wrapper type of a primitive type."""
+    """Return the CEL type for "a primitive or null", as ``google.protobuf.Int64Value`` is for ``int``."""
     return Type(Kind.WRAPPER, "wrapper", (type_,))
 
 

@@ -29,7 +29,7 @@ MAX_UINT: Final = 2**64 - 1
 
 
 class Uint(int):
-    """An unsigned integer. Python arithmetic returns an ``int``, so results must be wrapped again."""
+    """A CEL ``uint``. Python arithmetic on it returns a plain ``int``, which callers must convert back."""
 
     __slots__ = ()
 
@@ -50,7 +50,7 @@ class Duration:
 
 
 class Optional:
-    """An optional value; the empty optional is `NONE`."""
+    """A CEL optional, such as the result of ``optional.of(x)`` or ``self.?name``. The empty one is `NONE`."""
 
     __slots__ = ("value",)
 
@@ -152,13 +152,13 @@ class MapValue(ABC):
 
 
 class ConcatList(list[Value]):
-    """The result of ``list + list``. It has its own class because its conversion to JSON differs from other lists'."""
+    """Marks a list produced by CEL's ``+``, because kube-apiserver converts such lists to JSON differently."""
 
     __slots__ = ()
 
 
 class StringList(list[Value]):
-    """The result of ``split`` or ``findAll``, whose conversion to JSON differs from that of other lists."""
+    """Marks a list from CEL's ``split`` or ``findAll``, because kube-apiserver converts those to JSON differently."""
 
     __slots__ = ()
 
@@ -176,7 +176,11 @@ _NUMERIC_KEY_FALLBACKS: Final[dict[type, tuple[type, ...]]] = {int: (Uint,), Uin
 
 
 class GenericMap(MapValue):
-    """A map with keys of any type. ``1``, ``1u`` and ``true`` are distinct keys, but ``1u`` also finds ``1``."""
+    """A CEL map whose keys need not be strings.
+
+    Unlike in a ``dict``, the int ``1``, the uint ``1u`` and ``true`` are different keys. If a number is not found,
+    the same number is looked up as an int or a uint.
+    """
 
     __slots__ = ("_entries",)
 

@@ -22,7 +22,7 @@ class UniqueLists:
         )
 
     def validate(self, obj: Json) -> Iterator[FieldError]:
-        """Report the second occurrence of each duplicated item or key."""
+        """Yield a "Duplicate value" error for each repeated item or key in an object's ``set`` and ``map`` lists."""
         for schema, items, at in self._nodes.find(obj, ROOT):
             if not isinstance(items, list):
                 continue

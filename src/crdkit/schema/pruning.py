@@ -43,7 +43,7 @@ def _field_path(location: _Location) -> FieldPath:
 
 
 class _Pruner:
-    """One pass over an object that removes unknown fields, disallowed nulls, or both."""
+    """Walks an object and removes the fields that its schema does not specify, non-nullable nulls, or both."""
 
     def __init__(self, *, unknown_fields: bool, nulls: bool) -> None:
         self.removed: list[_Location] = []

@@ -1,1 +1,4 @@
-"""Built-in kinds and types as data, and the JSON decoders, protobuf codecs and OpenAPI schemas derived from them."""
+"""Descriptions of Kubernetes' built-in kinds, such as Pod, and of their fields.
+
+They are loaded from data files. JSON decoding, protobuf encoding and OpenAPI schemas are all derived from them.
+"""

@@ -63,7 +63,7 @@ def converter_mismatch(value: Json, go_name: str, reflect_kind: str) -> str:
 
 
 def json_type_name(value: Json) -> str:
-    """Return the word that encoding/json uses in errors for the type of a value other than null."""
+    """Return a non-null JSON value's type as Go's errors name it: bool, string, number, array or object."""
     if isinstance(value, bool):
         return "bool"
     if isinstance(value, str):

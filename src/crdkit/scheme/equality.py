@@ -1,4 +1,4 @@
-"""Semantic equality of built-in values, which decides whether an update changes a field."""
+"""Compares parts of built-in objects by meaning (``1000m`` equals ``1``), to see whether an update changes them."""
 
 from __future__ import annotations
 

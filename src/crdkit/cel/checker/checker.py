@@ -1,4 +1,4 @@
-"""The type checker: resolves names and overloads, and assigns a type to every node."""
+"""The CEL type checker: looks up variables and functions, and determines the type of every subexpression."""
 
 from __future__ import annotations
 

@@ -15,12 +15,12 @@ _PRIMITIVES: Final = frozenset(type_.kind for type_ in PRIMITIVES.values())
 
 
 def is_dyn(type_: Type) -> bool:
-    """Return whether a type allows any value."""
+    """Return whether a type is ``dyn``, the CEL type that allows any value."""
     return type_.kind is Kind.DYN
 
 
 def is_dyn_or_error(type_: Type) -> bool:
-    """Return whether a type allows any value or results from an earlier error."""
+    """Return whether a CEL type is ``dyn`` (any value) or the placeholder for a subexpression with a type error."""
     return type_.kind in _WILDCARDS
 
 
@@ -125,7 +125,10 @@ class Substitutions:
         return left == right
 
     def _unify(self, type_: Type, parameter: Type) -> tuple[bool, bool]:
-        """Try to bind a type parameter to ``type_``, and return ``(succeeded, was_already_bound)``."""
+        """Try to make a type parameter, like the ``T`` in ``list(T)``, stand for ``type_``.
+
+        Returns whether that succeeded, and whether a type had already been inferred for the parameter.
+        """
         if type_ == parameter:
             return True, True
         bound = self._bindings.get(parameter.name)
@@ -154,7 +157,7 @@ class Substitutions:
 
 
 def most_general(left: Type, right: Type) -> Type:
-    """Return the more general of two compatible types."""
+    """Return the more general of two compatible CEL types, such as ``list(dyn)`` over ``list(int)``."""
     return left if _at_most_as_specific(left, right) else right
 
 

@@ -19,7 +19,7 @@ REGEX_COSTS: Final = [regex_cost(size) for size in range(_TABLE_SIZE)]
 
 
 class Fallback(Exception):
-    """Generated code met a case that only the interpreter handles."""
+    """Raised by generated code, for example on a missing field, to have the interpreter evaluate the CEL instead."""
 
 
 class OverLimit(Fallback):
@@ -137,7 +137,7 @@ class CodeWriter:
         self._indent, self._cost = checkpoint.indent, checkpoint.cost
 
     def function(self, result: str, parameters: str) -> Any:
-        """Compile and return the function, which returns the Python expression ``result``."""
+        """Compile the lines written so far into a Python function that ends with ``return <result>``."""
         self.flush_cost()
         self.line(f"return {result}")
         code = "\n".join([f"def evaluate({parameters}):", " cost = 0", *self.lines])

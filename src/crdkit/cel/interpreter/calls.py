@@ -1,4 +1,4 @@
-"""Function calls: run-time overload dispatch and cost tracking."""
+"""Evaluates CEL function calls: picks the overload that fits the arguments, calls it and counts its cost."""
 
 from __future__ import annotations
 

@@ -28,7 +28,10 @@ _STRING: Final[JsonObject] = {"type": "string"}
 
 
 def with_resource_fields(schema: JsonObject) -> JsonObject:
-    """Return the schema with ``kind``, ``apiVersion``, ``metadata.name`` and ``generateName`` declared."""
+    """Return a resource's schema with the fields added that CEL can always read.
+
+    These are ``apiVersion``, ``kind``, ``metadata.name`` and ``metadata.generateName``.
+    """
     properties = schema.get("properties") or {}
     metadata = (properties.get("metadata") or {}).get("properties") or {}
     required = [
@@ -248,7 +251,7 @@ class UnstructuredObject(MapValue, Unstructured):
         return self.fields.get(self.raw, key)
 
     def equals(self, other: Value) -> bool | None:
-        """Compare field by field. Fields unknown to the schema are compared only if both objects have them."""
+        """Implement CEL's ``==`` for objects. Fields not in the schema are compared only if both objects have them."""
         if not isinstance(other, MAPS):
             raise no_such_overload()
         if len(self.raw) != len(other):

@@ -63,7 +63,7 @@ class UnstructuredList(ListValue, Unstructured):
 
 
 class SetList(UnstructuredList):
-    """A list of type ``set``: equality ignores order, and concatenation is the union."""
+    """A CEL list with ``x-kubernetes-list-type: set``. ``==`` ignores order, and ``+`` gives the union."""
 
     __slots__ = ()
 
@@ -121,7 +121,7 @@ class MapList(UnstructuredList):
         return tuple(_hash_key(element.get(key)) for key in self.keys)
 
     def equals(self, other: Value) -> bool:
-        """Compare the elements that have the same key, ignoring order."""
+        """Return whether two lists have equal elements in any order, pairing the elements by their key fields."""
         if not isinstance(other, LISTS):
             raise no_such_overload()
         if len(self.raw) != len(other):

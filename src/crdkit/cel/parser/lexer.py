@@ -71,7 +71,7 @@ class TokenStream:
 
 
 def tokenize(text: str) -> TokenStream:
-    """Split a source into tokens."""
+    """Split a CEL expression into tokens, skipping white space and comments."""
     tokens: list[Token] = []
     unrecognized: list[tuple[int, int]] = []
     position, end = 0, len(text)

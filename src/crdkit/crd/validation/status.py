@@ -13,7 +13,7 @@ from crdkit.meta.types import JsonObject
 
 
 def check_status(status: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """Validate the accepted names. Conditions are not validated."""
+    """Validate a CRD's ``status.acceptedNames``. Its conditions are not validated."""
     yield from check_names(status["acceptedNames"], at / "acceptedNames")
 
 

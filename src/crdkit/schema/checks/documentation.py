@@ -13,7 +13,7 @@ from crdkit.schema.structural import ABSENT, Structural
 
 
 def without_ignored_documentation(node: Structural, kube: KubeVersion) -> Structural:
-    """Clear externalDocs and example if this Kubernetes version leaves them out of structural schemas."""
+    """Return a schema node without externalDocs and example, if this Kubernetes version's CRD checks ignore them."""
     if kube.has(Feature.STRUCTURAL_DOCUMENTATION) or (node.external_docs is None and node.example is ABSENT):
         return node
     return dataclasses.replace(node, external_docs=None, example=ABSENT)

@@ -17,7 +17,7 @@ from crdkit.schema.structural import Structural
 
 
 class Step(enum.Enum):
-    """How a schema node is reached from its parent."""
+    """Whether a schema node is the root, a property, a list's items or a map's values (additionalProperties)."""
 
     ROOT = enum.auto()
     PROPERTY = enum.auto()
@@ -37,7 +37,7 @@ class RuleSite:
     """The outermost ancestor whose children cannot be matched with old values. If set, rules may not use oldSelf."""
 
     def ancestors(self) -> Iterator[RuleSite]:
-        """Yield the enclosing sites from the parent up to the root."""
+        """Yield the schema nodes that contain this one, from its parent up to the root."""
         site = self.parent
         while site is not None:
             yield site

@@ -170,5 +170,5 @@ def _compile(key: _RuleKey, types: RuleTypes) -> CompiledRule:
 
 
 def _mentions_old_self(expression: Expression) -> bool:
-    """Return whether any identifier is named oldSelf. As in kube-apiserver, a comprehension variable counts too."""
+    """Return whether a CEL expression contains the name ``oldSelf``, even as a loop variable (as in kube-apiserver)."""
     return any(isinstance(node, Ident) and node.name.removeprefix(".") == OLD_SELF for node in walk(expression.root))

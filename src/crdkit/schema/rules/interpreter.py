@@ -1,4 +1,4 @@
-"""Running rules on an object: cost accounting, ratcheting and kube-apiserver's error messages."""
+"""Evaluates a CRD's CEL rules on an object, enforces the cost limits and reports failures as kube-apiserver does."""
 
 from __future__ import annotations
 
@@ -93,7 +93,7 @@ class Correlation:
         return Correlation(self.current.child(step), ratchets, self.current)
 
     def should_ratchet(self) -> bool:
-        """Return whether failures are tolerated because the value is unchanged."""
+        """Return whether to tolerate a failed rule because the update did not change this value (ratcheting)."""
         nearest = self.current or self.ancestor
         return self.ratchets and nearest is not None and nearest.is_unchanged()
 

@@ -27,7 +27,7 @@ def rewrite(source: str, expression: Expression) -> str:
 
 
 def _as_format_call(source: str, expression: Expression) -> str:
-    """Turn ``"a" + string(n)`` into ``"a%d".format([n])``."""
+    """Rewrite the CEL ``"a" + string(n)`` as ``"a%d".format([n])``, whose estimated cost is bounded."""
     template, arguments = "", []
     for node, operand in _concatenated(source, expression.root):
         match node:

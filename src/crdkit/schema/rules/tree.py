@@ -73,7 +73,7 @@ class RuleNode:
 
     @property
     def has_rules(self) -> bool:
-        """Whether there are rules at or below this node."""
+        """Whether this schema node or any of its descendants has CEL validation rules."""
         return bool(self.schema.validations or self.properties or self.items or self.values)
 
     @cached_property
@@ -86,7 +86,7 @@ class RuleNode:
 
     @property
     def needs_compiling(self) -> bool:
-        """Whether running this node's rules would first compile them or generate code."""
+        """Whether the next run of this schema node's CEL rules will be slow because it must compile them first."""
         return ("rules" if self._interpreted_runs_left > 0 else "_generated") not in self.__dict__
 
     @cached_property

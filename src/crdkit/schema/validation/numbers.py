@@ -1,4 +1,4 @@
-"""The numeric keywords: the range implied by type and format, ``multipleOf``, ``minimum`` and ``maximum``."""
+"""Validation of numbers against ``minimum``, ``maximum``, ``multipleOf`` and the range of a format such as int32."""
 
 from __future__ import annotations
 

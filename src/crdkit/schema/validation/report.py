@@ -1,4 +1,7 @@
-"""The result of validating a value. Paths and messages are built only for the violations that reach the client."""
+"""Collects the violations found by schema validation.
+
+Their messages are built lazily, because many, such as those in an anyOf branch, are never reported.
+"""
 
 from __future__ import annotations
 
@@ -70,7 +73,7 @@ class Report:
             raise ReportFull
 
     def add_invalid(self, location: Location, value: Json, requirement: str) -> None:
-        """Record an error of the form ``<name> in body <requirement>``."""
+        """Record an "Invalid value" error that reads ``<field path> in body <requirement>``, as kube-apiserver's do."""
         self.add(location, lambda at, name: errors.invalid(at, value, f"{name} in body {requirement}"))
 
     def add_wrong_type(self, location: Location, expected: str, actual: str) -> None:

@@ -1,4 +1,4 @@
-"""The ``type`` keyword and its interaction with ``format``."""
+"""Validation of values against a schema's ``type`` keyword, whose error messages also depend on ``format``."""
 
 from __future__ import annotations
 
