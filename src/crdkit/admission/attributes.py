@@ -63,7 +63,7 @@ class Target(Protocol):
     """
 
     async def to_request_version(self, obj: JsonObject) -> JsonObject:
-        """Convert a mutated object of any version to the requested version. Raises `ConversionFailed`."""
+        """Convert a mutated object back to the API version that the client used. Raises `ConversionFailed`."""
         ...
 
     async def convert(self, obj: JsonObject, kind: GroupVersionKind, /) -> JsonObject:

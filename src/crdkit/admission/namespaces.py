@@ -44,7 +44,10 @@ class Namespaces:
         return _labels(self._get(attributes.namespace))
 
     def namespace_object(self, attributes: Attributes) -> JsonObject | None:
-        """Return CEL's ``namespaceObject``, or None for a cluster-scoped request. Raises `StatusError` (404)."""
+        """Return the request's Namespace as CEL sees it in ``namespaceObject``, or None if it is cluster-scoped.
+
+        Raises `StatusError` (404) if the namespace does not exist.
+        """
         if not attributes.namespace or attributes.is_namespace_resource:
             return None
         namespace = self._get(attributes.namespace)

@@ -44,7 +44,10 @@ class Reinvocation:
         self._invoked.clear()
 
     def record_invocation(self, key: Hashable, spec: JsonObject) -> None:
-        """Remember a webhook or policy that has run, if its spec asks for reinvocation."""
+        """Note that the webhook or policy ``key`` has run, so that a later change can make it run again.
+
+        This has no effect unless its ``spec`` has ``reinvocationPolicy: IfNeeded``.
+        """
         if spec.get("reinvocationPolicy") == "IfNeeded":
             self._invoked.add(key)
 

@@ -55,7 +55,7 @@ class WorkingCopy:
             self._kind = kind
 
     def replace(self, obj: JsonObject) -> None:
-        """Replace the new object with a patched one."""
+        """Make ``obj``, the result of a webhook's patch, the object that the next webhook receives."""
         self.objects, self.dirty = Objects(obj, self.objects.old), True
 
     async def write_back(self) -> None:

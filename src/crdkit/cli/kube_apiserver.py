@@ -19,7 +19,10 @@ SHUTDOWN_TIMEOUT_SECONDS: Final = 2
 
 
 def main(arguments: Sequence[str]) -> None:
-    """Serve until SIGTERM. ``arguments`` holds the user's server options, ``--`` and the flags from the test suite."""
+    """Run crdkit in the role of envtest's kube-apiserver, until SIGTERM.
+
+    ``arguments`` are the user's ``crdkit serve`` options, then ``--``, then the test suite's kube-apiserver flags.
+    """
     stand_in = StandIn("kube-apiserver")
     separator = arguments.index("--")
     try:

@@ -44,7 +44,7 @@ def kube_versions(command: _Command) -> _Command:
 
 
 class _DataDirOption(click.Option):
-    """Looks up the platform's default directory only when help is shown, to keep start-up fast."""
+    """The ``--data-dir`` option. To keep start-up fast, the default in its help text is looked up only on demand."""
 
     def get_help_record(self, ctx: click.Context) -> tuple[str, str] | None:
         self.help = f"Directory for persistent state.  [default: {default_data_directory()}]"

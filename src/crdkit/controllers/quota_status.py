@@ -1,4 +1,4 @@
-"""The resource quota controller: puts a quota into effect by writing its status, and releases unused quota."""
+"""The controller that keeps ``status.hard`` and ``status.used`` of each ResourceQuota up to date."""
 
 from __future__ import annotations
 

@@ -97,7 +97,7 @@ exec {shlex.join((sys.executable, "-P", "-m", module, *arguments))} "$@"
 
 
 def environment(directory: Path) -> dict[str, str]:
-    """Return the environment variables that make envtest, setup-envtest and fabric8 use an assets directory."""
+    """Return the environment variables that make Go and Java tests run the fake programs in ``directory``."""
     return {
         "KUBEBUILDER_ASSETS": str(directory),
         # kubebuilder's Makefile overwrites KUBEBUILDER_ASSETS, but these take precedence.

@@ -63,7 +63,7 @@ def strings(values: list[str] | None) -> Typed:
 
 
 def quote(text: str) -> str:
-    """Quote a string as strconv.Quote does, escaping non-printable characters."""
+    """Put a string in double quotes and escape its special characters, as Go's ``%q`` does in error messages."""
     if _NEEDS_NO_ESCAPES.match(text):
         return f'"{text}"'
     parts = ['"']
@@ -117,7 +117,7 @@ def format_float(value: float, *, low: int = -4, high: int = 6) -> str:
 
 
 def json_float(value: float) -> str:
-    """Format a float as encoding/json does: in scientific notation if its magnitude is < 1e-6 or >= 1e21."""
+    """Format a float as Go writes it in JSON: with an exponent only if its magnitude is < 1e-6 or >= 1e21."""
     formatted = format_float(value, low=-6, high=21)
     if "e-0" in formatted:
         formatted = formatted.replace("e-0", "e-")
@@ -132,12 +132,12 @@ def _json_char(match: re.Match[str]) -> str:
 
 
 def json_string(text: str) -> str:
-    """Encode a string as encoding/json does, which also escapes ``<``, ``>`` and ``&``."""
+    """Encode a string as JSON the way Go does, which also escapes ``<``, ``>`` and ``&``."""
     return f'"{_JSON_SPECIAL.sub(_json_char, text)}"'
 
 
 def to_json(value: Any) -> str:
-    """Encode a value as encoding/json does: compact, with sorted keys and escaped HTML characters."""
+    """Encode a value as JSON the way Go does: compact, with sorted keys and escaped HTML characters."""
     if value is None:
         return "null"
     if isinstance(value, str):

@@ -191,5 +191,5 @@ class _Scanner:
 
 
 def _quote_char(char: str) -> str:
-    """Quote a character as strconv.QuoteRune does."""
+    """Put a character in single quotes for a syntax error message, escaping it as Go does."""
     return "'" + {"'": "\\'", '"': '"'}.get(char, fmt.quote(char)[1:-1]) + "'"

@@ -72,7 +72,7 @@ class Url:
 
     @property
     def escaped_path(self) -> str:
-        """The path as written if it is validly escaped, and re-escaped otherwise."""
+        """The URL's path in percent-encoded form. The original spelling is kept if it was validly encoded."""
         return "*" if self.path == "*" else _escaped(self.path, _IN_PATH)
 
     def query_values(self) -> dict[str, list[str]]:
@@ -115,7 +115,10 @@ def parse(raw_url: str, *, strict_port: bool = True) -> Url:
 
 
 def parse_request_uri(raw_url: str, *, strict_port: bool = True) -> Url:
-    """Parse an absolute URL or path as url.ParseRequestURI does, without a fragment. Raises `UrlError`."""
+    """Parse the target of an HTTP request, which must be an absolute URL or start with ``/``. Raises `UrlError`.
+
+    As in Go's url.ParseRequestURI, ``#`` does not start a fragment. ``strict_port`` forbids colons in the host name.
+    """
     return _parse(raw_url, request=True, strict_port=strict_port)
 
 

@@ -53,7 +53,7 @@ def _error(string: str, reason: str, at: str = "") -> AddressError:
 
 
 def parse_address(string: str) -> ParsedAddress:
-    """Parse an IPv4 or IPv6 address as netip.ParseAddr does. Raises `AddressError`."""
+    """Parse an IPv4 or IPv6 address. Raises `AddressError` with Go's message if it is invalid."""
     first = next((char for char in string if char in ".:%"), "")
     if first == ".":
         return ParsedAddress(_parse_ipv4(string, string), _V4_BITS, "")

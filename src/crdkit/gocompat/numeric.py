@@ -50,7 +50,7 @@ def canonical(value: Any) -> Any:
 
 
 def atoi(string: str) -> int:
-    """Parse a decimal int64 as strconv.Atoi does. Raises `ValueError` with Go's message."""
+    """Parse a decimal integer. Raises `ValueError` with Go's message if it is malformed or exceeds an int64."""
     digits = string[1:] if string.startswith(("+", "-")) else string
     if not (digits.isascii() and digits.isdigit()):
         raise ValueError(f"strconv.Atoi: parsing {quote(string)}: invalid syntax")

@@ -113,7 +113,11 @@ def split_alternatives(pattern: str) -> list[str]:
 
 
 def _check_before_compiling(pattern: str) -> None:
-    r"""Reject oversized patterns, and the syntax that RE2 accepts but Go does not: ``\C`` and very deep nesting."""
+    """Raise `PatternError` for a regex that the RE2 library would accept but that must be rejected.
+
+    These are patterns too large to compile quickly, and those that Go rejects: very deeply nested ones, and those
+    with RE2's escape for a single byte.
+    """
     # RE2 expands each Unicode class, and scans the rest of the pattern for the end of each unclosed "[:".
     slow_to_parse = pattern.lower().count(r"\p") + pattern[pattern.rfind(":]") + 1 :].count("[:") // 2
     if len(pattern) > _MAX_LENGTH or slow_to_parse > _MAX_UNICODE_CLASSES:

@@ -25,8 +25,8 @@ def mode() -> str:
 
 
 def threshold(auto: int) -> float:
-    """Return how often to interpret a schema or CEL rule before compiling it to Python.
+    """Return the number of runs after which a schema or CEL rule is compiled to Python instead of interpreted.
 
-    The result is ``auto`` by default, 0 with ``CRDKIT_CODEGEN=always`` and infinity with ``CRDKIT_CODEGEN=never``.
+    That is normally the number passed as ``auto``. ``CRDKIT_CODEGEN=always`` makes it 0, and ``never`` infinite.
     """
     return {"auto": auto, "always": 0, "never": math.inf}[mode()]

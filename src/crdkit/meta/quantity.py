@@ -121,7 +121,7 @@ class Quantity:
 
 
 def parse_quantity(string: str) -> Quantity:
-    """Parse a quantity. Raises `QuantityError`."""
+    """Parse a resource quantity such as ``500m`` or ``2Gi``. Raises `QuantityError` if it is malformed."""
     match = _QUANTITY.match(string)
     if match is None or not string:
         raise QuantityError(

@@ -46,7 +46,7 @@ class GroupResource:
 
 
 def failure(code: int, reason: str, message: str, details: JsonObject | None = None) -> JsonObject:
-    """Return a Failure Status, omitting an empty reason and missing details."""
+    """Build the Status object for an error response, given an HTTP code and a reason such as ``NotFound``."""
     status: JsonObject = {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure", "message": message}
     if reason:
         status["reason"] = reason
@@ -110,7 +110,10 @@ def unknown(message: str) -> StatusError:
 
 
 def invalid(resource: GroupResource, name: str, errors: Sequence[FieldError], kube: KubeVersion) -> StatusError:
-    """Return the 422 error for an object that failed validation. ``resource`` names its kind, not its plural."""
+    """Return the 422 error for an object that failed validation, listing each field error as a cause.
+
+    Here ``resource`` must hold the kind, since the message reads ``Deployment.apps "web" is invalid``.
+    """
     details = _details(name, resource)
     causes = details["causes"] = [error.cause(kube) for error in errors]
     detail = join_messages(f"{cause['field']}: {cause['message']}" for cause in causes)

@@ -77,7 +77,10 @@ def _hide_pod_credentials_from_lightkube(stack: ExitStack) -> None:
 
 
 def _refresh_kopf_login() -> None:
-    """Recompute kopf's default login handlers, which kopf chose on import, possibly before there was a kubeconfig."""
+    """Make the kopf operator framework, if it is imported, choose again how to authenticate.
+
+    It chooses on import, which may be before the test server's kubeconfig existed.
+    """
     if kopf := _imported("kopf"):
         registry = kopf.get_default_registry()
         handlers = registry._activities._handlers

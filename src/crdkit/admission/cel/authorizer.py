@@ -17,11 +17,11 @@ class BoundAuthorizer:
     user: User
 
     def check_path(self, verb: str, path: str) -> AuthorizationResult:
-        """Authorize a verb on a non-resource path."""
+        """Check whether the user may use a verb on a non-resource URL path, such as ``/healthz``."""
         return self._authorize(NonResourceAttributes(verb, path))
 
     def check_resource(self, verb: str, check: ResourceCheck) -> AuthorizationResult:
-        """Authorize a verb on a resource."""
+        """Check whether the user may use a verb on the group, resource, namespace and name in ``check``."""
         request = ResourceAttributes(verb, check.group, check.resource, check.namespace, check.name, check.subresource)
         return self._authorize(request)
 

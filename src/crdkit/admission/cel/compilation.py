@@ -131,7 +131,7 @@ class Compiler:
         return self._compile(source, (BOOL,))
 
     def message(self, source: str) -> CompiledExpression:
-        """Compile a messageExpression, which may not use the authorizer."""
+        """Compile a validation's ``messageExpression``, which must return a string and cannot use ``authorizer``."""
         return self._compile(source, (STRING,), authorizer=False)
 
     def audit_annotation(self, source: str) -> CompiledExpression:

@@ -38,7 +38,7 @@ _UNITS: Final = (("h", 3600 * 10**9), ("m", 60 * 10**9))
 
 
 class NonStringKey(Exception):
-    """A map has a key that is not a string. The message matches kube-apiserver's."""
+    """Raised, with kube-apiserver's message, when a CEL map cannot become JSON because a key is not a string."""
 
 
 class GoValueConverter:

@@ -82,7 +82,10 @@ class PatchOperation(Opaque):
 
 
 def construct(type_name: str, fields: Mapping[str, Value]) -> Value:
-    """Construct an ``Object`` or ``JSONPatch`` value from its fields. Raises `EvaluationError`."""
+    """Build the value of a CEL ``Object{...}`` or ``JSONPatch{...}`` literal from its evaluated fields.
+
+    Raises `EvaluationError` if the ``op``, ``path`` or ``from`` of a patch is not a string.
+    """
     if type_name == JSON_PATCH.name:
         for name in ("op", "path", "from"):
             if name in fields and not isinstance(fields[name], str):

@@ -64,7 +64,10 @@ class ValidatingPolicy(Policy):
         }
 
     def evaluate(self, activation: Activation) -> ValidationResult:
-        """Evaluate the policy for one request and parameter, applying its failurePolicy to errors."""
+        """Evaluate the policy's CEL expressions for one request, and return the failures and audit annotations.
+
+        An expression that cannot be evaluated counts as a failure, unless the failurePolicy is Ignore.
+        """
         result = ValidationResult()
         try:
             if self.conditions.match(activation):

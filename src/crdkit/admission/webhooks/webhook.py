@@ -95,7 +95,7 @@ class Webhook:
             raise WebhookError(self.name, f"received invalid webhook response: {error}") from error
 
     def _denial(self, result: JsonObject) -> StatusError:
-        """Build the client's error from the Status in a denying response."""
+        """Build the error to send to the client when this webhook denies a request with the Status ``result``."""
         prefix = f"admission webhook {quote(self.name)} denied the request"
         reason = result.get("message") or result.get("reason")
         status = {

@@ -225,7 +225,7 @@ def _certificate(flags: SimpleNamespace, directory: Path) -> ServingCertificate 
 
 @contextlib.contextmanager
 def _removing(ready_file: Path | None) -> Iterator[None]:
-    """Remove the ready file on entry and on exit, so that it never points to a stopped server."""
+    """Delete the ``--ready-file`` before and after a ``with`` block, so that it never describes a stopped server."""
     if ready_file is None:
         yield
         return

@@ -34,7 +34,7 @@ class DependencyIndex:
         self._waiting: dict[str, str] = {}
 
     def __len__(self) -> int:
-        """Return the total number of records, which is zero if nothing is tracked."""
+        """Return the number of entries in the ownership graph; 0 means that there is nothing to garbage-collect."""
         return len(self._owners) + len(self._references) + len(self._waiting)
 
     def tracks(self, key: str) -> bool:

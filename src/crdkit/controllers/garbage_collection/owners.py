@@ -17,7 +17,7 @@ _MAX_CACHED_BYTES: Final = 1024 * 1024
 
 
 class OwnerResolver:
-    """Looks up owners, caching each one's UID and state so that it is not decoded once per dependent."""
+    """Checks whether the owners named in ownerReferences exist, caching the result for their other dependents."""
 
     def __init__(self, cache: Cache, kinds: KindMapper, index: DependencyIndex) -> None:
         self._cache, self._kinds, self._index = cache, kinds, index

@@ -1,4 +1,4 @@
-"""Simulated StatefulSets and DaemonSets, which replace their pods directly when the template changes."""
+"""Simplified StatefulSet and DaemonSet controllers, which create pods and report status under ``--simulate``."""
 
 from __future__ import annotations
 

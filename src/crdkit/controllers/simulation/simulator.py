@@ -181,5 +181,5 @@ class Simulator(Controller):
 
 
 def _values(event: Event) -> tuple[bytes, bytes]:
-    """Return the stored values after and before a change. A value that does not exist is empty."""
+    """Return an object's stored JSON after and before a change, with empty bytes where it did not exist."""
     return event.value, event.previous.value if event.previous else b""

@@ -135,7 +135,7 @@ class _Anchor(NamedTuple):
 
 
 class _Decoder:
-    """Builds a value from parser events, limiting its depth and the expansion of aliases."""
+    """Turns the YAML parser's event stream into JSON values, rejecting excessive nesting and alias expansion."""
 
     def __init__(self, source: str, *, strict_merges: bool) -> None:
         self._strict_merges = strict_merges
@@ -159,7 +159,7 @@ class _Decoder:
         return Document(value, self._duplicates, self._source)
 
     def _defer_error(self, message: str) -> None:
-        """Record an error and continue, since a later syntax error takes precedence."""
+        """Save an error to raise once the whole document is parsed, since Go would report any syntax error first."""
         self._error = self._error or message
 
     def _value(self, event: Any, depth: int) -> Any:

@@ -131,7 +131,7 @@ def check_labels(labels: dict[str, str], path: FieldPath, kube: KubeVersion) -> 
 
 
 def check_annotations(annotations: dict[str, str], path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Yield errors for invalid annotation keys, ignoring case, and for an excessive total size."""
+    """Yield an error for each malformed annotation key, and one if the annotations exceed 256 KiB in total."""
     for key in annotations:
         for message in names.label_key(key.lower(), kube):
             yield errors.invalid(path, key, message)
@@ -202,7 +202,7 @@ def _owners_value(owners: list[JsonObject]) -> fmt.Typed:
 
 
 def check_finalizers(finalizers: list[str], path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Yield errors for invalid finalizer names and for conflicting garbage collection finalizers."""
+    """Yield errors for invalid finalizer names, and for having both ``orphan`` and ``foregroundDeletion``."""
     for finalizer in finalizers:
         for message in names.label_key(finalizer, kube):
             yield errors.invalid(path, finalizer, message)

@@ -31,7 +31,7 @@ class RuleCoverage:
 
     @property
     def covered(self) -> bool:
-        """Whether the rule has both passed and failed."""
+        """Whether the tests include both an object that satisfies this CEL rule and one that violates it."""
         return self.results == {True, False}
 
     def finding(self, severity: Severity) -> Finding:

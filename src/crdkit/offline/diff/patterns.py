@@ -37,12 +37,12 @@ class Inclusion(NamedTuple):
 
 
 class _Unsupported(Exception):
-    """A pattern is too large, or uses syntax that is not modelled."""
+    """Raised for a regex that cannot be compared with another, because it is too large or uses unusual syntax."""
 
 
 @functools.lru_cache(maxsize=128)
 def check_inclusion(old: str, new: str) -> Inclusion:
-    """Check whether the unanchored RE2 pattern ``new`` matches every string that ``old`` matches."""
+    """Check whether the regex ``new`` matches every string that ``old`` does, or else find one that it does not."""
     try:
         left, right = _Automaton(old), _Automaton(new)
     except (_Unsupported, re.error, OverflowError, RecursionError):

@@ -1,4 +1,4 @@
-"""Searches for a write that the old CRD accepts and the new one rejects or prunes, and runs it against both."""
+"""Proves a CRD change breaking, by finding an object that the old CRD accepts and the new one rejects or prunes."""
 
 from __future__ import annotations
 

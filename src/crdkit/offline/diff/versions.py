@@ -14,7 +14,7 @@ _INVALID_REPLICAS = (-1, 2**31, "example")
 
 
 class VersionComparison:
-    """The changes for a client that moves from the version ``old`` to the version ``new``."""
+    """Finds and classifies the changes between an ``old`` and a ``new`` definition of a CRD version."""
 
     def __init__(self, old: Sampler, new: Sampler) -> None:
         self._old = old

@@ -1,4 +1,4 @@
-"""An API server without a network or a disk, which takes manifests the way kubectl sends them."""
+"""An in-memory API server with no network listener, to which ``crdkit validate`` applies manifests."""
 
 from __future__ import annotations
 

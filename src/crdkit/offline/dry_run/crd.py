@@ -189,7 +189,7 @@ class CRD:
         return result
 
     def _round_trip_storage(self, obj: JsonObject, resource: CustomResource) -> None:
-        """Change an object in place as writing it in the storage version and reading it back would."""
+        """Apply to ``obj``, in place, the pruning and defaulting caused by saving it in the CRD's storage version."""
         storage = self.stored.storage_version
         if resource.served.storage or self.uses_webhook:
             resource.served.compiled.apply_defaults(obj)  # a status that was dropped may have a default
@@ -294,7 +294,7 @@ def validate_crd(raw: JsonObject, kube: KubeVersion, *, old: JsonObject | None =
 
 
 def _established(raw: JsonObject, kube: KubeVersion) -> JsonObject:
-    """Return a new CRD with the status that the controllers give it when no names conflict."""
+    """Return a CRD manifest with the status that it would get in a cluster: names accepted, and Established."""
     while (updated := status.next_status(raw, [raw], time.now(), kube)) is not None:
         raw = updated
     return raw

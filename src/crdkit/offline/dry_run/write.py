@@ -81,7 +81,11 @@ class DryRunWrite:
         return ValidationResult(200 if old else 201, obj, [], self.warnings, self.unknown_fields)
 
     async def _build(self, ctx: WriteContext, old: JsonObject | None) -> JsonObject:
-        """Return the decoded object, with the namespace, generated name or resourceVersion that the write needs."""
+        """Prepare the submitted object for validation, and return it.
+
+        It is pruned and defaulted, and gets a namespace, plus a placeholder for its generated name or
+        resourceVersion.
+        """
         self._decode(ctx)
         meta = metadata.metadata_of(self.obj)
         metadata.ensure_namespace(meta, ctx.info, meta.get("namespace") or DEFAULT_NAMESPACE)

@@ -36,7 +36,7 @@ def conversion_loses_fields(crd: CRD) -> Iterator[Violation]:
 
 
 def _pruned_fields(version: CRDVersion, other: CRDVersion) -> list[str]:
-    """Return the outermost fields of ``version`` that ``other`` prunes."""
+    """Return the paths of the fields that are lost when an object of ``version`` is converted to ``other``."""
     return [f".{path}" for path in find_pruned_fields(version.compiled.structural, other.compiled.structural)]
 
 

@@ -169,7 +169,7 @@ def required_but_undefined(node: Node) -> Iterator[Violation]:
     severity=Severity.NOTE,
 )
 def pattern_unanchored(node: Node) -> Iterator[Violation]:
-    """Report patterns that can match a substring."""
+    """Report patterns that lack ``^`` or ``$``, and so accept any string that merely contains a match."""
     pattern = node.schema.get("pattern")
     if pattern and not (pattern.startswith(_START_ANCHORS) and pattern.endswith(_END_ANCHORS)):
         yield Violation(f"{node.path}.pattern", f"the pattern {pattern!r} of {node.field} is not anchored")

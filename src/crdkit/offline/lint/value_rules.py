@@ -1,4 +1,4 @@
-"""Lint rules for patterns, enums, bounds and defaults that do not have their apparent effect."""
+"""Lint rules for patterns, enums, bounds and defaults that probably do not do what their author intended."""
 
 from __future__ import annotations
 

@@ -282,7 +282,7 @@ def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateK
 
 
 def _with_lines(duplicates: list[DuplicateKey], source: Source) -> tuple[DuplicateKey, ...]:
-    """Add line numbers to JSON duplicate errors, which only contain a path: ``duplicate field "spec.a"``."""
+    """Look up the line of each duplicate-key error from a JSON file, using the field path in its message."""
     return tuple(
         duplicate
         if duplicate.line

@@ -45,7 +45,7 @@ def defined_kind(crd: JsonObject) -> GroupKind:
 
 
 def object_key(value: JsonObject, *, namespaced: bool = True) -> ObjectKey:
-    """Return an object's identity. The namespace of a namespaced object defaults to ``default``."""
+    """Return the kind, namespace and name that identify a manifest. A missing namespace is ``default``."""
     namespace = string_at(value, "metadata", "namespace") or DEFAULT_NAMESPACE
     return ObjectKey(group_kind(value), namespace if namespaced else "", string_at(value, "metadata", "name"))
 

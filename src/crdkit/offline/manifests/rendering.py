@@ -86,7 +86,7 @@ def render(root: Path, kube: KubeVersion) -> list[Input]:
 
 
 def _run(command: list[str], root: Path) -> list[Document]:
-    """Return the objects that a command prints. Raises `DocumentError`."""
+    """Run a Helm or kustomize command and parse the manifests that it prints. Raises `DocumentError` on failure."""
     name, hint = " ".join(command[:2]), "pipe the rendered manifests to 'crdkit validate -', or use --exclude"
     if shutil.which(command[0]) is None:
         raise DocumentError(f"{root.parent} must be rendered with '{name}': install {command[0]}, {hint}", 1)

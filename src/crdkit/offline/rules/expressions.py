@@ -45,7 +45,7 @@ class SchemaField:
 
     @property
     def is_root(self) -> bool:
-        """Whether this is the whole object."""
+        """Whether the selected field is the whole custom resource instead of a part of it."""
         return not self.steps
 
 
@@ -159,7 +159,7 @@ class CompiledExpression:
         return self.expression.estimate(self._types.provider).high
 
     def evaluate(self) -> tuple[Value, int]:
-        """Return the result and its runtime cost. Raises `CelError`."""
+        """Evaluate the CEL expression, and return its value and the CEL cost incurred. Raises `CelError`."""
         bindings = {
             name: self._to_cel(raw) if name in (SELF, OLD_SELF) else raw for name, raw in self._inputs.values.items()
         }

@@ -248,7 +248,7 @@ def _unseen(values: Iterable[Json], seen: set[str]) -> Iterator[Json]:
 
 
 def _interleave(iterators: Iterable[Iterator[Json]]) -> Iterator[Json]:
-    """Yield from each iterator in turn, so that a field with many edits does not use up the search."""
+    """Yield one item from each iterator in rotation, so that a long iterator does not delay the others."""
     pending = deque(iterators)
     while pending:
         iterator = pending.popleft()

@@ -170,7 +170,7 @@ class Node:
 
 
 def _with_resource_fields(schema: Structural) -> Structural:
-    """Declare the apiVersion, kind and metadata that a resource has whether or not its schema lists them."""
+    """Return a resource's schema with apiVersion, kind and metadata added, since CRDs need not declare them."""
     metadata = schema.properties.get("metadata", Structural(type="object"))
     names = {"name": _STRING, "generateName": _STRING, **metadata.properties}
     metadata = replace(metadata, properties=names, preserve_unknown_fields=True)

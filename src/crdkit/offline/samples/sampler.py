@@ -80,12 +80,12 @@ class Sampler:
         raise SampleError(f"cannot generate a valid {self.crd.kind} in {self.version.api_version}: {result.message}")
 
     def embed(self, path: SchemaPath, value: Json) -> JsonObject:
-        """Return a new object, not yet validated, that has ``value`` at ``path``."""
+        """Generate a small custom resource that has ``value`` at the field ``path``. It may be invalid."""
         obj: JsonObject = deep_copy(self.generator.embed(self.root, path, value))
         return obj
 
     def with_field(self, path: SchemaPath) -> JsonObject:
-        """Return a new object, not yet validated, that has a minimal value at ``path``."""
+        """Generate a small custom resource in which the field at ``path`` is set. It may be invalid."""
         node = self.root.find(path)
         assert node is not None
         return self.embed(path, self.generator.minimal(node))

@@ -113,7 +113,7 @@ def _strings(schema: Structural, hints: Hints) -> Iterator[str]:
 
 
 def resized(seed: str, length: int) -> Iterator[str]:
-    """Yield strings of a given length that resemble the seed."""
+    """Yield strings of exactly ``length`` characters, made by truncating ``seed`` or repeating it or its parts."""
     for separator in ("", "."):
         yield ((seed + separator) * (length // len(seed) + 1))[:length]
     if length > len(seed):

@@ -134,7 +134,7 @@ _Representer.add_representer(type(None), _Representer.represent_null)
 
 
 def _writer(text: str) -> Any:
-    """Return a round-trip parser and emitter that matches the quoting, indentation and folding of ``text``."""
+    """Return a ruamel.yaml instance that writes YAML with the same quoting, indentation and wrapping as ``text``."""
     writer = YAML()
     writer.Representer = _Representer
     writer.preserve_quotes = True

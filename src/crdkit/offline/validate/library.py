@@ -26,7 +26,10 @@ class CRDLibrary:
 
     @classmethod
     def read(cls, locations: Iterable[str]) -> CRDLibrary:
-        """Read files, directories, URLs and clusters. Raises `NoInput` if one is unreadable or has no CRDs."""
+        """Collect the CRDs in files, directories, URLs and clusters for later lookup by kind.
+
+        Raises `NoInput` if a location is unreadable or, unless it is a cluster, has no CRDs.
+        """
         files = []
         for source in locations:
             contents = ((name, documents.to_utf8(data)) for name, data in sources.fetch(source))

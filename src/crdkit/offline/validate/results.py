@@ -62,7 +62,10 @@ def _errors(document: Document, subject: Subject, result: ValidationResult) -> I
 
 
 def _manifest_path(document: Document, path: str) -> str:
-    """Translate the path in a validation error to the corresponding path in the manifest."""
+    """Translate the field path in a validation error to the path at which the manifest has that field.
+
+    They differ for CRDs, where the server reports ``spec.validation`` for ``spec.versions[0].schema``, for example.
+    """
     for reported, actual in _SHARED_FIELD_PATHS.items() if is_crd(document.value) else ():
         if path.startswith(reported):
             return actual + path.removeprefix(reported)

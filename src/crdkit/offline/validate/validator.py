@@ -228,7 +228,10 @@ def _is_unsafe_to_store(kind: GroupKind) -> bool:
 
 
 def _without_ca_bundle(manifest: JsonObject) -> JsonObject:
-    """Remove a CRD's CA bundle. It is often a placeholder, with which the CRD would not be served."""
+    """Return a manifest without the ``caBundle`` of its conversion webhook, if it is a CRD with one.
+
+    In files this is often a placeholder, and the server does not serve a CRD whose bundle is invalid.
+    """
     bundle = string_at(manifest, "spec", "conversion", "webhook", "clientConfig", "caBundle")
     if is_crd(manifest) and len(bundle) % 4 == 0 and _BASE64.fullmatch(bundle):
         manifest = deep_copy(manifest)
