@@ -44,7 +44,7 @@ def sample(
     Exits with 0 on success, 1 if no valid object was found for a CRD, and 2 if the input could not be read or
     contains no CRD.
     """
-    objects, warnings, errors = [], [], []
+    objects, warnings, errors = [], list[str](), []
     with reporting.progress() as progress:
         crds = _select_crds(reporting.read([*paths, *filenames], progress), kind)
         progress.begin("Generating", len(crds))
