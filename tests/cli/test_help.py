@@ -6,6 +6,7 @@ import re
 import shlex
 import subprocess
 import sys
+from pathlib import Path
 
 import click
 import pytest
@@ -15,14 +16,37 @@ from crdkit.cli.main import COMMANDS, main
 from crdkit.server.directories import default_data_directory
 
 
-@pytest.mark.parametrize("name", COMMANDS)
-def test_help_has_examples_that_use_existing_options(name: str) -> None:
-    examples = re.findall(rf"^ +crdkit {name}\b(.*)$", CliRunner().invoke(main, [name, "--help"]).output, re.MULTILINE)
-    command = main.get_command(click.Context(main), name)
-    assert command is not None
+@pytest.mark.parametrize("name", ["", *COMMANDS])
+def test_help_has_examples_with_valid_arguments(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(click.Path, "convert", lambda _self, value, *_: Path(value))  # The files are imaginary.
+    output = CliRunner().invoke(main, [*name.split(), "--help"]).output
+    examples = re.findall(rf"^ +crdkit ({name}.*)$", output.partition("Examples:")[2], re.MULTILINE)
     assert examples
-    used = {word for example in examples for word in shlex.split(example) if re.match("--.", word)}
-    assert used <= {option for param in command.params for option in (*param.opts, *param.secondary_opts)}
+    for command, *arguments in map(shlex.split, examples):
+        root = click.Context(main)
+        main.get_command(root, command).make_context(command, arguments, root).close()
+
+
+def test_top_level_help_groups_the_commands() -> None:
+    output = CliRunner().invoke(main, ["--help"]).output
+    assert "Run a server:\n  serve " in output
+    assert re.findall(r"^  ([a-z]+)  ", output, re.MULTILINE) == list(COMMANDS)
+
+
+@pytest.mark.parametrize(
+    ("line", "expected"),
+    [
+        ("re", ["plain,restore", "plain,repair"]),
+        ("--v", ["plain,--version"]),
+        ("serve --mem", ["plain,--memory"]),
+        ("serve --kube-version 1.34", ["plain,1.34"]),
+        ("validate -o s", ["plain,sarif"]),
+        *((f"{words} ex", ["file,ex"]) for words in ("lint", "test", "diff a", "validate --crds", "cel --schema")),
+    ],
+)
+def test_completion(line: str, expected: list[str]) -> None:
+    env = {"_CRDKIT_COMPLETE": "bash_complete", "COMP_WORDS": f"crdkit {line}", "COMP_CWORD": str(len(line.split()))}
+    assert CliRunner().invoke(main, env=env, prog_name="crdkit").output.split() == expected
 
 
 def test_help_shows_the_default_data_directory() -> None:

@@ -6,28 +6,40 @@ import importlib
 from typing import Final
 
 import click
+from click.shell_completion import CompletionItem
 
 from crdkit.cli import options
 from crdkit.meta import codegen
 
-COMMANDS: Final = {
-    "backup": "Write a snapshot of all objects to a file.",
-    "cel": "Evaluate a CEL expression.",
-    "convert": "Convert custom resources in files to another version.",
-    "cost": "Estimate the cost of the CEL rules in CRDs.",
-    "diff": "Find breaking changes between two sets of CRDs.",
-    "envtest": "Run a Go or Java operator's tests on crdkit.",
-    "lint": "Check CRDs for errors and likely mistakes.",
-    "migrate": "Migrate custom resources to their storage version.",
-    "repair": "Remove corrupt objects from the data directory.",
-    "restore": "Restore objects from a backup.",
-    "sample": "Generate a valid custom resource from a CRD.",
-    "serve": "Run the API server.",
-    "test": "Run YAML test cases against CRDs.",
-    "upgrade": "Upgrade v1beta1 CRDs to v1.",
-    "validate": "Validate manifests as the API server would.",
-    "versions": "Show which clients use each version of a CRD.",
+SECTIONS: Final = {
+    "Run a server": {
+        "serve": "Run the API server.",
+        "envtest": "Run a Go or Java operator's tests on crdkit.",
+    },
+    "Check manifests and CRDs": {
+        "validate": "Validate manifests as the API server would.",
+        "lint": "Check CRDs for errors and likely mistakes.",
+        "diff": "Find breaking changes between two sets of CRDs.",
+        "test": "Run YAML test cases against CRDs.",
+    },
+    "Write CRDs": {
+        "sample": "Generate a valid custom resource from a CRD.",
+        "cel": "Evaluate a CEL expression.",
+        "cost": "Estimate the cost of the CEL rules in CRDs.",
+        "upgrade": "Upgrade v1beta1 CRDs to v1.",
+    },
+    "Manage CRD versions": {
+        "convert": "Convert custom resources in files to another version.",
+        "migrate": "Migrate custom resources to their storage version.",
+        "versions": "Show which clients use each version of a CRD.",
+    },
+    "Manage stored data": {
+        "backup": "Write a snapshot of all objects to a file.",
+        "restore": "Restore objects from a backup.",
+        "repair": "Remove corrupt objects from the data directory.",
+    },
 }
+COMMANDS: Final = {name: summary for section in SECTIONS.values() for name, summary in section.items()}
 """The summary of each command. Command NAME is the function NAME in ``crdkit.cli.commands.NAME``."""
 
 
@@ -38,8 +50,16 @@ class _LazyGroup(click.Group):
         return sorted(COMMANDS)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        with formatter.section("Commands"):
-            formatter.write_dl(sorted(COMMANDS.items()))
+        width = max(map(len, COMMANDS))
+        for title, commands in SECTIONS.items():
+            with formatter.section(title):
+                formatter.write_dl([(name.ljust(width), summary) for name, summary in commands.items()])
+
+    def shell_complete(self, ctx: click.Context, incomplete: str) -> list[CompletionItem]:
+        names = [
+            CompletionItem(name, help=summary) for name, summary in COMMANDS.items() if name.startswith(incomplete)
+        ]
+        return names + click.Command.shell_complete(self, ctx, incomplete)
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         if cmd_name not in COMMANDS:

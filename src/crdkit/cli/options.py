@@ -4,15 +4,25 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any, Final, TypeVar
 
 import click
+from click.shell_completion import CompletionItem
 
 from crdkit.meta.version import DEFAULT, SUPPORTED, KubeVersion
 from crdkit.server.directories import STORE, default_data_directory
 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 _Parsed = TypeVar("_Parsed")
+
+
+class _Source(click.types.StringParamType):
+    def shell_complete(self, ctx: click.Context, param: click.Parameter, incomplete: str) -> list[CompletionItem]:
+        return [CompletionItem(incomplete, type="file")]
+
+
+SOURCE: Final = _Source()
+"""The type of a value that may name a file. Shells complete it as a path, but any string, such as a URL, is valid."""
 
 
 class _Version(click.ParamType[KubeVersion]):
@@ -25,6 +35,9 @@ class _Version(click.ParamType[KubeVersion]):
             return KubeVersion.parse(str(value))
         except ValueError as error:
             self.fail(str(error), param, ctx)
+
+    def shell_complete(self, ctx: click.Context, param: click.Parameter, incomplete: str) -> list[CompletionItem]:
+        return [CompletionItem(version) for version in map(str, SUPPORTED) if version.startswith(incomplete)]
 
 
 def kube_version(command: _Command) -> _Command:
@@ -85,9 +98,11 @@ def output(*formats: str) -> Callable[[_Command], _Command]:
 
 def inputs(command: _Command) -> _Command:
     """Add PATH arguments and the equivalent kubectl-style ``-f`` option to a command."""
-    command = click.argument("paths", nargs=-1, metavar="PATH...")(command)
+    command = click.argument("paths", nargs=-1, type=SOURCE, metavar="PATH...")(command)
     description = "File or directory to read; - for standard input. Repeatable."
-    return click.option("-f", "--filename", "filenames", multiple=True, metavar="PATH", help=description)(command)
+    return click.option("-f", "--filename", "filenames", multiple=True, type=SOURCE, metavar="PATH", help=description)(
+        command
+    )
 
 
 def exclude(command: _Command) -> _Command:

@@ -23,11 +23,12 @@ from crdkit.offline.manifests.documents import NoInput
         "diff cluster: config/crd/bases --objects cluster:",
     )
 )
-@click.argument("old")
-@click.argument("new")
+@click.argument("old", type=options.SOURCE)
+@click.argument("new", type=options.SOURCE)
 @click.option(
     "--objects",
     multiple=True,
+    type=options.SOURCE,
     metavar="SOURCE",
     help="Existing custom resources to check: a file, a directory, a URL or cluster:[CONTEXT]. Repeatable.",
 )

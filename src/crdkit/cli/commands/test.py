@@ -16,7 +16,7 @@ from crdkit.offline.report import formats
 
 
 @click.command(epilog=options.examples("test", "test backups.test.yaml --min-coverage 100", "test tests -o junit"))
-@click.argument("paths", nargs=-1, metavar="[PATH]...")
+@click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
 @click.option(
     "--min-coverage",
     type=click.IntRange(0, 100),

@@ -45,12 +45,14 @@ class _Options:
 @click.option(
     "--crds",
     multiple=True,
+    type=options.SOURCE,
     metavar="SOURCE",
     help="Where to look up CRDs: a file, a directory, a URL, or cluster:[CONTEXT]. Repeatable.",
 )
 @click.option(
     "--against",
     multiple=True,
+    type=options.SOURCE,
     metavar="PATH",
     help="Existing objects. Matching inputs are validated as updates. Repeatable.",
 )
