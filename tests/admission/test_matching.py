@@ -161,7 +161,8 @@ async def test_prefilter(api: AdmissionApi, changed: Json, expected: bool) -> No
         EquivalentResource(GroupVersionResource(group, "v1", "kilns"), GroupVersionKind(group, "v1", "Kiln"))
         for group in ("example.com", "equivalent.com")
     ]
-    admission, target = api.registry.admission, SimpleNamespace(requested=versions[0], equivalents=versions)
-    assert not admission.matches(target, "CREATE", "")
+    prefilter = api.registry.admission.validating_prefilter
+    target = SimpleNamespace(requested=versions[0], equivalents=versions)
+    assert not prefilter.candidates(target, "CREATE", "")
     await api.install_webhook(allow, rules=[{**KILNS, **changed}])
-    assert admission.matches(target, "CREATE", "") is expected
+    assert bool(prefilter.candidates(target, "CREATE", "")) is expected

@@ -109,7 +109,7 @@ async def test_unestablished_crd_is_finalized_normally(api: Api, registry: Regis
         await api.request("delete", f"ovens.{GROUP}", of=CRDS)
         events: list[Event] = []
         while not events or events[-1].kind is not EventKind.DELETE:
-            events += await subscription.next(within=5)
+            events += await subscription.next(deadline=asyncio.get_running_loop().time() + 5)
     reasons = [json.decode(event.value)["status"]["conditions"][-1]["reason"] for event in events[:-1]]
     assert reasons == ["InstanceDeletionPending", "InstanceDeletionInProgress"]
 

@@ -228,12 +228,14 @@ async def test_backlog_does_not_count_against_the_buffer_limit(cache: Cache) -> 
 
 async def test_a_wait_for_events_may_be_limited(cache: Cache) -> None:
     with cache.watch("") as events:
-        assert await events.next(within=0) == []
+        assert await events.next(deadline=0) == []
         waiting = asyncio.ensure_future(events.next())
         await asyncio.wait([waiting], timeout=0)
         waiting.cancel()
         await cache.put("/a", b"", expected=ABSENT)
-        assert [event.key for event in await events.next(within=60) or []] == ["/a"]
+        assert [event.key for event in await events.next(deadline=asyncio.get_running_loop().time() + 60) or []] == [
+            "/a"
+        ]
 
 
 async def test_closed_subscription_drains_its_buffer(cache: Cache) -> None:

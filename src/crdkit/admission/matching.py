@@ -6,11 +6,14 @@ See https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from typing import Final
 
 from crdkit.admission.attributes import Attributes, EquivalentResource
 from crdkit.admission.namespaces import Namespaces
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
+
+_ONLY_STRINGS: Final = frozenset({str})
 
 
 def match_webhook(webhook: JsonObject, attributes: Attributes, namespaces: Namespaces) -> EquivalentResource | None:
@@ -47,6 +50,11 @@ def rule_covers(rule: JsonObject, operation: str, resource: str, subresource: st
         return False
     patterns = (pattern.partition("/") for pattern in rule.get("resources") or ())
     return any(parent in ("*", resource) and child in ("*", subresource) for parent, _, child in patterns)
+
+
+def object_selector_matches(selector: JsonObject, *objects: JsonObject | None) -> bool:
+    """Return whether a label selector matches any of the objects that are not None."""
+    return any(obj is not None and structured_selectors.matches(selector, _labels(obj)) for obj in objects)
 
 
 def _match_rules(rules: Sequence[JsonObject], match_policy: str, attributes: Attributes) -> EquivalentResource | None:
@@ -86,8 +94,7 @@ def _lists(values: Sequence[str] | None, value: str) -> bool:
 def _selectors_match(criteria: JsonObject, attributes: Attributes, namespaces: Namespaces) -> bool:
     """Return whether objectSelector matches the new or the old object, and namespaceSelector its namespace."""
     selector = criteria["objectSelector"]
-    objects = (obj for obj in (attributes.obj, attributes.old) if obj is not None)
-    if not _is_empty(selector) and not any(structured_selectors.matches(selector, _labels(obj)) for obj in objects):
+    if not _is_empty(selector) and not object_selector_matches(selector, attributes.obj, attributes.old):
         return False
     selector = criteria["namespaceSelector"]
     if _is_empty(selector) or not (attributes.namespace or attributes.is_namespace_resource):
@@ -108,5 +115,7 @@ def _labels(obj: JsonObject) -> Mapping[str, str]:
     labels = metadata.get("labels") if isinstance(metadata, dict) else None
     if not isinstance(labels, dict):
         return {}
+    if _ONLY_STRINGS.issuperset(map(type, labels.values())):
+        return labels
     labels = {key: "" if value is None else value for key, value in labels.items()}
     return labels if all(isinstance(value, str) for value in labels.values()) else {}

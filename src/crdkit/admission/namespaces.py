@@ -6,6 +6,7 @@ from typing import Final
 
 from crdkit.admission.attributes import DELETE, Attributes
 from crdkit.gocompat import json
+from crdkit.gocompat.lru import LRUCache
 from crdkit.meta.status import GroupResource, not_found
 from crdkit.meta.types import JsonObject
 from crdkit.scheme.kinds import NAMESPACE
@@ -33,6 +34,7 @@ class Namespaces:
 
     def __init__(self, cache: Cache) -> None:
         self._cache = cache
+        self._labels: LRUCache[bytes, dict[str, str]] = LRUCache(2 << 20)
 
     def labels(self, attributes: Attributes) -> dict[str, str]:
         """Return the labels of the request's namespace, or of the Namespace being written.
@@ -41,7 +43,17 @@ class Namespaces:
         """
         if attributes.is_namespace_resource and not attributes.subresource and attributes.operation != DELETE:
             return _labels(attributes.obj or {})
-        return _labels(self._get(attributes.namespace))
+        return self.stored_labels(attributes.namespace)
+
+    def stored_labels(self, name: str) -> dict[str, str]:
+        """Return the labels of a stored Namespace, which the caller must not modify. Raises `StatusError` (404)."""
+        entry = self._cache.get(NAMESPACE.prefix + name)
+        if entry is None:
+            raise not_found(_NAMESPACES, name)
+        if (labels := self._labels.get(entry.value)) is None:
+            labels = _labels(json.decode(entry.value))
+            self._labels.put(entry.value, labels, 4 * len(entry.value))
+        return labels
 
     def namespace_object(self, attributes: Attributes) -> JsonObject | None:
         """Return the request's Namespace as CEL sees it in ``namespaceObject``, or None if it is cluster-scoped.

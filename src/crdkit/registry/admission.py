@@ -20,7 +20,7 @@ from crdkit.admission.attributes import (
     GroupVersionResource,
     Target,
 )
-from crdkit.gocompat.lru import LRUCache
+from crdkit.admission.prefilter import Candidate, any_selects
 from crdkit.managedfields import entries
 from crdkit.managedfields.entries import InvalidManagedFields
 from crdkit.managedfields.typed.schema import Type
@@ -35,6 +35,7 @@ from crdkit.registry.request import Request
 from crdkit.registry.resource import Endpoint
 
 _ABSENT: Final = object()
+_MAX_CACHED_STEPS: Final = 4096
 
 
 class AdmissionPlugin:
@@ -59,6 +60,17 @@ class AdmissionPlugin:
 
 
 @record
+class _Steps:
+    """The admission steps that can apply to one operation on one endpoint, in the order in which they run."""
+
+    mutating_plugins: Sequence[AdmissionPlugin]
+    mutating: Sequence[Candidate]
+    validating_plugins: Sequence[AdmissionPlugin]
+    validating: Sequence[Candidate]
+    last_plugins: Sequence[AdmissionPlugin]
+
+
+@record
 class AdmissionChain:
     """The admission plugins, webhooks and policies that a server runs on writes.
 
@@ -68,21 +80,29 @@ class AdmissionChain:
     dynamic: Admission | None = None
     """The admission webhooks and policies."""
     plugins_for: Callable[[Endpoint], Sequence[AdmissionPlugin]] = lambda _: ()
-    _matches: LRUCache[tuple[int, int, str, str], bool] = field(default_factory=lambda: LRUCache(1 << 20))
+    _steps: dict[tuple[int, int, str, str], _Steps] = field(default_factory=dict)
 
-    def dynamic_for(self, endpoint: Endpoint, operation: str) -> Admission | None:
-        """Return the dispatcher for admission webhooks and policies, or None if the write can skip them.
+    def steps_for(self, endpoint: Endpoint, operation: str) -> _Steps:
+        """Return the plugins, webhooks and policies that can apply to a CREATE, UPDATE or DELETE on an endpoint."""
+        generation = self.dynamic.configurations.generation if self.dynamic else 0
+        key = (generation, endpoint.resource.serial, endpoint.subresource, operation)
+        if (steps := self._steps.get(key)) is None:
+            if len(self._steps) >= _MAX_CACHED_STEPS or next(iter(self._steps), key)[0] != generation:
+                self._steps.clear()
+            steps = self._steps[key] = self._find_steps(endpoint, operation)
+        return steps
 
-        They can be skipped if none of their rules matches the endpoint's resource and ``operation``, which is
-        CREATE, UPDATE or DELETE.
-        """
-        if self.dynamic is None:
-            return None
-        key = (self.dynamic.configurations.generation, endpoint.resource.serial, endpoint.subresource, operation)
-        if (matches := self._matches.get(key)) is None:
-            matches = self.dynamic.matches(_EndpointTarget(endpoint), operation, endpoint.subresource)
-            self._matches.put(key, matches, 0)
-        return self.dynamic if matches else None
+    def _find_steps(self, endpoint: Endpoint, operation: str) -> _Steps:
+        plugins, dynamic = self.plugins_for(endpoint), self.dynamic
+        validators = [plugin for plugin in plugins if type(plugin).validate is not AdmissionPlugin.validate]
+        write = (_EndpointTarget(endpoint), operation, endpoint.subresource)
+        return _Steps(
+            [plugin for plugin in plugins if type(plugin).mutate is not AdmissionPlugin.mutate],
+            dynamic.mutating_prefilter.candidates(*write) if dynamic else (),
+            [plugin for plugin in validators if not plugin.validates_last],
+            dynamic.validating_prefilter.candidates(*write) if dynamic else (),
+            [plugin for plugin in validators if plugin.validates_last],
+        )
 
 
 class RequestAdmission:
@@ -90,10 +110,8 @@ class RequestAdmission:
 
     def __init__(self, chain: AdmissionChain, ctx: WriteContext, endpoint: Endpoint, old: JsonObject | None) -> None:
         self._ctx, self._endpoint, self._old = ctx, endpoint, old
-        self._plugins = chain.plugins_for(endpoint)
         self._operation = DELETE if ctx.request.verb.startswith("delete") else CREATE if old is None else UPDATE
-        self._target = _EndpointTarget(endpoint)
-        self._dynamic = chain.dynamic_for(endpoint, self._operation)
+        self._dynamic, self._steps = chain.dynamic, chain.steps_for(endpoint, self._operation)
         self._name = "" if ctx.request.verb == "deletecollection" else ctx.request.name
         self._mutated = False
         self._raw_metadata: dict[str, tuple[Json, Json]] = {}
@@ -104,45 +122,49 @@ class RequestAdmission:
 
         ``view`` is the object that the client is writing, which for /scale is a Scale. It may be modified in place.
         """
-        await self._run_mutating_plugins(view)
-        if self._dynamic is None:
+        for plugin in self._steps.mutating_plugins:
+            await plugin.mutate(self._ctx, view, self._old)
+        if (dynamic := self._dynamic_if_selected(self._steps.mutating, view)) is None:
             return view
         sent = self._endpoint.codec.to_external(view)
         attributes = self._attributes(sent, self._old and self._endpoint.view_for_update(self._old))
-        await self._dynamic.mutate(attributes)
+        await dynamic.mutate(attributes)
         if attributes.obj is sent or attributes.obj is None:
             return view
         self._mutated, self._ctx.canonical = True, False
         view = await self._ctx.run(self._decode_mutated, attributes.obj, view)
-        await self._run_mutating_plugins(view)
+        for plugin in self._steps.mutating_plugins:
+            await plugin.mutate(self._ctx, view, self._old)
         return view
 
     async def validate(self, obj: JsonObject) -> None:
         """Run validating admission, then prune the unknown fields that mutations added. Raises `StatusError`."""
-        await self._run_validating_plugins(obj, last=False)
-        if self._dynamic is not None:
+        for plugin in self._steps.validating_plugins:
+            await plugin.validate(self._ctx, obj, self._old)
+        if dynamic := self._dynamic_if_selected(self._steps.validating, obj):
             view = self._with_raw_metadata(self._endpoint.view(obj))
-            await self._dynamic.validate(self._attributes(view, self._old and self._endpoint.view(self._old)))
-        await self._run_validating_plugins(obj, last=True)
+            await dynamic.validate(self._attributes(view, self._old and self._endpoint.view(self._old)))
+        for plugin in self._steps.last_plugins:
+            await plugin.validate(self._ctx, obj, self._old)
         if self._mutated:
             await self._ctx.run(self._endpoint.codec.prune_mutated, obj)
 
     async def admit_delete(self, options: DeleteOptions) -> None:
         """Run mutating and validating admission for the deletion of the stored object. Raises `StatusError`."""
-        if self._dynamic is not None:
+        if dynamic := self._dynamic_if_selected((*self._steps.mutating, *self._steps.validating), None):
             attributes = self._attributes(None, self._old and self._endpoint.view(self._old))
             attributes.options = {"kind": "DeleteOptions", "apiVersion": "meta.k8s.io/v1", **options.fields}
-            await self._dynamic.mutate(attributes)
-            await self._dynamic.validate(attributes)
+            await dynamic.mutate(attributes)
+            await dynamic.validate(attributes)
 
-    async def _run_mutating_plugins(self, view: JsonObject) -> None:
-        for plugin in self._plugins:
-            await plugin.mutate(self._ctx, view, self._old)
-
-    async def _run_validating_plugins(self, obj: JsonObject, *, last: bool) -> None:
-        for plugin in self._plugins:
-            if plugin.validates_last == last:
-                await plugin.validate(self._ctx, obj, self._old)
+    def _dynamic_if_selected(self, candidates: Sequence[Candidate], new: JsonObject | None) -> Admission | None:
+        """Return the runner of webhooks and policies, or None if the selectors of all candidates exclude the write."""
+        if not candidates or self._dynamic is None:
+            return None
+        if self._endpoint.has_own_kind or self._raw_metadata:
+            return self._dynamic  # Admission sees other labels than these objects have.
+        namespace = self._ctx.request.namespace if self._ctx.info.namespaced else ""
+        return self._dynamic if any_selects(candidates, self._dynamic.namespaces, namespace, new, self._old) else None
 
     def _attributes(self, obj: JsonObject | None, old: JsonObject | None) -> Attributes:
         request, info = self._ctx.request, self._ctx.info
@@ -150,7 +172,7 @@ class RequestAdmission:
         if not self._name and obj is not None:
             self._name = obj["metadata"].get("name") or ""
         return Attributes(
-            self._target,
+            _EndpointTarget(self._endpoint),
             operation=self._operation,
             name=self._name,
             namespace=self._name if (info.group, info.plural) == ("", "namespaces") else namespace,

@@ -60,8 +60,10 @@ async def delete_options(request: Request, kube: KubeVersion) -> DeleteOptions:
     """Read the options from the body, or from the query if there is no body. Raises `StatusError`."""
     if request.body:
         fields = await run_in_thread_if(needs_thread(request), _from_body, request, kube)
-    else:
+    elif request.query:
         fields = _from_query(request.query)
+    else:
+        return DeleteOptions()
     return validated_delete_options(fields, kube)
 
 

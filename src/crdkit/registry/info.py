@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import field
 from typing import Final
 
 from crdkit.meta.records import record
@@ -31,20 +32,19 @@ class ResourceInfo:
     """The package of kube-apiserver's internal type, which some errors name. Empty for custom resources."""
     cluster_options: ClusterOptions = DEFAULT_OPTIONS
 
-    @property
-    def api_version(self) -> str:
-        """The apiVersion of the served objects."""
-        return f"{self.group}/{self.version}" if self.group else self.version
+    api_version: str = field(init=False)
+    """The apiVersion of the served objects."""
+    typed: bool = field(init=False)
+    """Whether this is a built-in kind, which kube-apiserver holds as Go structs instead of unstructured maps."""
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "api_version", f"{self.group}/{self.version}" if self.group else self.version)
+        object.__setattr__(self, "typed", bool(self.go_package))
 
     @property
     def group_resource(self) -> GroupResource:
         """The API group and plural name, which error messages print as, for example, ``deployments.apps``."""
         return GroupResource(self.group, self.plural)
-
-    @property
-    def typed(self) -> bool:
-        """Whether this is a built-in kind, which kube-apiserver holds as a Go struct, and not a custom resource."""
-        return bool(self.go_package)
 
     def key(self, namespace: str, name: str) -> str:
         """Return the storage key of an object, such as ``/registry/pods/default/web``."""

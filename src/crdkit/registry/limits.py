@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.gocompat.protobuf_wire import encode_varint
-from crdkit.meta.offload import SMALL_YAML, is_large
+from crdkit.meta.offload import SMALL_JSON, SMALL_YAML
 from crdkit.meta.status import unknown
 from crdkit.registry.request import Request
 
@@ -27,12 +27,15 @@ def needs_thread(request: Request, stored: bytes = b"", default_growth: int = 1)
     multiply the number of values.
     """
     body = request.body
-    if is_large(body) or is_large(stored):
+    if len(body) > SMALL_JSON or len(stored) > SMALL_JSON:
         return True
     if "yaml" in request.content_type and (b"&" in body or (len(body) > SMALL_YAML and not body.startswith(b'{"'))):
         return True  # YAML is slow to parse, and aliases expand it. Most apply configurations are really JSON.
-    values = len(body) // 4 if "protobuf" in request.content_type else max(map(body.count, b",[{"))
-    return values + stored.count(b",") > MAX_INLINE_VALUES or values * default_growth > MAX_INLINE_DEFAULTS
+    max_values = min(MAX_INLINE_VALUES - stored.count(b","), MAX_INLINE_DEFAULTS // default_growth)
+    if "protobuf" in request.content_type:
+        return len(body) // 4 > max_values
+    # A value takes at least two bytes, so a short body need not be scanned.
+    return len(body) // 2 > max_values and max(map(body.count, b",[{")) > max_values
 
 
 def check_size(key: str, value: bytes, expected_revision: int) -> None:

@@ -33,6 +33,9 @@ class WriteOptions:
     force: bool = False
 
 
+_NO_OPTIONS: Final = WriteOptions()
+
+
 def write_options(request: Request, kube: KubeVersion, *, apply: bool = False) -> WriteOptions:
     """Parse the dryRun, fieldManager, fieldValidation and force query parameters. Raises `StatusError` (422).
 
@@ -40,7 +43,7 @@ def write_options(request: Request, kube: KubeVersion, *, apply: bool = False) -
     """
     query = request.query
     if not query and not apply:
-        return WriteOptions()
+        return _NO_OPTIONS
     manager, validation = query.first("fieldManager") or "", query.first("fieldValidation") or ""
     field_errors = []
     if apply and not manager:
@@ -58,7 +61,7 @@ def write_options(request: Request, kube: KubeVersion, *, apply: bool = False) -
 
 def validate_dry_run(values: Sequence[str]) -> list[FieldError]:
     """Validate the values of the dryRun option."""
-    if all(value == "All" for value in values):
+    if values.count("All") == len(values):
         return []
     return [errors.not_supported("dryRun", fmt.strings(list(values)), ["All"])]
 

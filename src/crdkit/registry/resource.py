@@ -9,7 +9,7 @@ import itertools
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Coroutine, Iterable, Mapping, Sequence
 from functools import cached_property
-from typing import Any, Final
+from typing import Any, Final, cast
 
 from crdkit.gocompat import json
 from crdkit.meta.offload import is_large, run_coroutine_in_thread
@@ -145,19 +145,21 @@ class Resource(ABC):
 
     async def read(self, entry: Entry, revision: int | None = None) -> JsonObject:
         """Return a stored object, which the caller may modify. ``revision`` overrides its resourceVersion."""
-        revision = entry.revision if revision is None else revision
-        obj: JsonObject
-        if self.serializations.is_canonical(entry) or self.needs_webhook(entry):
-            obj = json.decode(await self.render_at(entry, revision))
-        else:
+        served = self.serializations.get(entry)
+        if served is None and self.needs_webhook(entry):
+            served = await self.serialize(entry)
+        if served is None:
             obj = await self._run(self.decode(entry.value), entry.value)
-            obj["metadata"]["resourceVersion"] = str(revision)
+        else:
+            obj = json.decode(served.data or entry.value)
+            obj["apiVersion"] = self.info.api_version
+        obj["metadata"]["resourceVersion"] = str(entry.revision if revision is None else revision)
         return obj
 
     async def render_at(self, entry: Entry, revision: int) -> bytes:
         """Return a stored object as JSON, with ``revision`` as its resourceVersion."""
-        serialization = self.serializations.get(entry) or await self.serialize(entry)
-        return self.serializations.render(serialization.encoded(entry), revision)
+        served = self.serializations.get(entry) or await self.serialize(entry)
+        return self.serializations.render(served.data or entry.value, served.offset, revision)
 
     async def serialize(self, entry: Entry) -> Serialization:
         """Encode a storage entry for responses in this API version, and cache the result."""
@@ -166,6 +168,8 @@ class Resource(ABC):
     async def serialize_all(self, entries: Sequence[Entry]) -> list[Serialization]:
         """Encode storage entries for responses, letting other requests run while uncached ones are encoded."""
         cached = [self.serializations.get(entry) for entry in entries]
+        if all(cached):
+            return cast("list[Serialization]", cached)
         missing = [entry for entry, hit in zip(entries, cached, strict=True) if hit is None]
         converted = await self.prefetch(missing)
         computed = iter(
@@ -269,13 +273,7 @@ class Endpoint:
         """Return the object in a storage entry as this endpoint presents it. The caller may modify the result."""
         return self.view(await self.resource.read(entry, revision))
 
-    async def render(self, entry: Entry) -> bytes:
-        """Return this endpoint's JSON response body for a storage entry."""
-        if self.has_own_kind:
-            return json.encode(await self.read(entry))
-        return await self.resource.render_at(entry, entry.revision)
-
     def render_unstored(self, encoded: Encoded, revision: int) -> bytes:
         """Return this endpoint's JSON response body for an encoded object that is not stored, as in a dry run."""
-        data = self.resource.serializations.render(encoded, revision)
+        data = self.resource.serializations.render(encoded.data, encoded.offset, revision)
         return json.encode(self.view(json.decode(data))) if self.has_own_kind else data

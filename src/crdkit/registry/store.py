@@ -7,6 +7,7 @@ another write got there first, the attempt is repeated.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Final
 
 from crdkit.gocompat import json
@@ -124,10 +125,10 @@ class Store:
     async def _create(self, ctx: WriteContext, endpoint: Endpoint, new: JsonObject) -> bytes:
         meta = new["metadata"]
         key = ctx.info.key(meta.get("namespace") or "", meta["name"])
-        try:
-            claimed_revision = metadata.parse_revision(meta.pop("resourceVersion", None) or "0")
-        except ValueError:
-            claimed_revision = 0  # kube-apiserver ignores a malformed resourceVersion on create.
+        claimed_revision = 0
+        if resource_version := meta.pop("resourceVersion", None):
+            with suppress(ValueError):  # kube-apiserver ignores a malformed resourceVersion on create.
+                claimed_revision = metadata.parse_revision(resource_version)
         if ctx.options.dry_run:
             if (existing := self.cache.get(key)) is not None:
                 raise Conflict(key, existing)
@@ -151,7 +152,8 @@ class Store:
             if not ctx.options.dry_run:
                 await self.remove(resource, entry, old)
             return await _render_unstored(ctx, endpoint, stored, encoded, entry.revision)
-        if stored is new and await ctx.run(_is_unchanged, ctx.info, encoded.data, entry.value):
+        may_be_unchanged = stored is new and len(encoded.data) == len(entry.value)
+        if may_be_unchanged and await ctx.run(_is_unchanged, ctx.info, encoded.data, entry.value):
             return await response_formats.render_entry(endpoint, ctx.request, entry)
         if ctx.options.dry_run:
             return await _render_unstored(ctx, endpoint, stored, encoded, entry.revision)
@@ -193,7 +195,7 @@ def _is_unchanged(info: ResourceInfo, new: bytes, old: bytes) -> bool:
 
     For built-in kinds, comparing bytes is not enough, because map keys are stored in the order the client sent them.
     """
-    return new == old or (info.typed and len(new) == len(old) and deep_equal(json.decode(new), json.decode(old)))
+    return new == old or (info.typed and deep_equal(json.decode(new), json.decode(old)))
 
 
 async def _is_canonical(ctx: WriteContext, endpoint: Endpoint, obj: JsonObject, encoded: Encoded) -> bool:

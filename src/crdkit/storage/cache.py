@@ -12,6 +12,7 @@ from collections.abc import Awaitable, Iterable
 from operator import attrgetter
 from typing import TYPE_CHECKING, Final
 
+from crdkit.meta.timeouts import SharedTimer, Timeout
 from crdkit.storage import fencing, history
 from crdkit.storage.errors import Corrupted, StorageClosed, StorageError, Unavailable
 from crdkit.storage.history import History
@@ -95,6 +96,7 @@ class Cache:
 
     async def start(self) -> None:
         """Load the current state and recent history, then follow the driver's changes. Raises `StorageError`."""
+        self._timer = SharedTimer()
         early: list[Change] = []
         if self._local is not None:
             self._local.set_listener(early.append)
@@ -149,6 +151,10 @@ class Cache:
     def missing(self, keys: Iterable[str]) -> set[str]:
         """Return those of ``keys`` that do not exist."""
         return {key for key in keys if key not in self._entries}
+
+    def has_prefix(self, prefix: str) -> bool:
+        """Return whether any key starts with ``prefix``."""
+        return self._sorted.has_prefix(prefix)
 
     def require_readable(self, prefix: str) -> None:
         """Raise `Corrupted` if etcd holds a value under ``prefix`` that cannot be decoded, such as an encrypted one.
@@ -250,7 +256,8 @@ class Cache:
             if conflict.key in self._unreadable:
                 raise Corrupted(self._unreadable[conflict.key]) from conflict
             raise
-        await self._wait_until_visible(revision)
+        if revision > self._revision:
+            await self._wait_until_visible(revision)
         return revision
 
     async def _wait_until_visible(self, revision: Revision) -> None:
@@ -258,7 +265,7 @@ class Cache:
         if self._revision >= revision:
             return
         try:
-            async with asyncio.timeout(VISIBLE_SECONDS):
+            with Timeout(self._timer, VISIBLE_SECONDS):
                 await self.wait_for_revision(revision)
         except TimeoutError as error:
             raise Unavailable(

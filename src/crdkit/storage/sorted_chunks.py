@@ -97,6 +97,11 @@ class SortedChunks:
         else:
             del self._chunks[index], self._last_keys[index]
 
+    def has_prefix(self, prefix: str) -> bool:
+        """Return whether any key starts with ``prefix``."""
+        index, position = self._locate(prefix)
+        return index < len(self._chunks) and self._chunks[index].entries[position].key.startswith(prefix)
+
     def slices(self, prefix: str, after: str = "", limit: int = 0) -> tuple[list[ChunkSlice], int]:
         """Select up to ``limit`` entries (0 for all) whose keys start with ``prefix`` and sort after ``after``.
 

@@ -44,6 +44,8 @@ class Subscription:
         self._overflowed = False
         self._closed = False
         self._waiter: asyncio.Future[None] | None = None
+        self._deadline: float | None = None
+        self._timer: asyncio.TimerHandle | None = None
 
     def __enter__(self) -> Self:
         return self
@@ -67,14 +69,20 @@ class Subscription:
         """Whether the watcher has read every event up to the cache's revision, so that a bookmark is accurate."""
         return not self._pending and not self._overflowed
 
-    async def next(self, *, within: float | None = None) -> list[Event] | None:
-        """Wait for events and return them in a batch.
+    async def next(self, *, deadline: float | None = None) -> list[Event] | None:
+        """Wait for the next batch of events. Return None once the subscription is closed.
 
-        Returns an empty list if none arrive in ``within`` seconds, and None once the subscription is closed and
-        drained. Raises `WatchOverflow` if the watcher fell too far behind. Cancelling the call loses no events.
+        At ``deadline``, a time on the event loop's clock, return an empty batch. Cancelling the call loses no events.
+        Raises `WatchOverflow`.
         """
         if not self._pending and not self._closed and not self._overflowed:
-            await self._wait(within)
+            if deadline != self._deadline:
+                self._set_deadline(deadline)
+            self._waiter = asyncio.Future()
+            try:
+                await self._waiter
+            finally:
+                self._waiter = None
         if self._overflowed:
             self.close()
             raise WatchOverflow
@@ -97,22 +105,23 @@ class Subscription:
         self._size -= size
         return batch
 
-    async def _wait(self, within: float | None) -> None:
-        loop = asyncio.get_running_loop()
-        self._waiter = loop.create_future()
-        timer = None if within is None else loop.call_later(within, self._end_wait)
-        try:
-            await self._waiter
-        finally:
-            self._waiter = None
-            if timer is not None:
-                timer.cancel()
+    def _set_deadline(self, deadline: float | None) -> None:
+        """Replace the timer that ends a wait. It outlives the wait, as the next one often has the same deadline."""
+        if self._timer is not None:
+            self._timer.cancel()
+        self._deadline = deadline
+        self._timer = None if deadline is None else asyncio.get_running_loop().call_at(deadline, self._on_deadline)
+
+    def _on_deadline(self) -> None:
+        self._set_deadline(None)
+        self._end_wait()
 
     def close(self) -> None:
         """Stop receiving events."""
         if not self._closed:
             self._closed = True
             self._watchers.leave(self._prefix, self)
+            self._set_deadline(None)
             self._end_wait()
 
     def offer(self, event: Event, size: int) -> None:

@@ -137,7 +137,9 @@ async def test_an_event_is_encoded_once_for_all(api: Api, registry: Registry) ->
 
     resource.render_at = counted  # type: ignore[method-assign, assignment]
     watches = [asyncio.create_task(api.watch(count=1)) for _ in range(10)]
-    await eventually(lambda: len(resource.watches) == 10)
+    stays_open = asyncio.create_task(api.watch(count=2))  # A lone watcher does not use the cache.
+    await eventually(lambda: len(resource.watches) == 11)
     await api.request("create", body=kiln())
     assert [summarize(events) for events in await asyncio.gather(*watches)] == [[("ADDED", "a")]] * 10
     assert len(encoded) == 2  # The create's response and the event.
+    stays_open.cancel()

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from functools import cache
 from typing import Final
 
 from crdkit.gocompat import fmt, numeric
+from crdkit.gocompat.lru import cache_short_strings
 from crdkit.meta.records import record
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
@@ -73,7 +75,13 @@ def _integer(string: str) -> int | None:
 
 def parse(string: str, kube: KubeVersion) -> LabelSelector:
     """Parse a label selector. Raises `SelectorError`."""
-    return _Parser(_scan(string), kube).selector()
+    return _parser_for(kube)(string)
+
+
+@cache
+def _parser_for(kube: KubeVersion) -> Callable[[str], LabelSelector]:
+    """Return a parser that caches its results, since a controller uses the same few selectors for all its lists."""
+    return cache_short_strings(lambda string: _Parser(_scan(string), kube).selector())
 
 
 def _scan(string: str) -> list[tuple[str, str]]:

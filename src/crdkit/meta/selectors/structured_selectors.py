@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from itertools import repeat
 from typing import Final
 
 from crdkit.meta import errors
@@ -49,9 +50,9 @@ def validate_operator(requirement: JsonObject, path: FieldPath) -> Iterator[Fiel
 
 def matches(selector: JsonObject, labels: Mapping[str, str]) -> bool:
     """Return whether a valid selector matches a set of labels. An empty selector matches everything."""
-    if any(labels.get(key) != value for key, value in (selector.get("matchLabels") or {}).items()):
+    if (required := selector.get("matchLabels")) and not required.items() <= labels.items():
         return False
-    return all(_requirement_matches(requirement, labels) for requirement in selector.get("matchExpressions") or ())
+    return all(map(_requirement_matches, selector.get("matchExpressions") or (), repeat(labels)))
 
 
 def to_string(selector: JsonObject) -> str:

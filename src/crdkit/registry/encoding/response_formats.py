@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Final
 
 from crdkit.gocompat import json
 from crdkit.meta import errors
-from crdkit.meta.offload import is_large, run_in_thread_if
+from crdkit.meta.offload import is_large, run_in_thread
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError, bad_request, failure, unknown
 from crdkit.meta.time_slice import time_sliced
@@ -57,9 +58,11 @@ def include_object_policy(request: Request, kube: KubeVersion) -> str:
 
 async def render_entry(endpoint: Endpoint, request: Request, entry: Entry) -> bytes:
     """Return a stored object as a JSON response body: in full, as a Table or as metadata, as the client asked."""
-    if not request.response_format.kind:
-        return await endpoint.render(entry)
-    return render_object(endpoint, request, await endpoint.read(entry))
+    if request.response_format.kind:
+        return render_object(endpoint, request, await endpoint.read(entry))
+    if endpoint.has_own_kind:
+        return json.encode(await endpoint.read(entry))
+    return await endpoint.resource.render_at(entry, entry.revision)
 
 
 def render_unstored(endpoint: Endpoint, request: Request, served: Encoded, revision: int) -> bytes:
@@ -97,28 +100,26 @@ async def render_list(
     if kind == "Table":
         policy = include_object_policy(request, resource.info.kube)
         envelope |= {"columnDefinitions": endpoint.table.definitions(), "rows": []}
-        items = await _transform(endpoint, entries, lambda obj: _row(endpoint, version, obj, policy))
+        items = await _encode_items(endpoint, entries, partial(_encode_row, endpoint, version, policy))
     elif entries:
         envelope["items"] = []
-        items = await _transform(endpoint, entries, lambda obj: partial_metadata(obj, version))
+        items = await _encode_items(
+            endpoint, entries, lambda obj: json.encode_without_floats(partial_metadata(obj, version))
+        )
     else:
         return json.encode({**envelope, "items": None})
-    return _join_if_small(items.enclosed(json.encode(envelope).removesuffix(b"]}"), b"]}"))
+    return _join_if_small(items.enclosed(json.encode_without_floats(envelope).removesuffix(b"]}"), b"]}"))
 
 
-async def _transform(
-    endpoint: Endpoint, entries: Sequence[Entry], transform: Callable[[JsonObject], JsonObject]
+async def _encode_items(
+    endpoint: Endpoint, entries: Sequence[Entry], encode: Callable[[JsonObject], bytes]
 ) -> ChunkedBody:
-    """Apply ``transform`` to each stored object, for example to make a Table row, and encode the results.
-
-    Each result is preceded by a comma, ready to be placed in a JSON array. To save memory, only one object is
-    decoded at a time.
-    """
+    """Return ``encode(object)`` for each entry, preceded by a comma. Only one decoded object is held at a time."""
     await endpoint.resource.prefetch(entries)
-    items = [
-        b"," + json.encode(await run_in_thread_if(is_large(entry.value), transform, await endpoint.read(entry)))
-        async for entry in time_sliced(entries)
-    ]
+    items = []
+    async for entry in time_sliced(entries):
+        obj = await endpoint.read(entry)
+        items.append(b"," + (await run_in_thread(encode, obj) if is_large(entry.value) else encode(obj)))
     step = list_cache.ITEMS_PER_CHUNK
     chunks = (b"".join(items[start : start + step]) for start in range(0, len(items), step))
     return ChunkedBody(sum(map(len, items)), chunks)
@@ -130,12 +131,13 @@ def wrap_items(resource: Resource, meta: ListMeta, items: ChunkedBody) -> bytes 
     In ``items``, each object's JSON is preceded by a comma. As in kube-apiserver, a list of custom resources has
     ``metadata.continue`` even if it is empty.
     """
-    version, kind = json.encode(resource.info.api_version), json.encode(resource.info.list_kind)
+    encode = json.encode_without_floats
+    version, kind = encode(resource.info.api_version), encode(resource.info.list_kind)
     if resource.info.typed:
-        opening = b'{"kind":%s,"apiVersion":%s,"metadata":%s,"items":[' % (kind, version, json.encode(meta.fields()))
+        opening = b'{"kind":%s,"apiVersion":%s,"metadata":%s,"items":[' % (kind, version, encode(meta.fields()))
         closing = b"]}"
     else:
-        fields = json.encode({"continue": "", **meta.fields()}, sort=True)
+        fields = encode({"continue": "", **meta.fields()}, sort=True)
         opening = b'{"apiVersion":%s,"items":[' % version
         closing = b'],"kind":%s,"metadata":%s}' % (kind, fields)
     return _join_if_small(items.enclosed(opening, closing))
@@ -189,6 +191,12 @@ def object_table(endpoint: Endpoint, version: str, obj: JsonObject, policy: str)
         "columnDefinitions": endpoint.table.definitions(),
         "rows": [_row(endpoint, version, obj, policy)],
     }
+
+
+def _encode_row(endpoint: Endpoint, version: str, policy: str, obj: JsonObject) -> bytes:
+    row = _row(endpoint, version, obj, policy)
+    may_have_floats = policy == "Object" or float in map(type, row["cells"])
+    return json.encode(row) if may_have_floats else json.encode_without_floats(row)
 
 
 def _row(endpoint: Endpoint, version: str, obj: JsonObject, policy: str) -> JsonObject:

@@ -56,10 +56,6 @@ class Serialization(NamedTuple):
     offset: int
     data: bytes | None = None
 
-    def encoded(self, entry: Entry) -> Encoded:
-        """Return the JSON for responses: ``data`` if it is set, otherwise the stored bytes of ``entry``."""
-        return Encoded(self.data or entry.value, self.offset)
-
 
 class SerializationCache:
     """Encodes the objects of one API version of a resource, and caches each object's latest response encoding."""
@@ -75,16 +71,17 @@ class SerializationCache:
     def encode(self, obj: JsonObject) -> Encoded:
         """Encode an object. Custom resources have sorted keys, and built-in kinds keep Go's field order."""
         before, after = (_encode_struct_metadata if self._typed else _encode_sorted_metadata)(obj["metadata"])
-        content = {name: value for name, value in obj.items() if name not in _HEAD_FIELDS}
+        content = obj.copy()
+        for name in _HEAD_FIELDS:
+            content.pop(name, None)
         data, exact = json.encode_checked(content, sort=not self._typed)
         if not exact:
             data = json.unsigned_zeros(data)
         parts = (self.stored_head, before, after, b"," if content else b"", data[1:])
         return Encoded(b"".join(parts), len(self.stored_head) + len(before))
 
-    def render(self, encoded: Encoded, revision: int) -> bytes:
-        """Return an object's JSON for a response. Revision 0 omits the resourceVersion."""
-        data, offset = encoded
+    def render(self, data: bytes, offset: int, revision: int) -> bytes:
+        """Return stored JSON for a response, with a resourceVersion inserted at ``offset`` unless ``revision`` is 0."""
         resource_version = _RESOURCE_VERSION % revision if revision else b""
         return b"".join((self.served_head, data[len(self.stored_head) : offset], resource_version, data[offset:]))
 

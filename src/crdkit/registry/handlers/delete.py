@@ -131,7 +131,7 @@ def _mark_for_grace_period(strategy: Strategy, obj: JsonObject, options: DeleteO
     A repeated deletion can only shorten the period. Returns ``obj``, modified in place, or None if the kind has no
     graceful deletion or the object's grace period is already 0.
     """
-    meta, now = obj["metadata"], datetime.fromisoformat(time.now())
+    meta = obj["metadata"]
     requested = options.fields.get("gracePeriodSeconds")
     if requested is not None and requested < 0:
         requested = 1
@@ -140,6 +140,7 @@ def _mark_for_grace_period(strategy: Strategy, obj: JsonObject, options: DeleteO
     current = (meta.get("deletionGracePeriodSeconds") or 0) if meta.get("deletionTimestamp") else None
     if period is None or current == 0:
         return None
+    now = datetime.fromisoformat(time.now())
     if current is None:
         deadline = now + _duration(period)
         if meta.get("generation"):

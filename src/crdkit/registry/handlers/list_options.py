@@ -46,9 +46,7 @@ class ListOptions:
 
 def has_long_selector(query: Query) -> bool:
     """Return whether the query has a selector that is too long to parse on the event loop."""
-    return bool(query) and any(
-        len(query.first(name) or "") > LONG_SELECTOR for name in ("labelSelector", "fieldSelector")
-    )
+    return max(len(query.first("labelSelector") or ""), len(query.first("fieldSelector") or "")) > LONG_SELECTOR
 
 
 def list_options(request: Request, kube: KubeVersion) -> ListOptions:

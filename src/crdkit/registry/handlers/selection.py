@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from crdkit.meta.time_slice import time_sliced
 from crdkit.registry.handlers.list_options import ListOptions
@@ -15,13 +15,13 @@ class Selection:
 
     def __init__(self, resource: Resource, options: ListOptions) -> None:
         self._resource = resource
-        self._labels = options.labels
+        self._labels = options.labels.requirements
         self._fields = options.fields
         self._field_names = {term.field for term in options.fields.terms}
         self._fields_in_key = self._field_names <= {"metadata.namespace", "metadata.name"}
 
     def __bool__(self) -> bool:
-        return bool(self._labels) or bool(self._fields)
+        return bool(self._labels or self._field_names)
 
     async def filter(self, entries: Sequence[Entry]) -> list[Entry]:
         """Return the stored objects that match the selectors. Raises `StatusError` if version conversion fails."""
@@ -31,8 +31,14 @@ class Selection:
 
     async def matches(self, entry: Entry) -> bool:
         """Return whether a stored object matches both selectors."""
-        if self._labels and not self._labels.matches(await self._labels_of(entry)):
-            return False
+        if self._labels:
+            if self._resource.needs_webhook(entry):  # A conversion webhook may change the labels.
+                labels = (await self._resource.read(entry))["metadata"].get("labels") or {}
+            else:
+                labels = self._resource.labels.get(entry)
+            for requirement in self._labels:
+                if not requirement.matches(labels):
+                    return False
         if not self._field_names:
             return True
         if self._fields_in_key:
@@ -42,10 +48,3 @@ class Selection:
             obj = await self._resource.read(entry)
             values = {field: self._resource.field_value(obj, field) for field in self._field_names}
         return self._fields.matches(values.__getitem__)
-
-    async def _labels_of(self, entry: Entry) -> Mapping[str, str]:
-        """Return an object's labels in the requested version; a conversion webhook may change them."""
-        if not self._resource.needs_webhook(entry):
-            return self._resource.labels.get(entry)
-        labels: dict[str, str] | None = (await self._resource.read(entry))["metadata"].get("labels")
-        return labels or {}

@@ -8,8 +8,7 @@ from __future__ import annotations
 import asyncio
 import random
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
-from functools import partial
-from typing import Final
+from typing import Final, TypeVar
 
 from crdkit.gocompat import json
 from crdkit.meta.records import record
@@ -26,6 +25,8 @@ from crdkit.registry.resource import Resource
 from crdkit.registry.store import Store
 from crdkit.storage.subscription import Subscription
 from crdkit.storage.types import Compacted, Entry, Event, EventKind, Revision, WatchOverflow
+
+T = TypeVar("T")
 
 ADDED: Final = "ADDED"
 MODIFIED: Final = "MODIFIED"
@@ -88,18 +89,18 @@ class _BookmarkTimer:
     def __init__(self, timeout: float) -> None:
         self._now = asyncio.get_running_loop().time
         self._last = self._now() + timeout - LAST_BOOKMARK
-        self._due: float | None = None
+        self.deadline: float | None = None
+        """The event loop's time for the next bookmark, or None after the last one."""
         self.reset()
 
     def reset(self) -> None:
         """Schedule the next BOOKMARK event, unless the watch is about to time out and has had its final one."""
         due = min(self._now() + BOOKMARK_INTERVAL, self._last)
-        self._due = due if due > self._now() else None
+        self.deadline = due if due > self._now() else None
 
-    @property
-    def remaining(self) -> float | None:
-        """Seconds until the next BOOKMARK event is due, or None if this watch gets no more bookmarks."""
-        return None if self._due is None else max(self._due - self._now(), 0.0)
+    def is_due(self) -> bool:
+        """Return whether it is time for the next bookmark."""
+        return self.deadline is not None and self.deadline <= self._now()
 
 
 class _Unconvertible(Exception):
@@ -167,7 +168,7 @@ class _Watch:
 
     async def _initial_events(self, entries: list[Entry]) -> AsyncIterator[bytes]:
         async for chunk in time_sliced(_chunks(entries)):
-            if lines := await self._with_retries(partial(self._encode_initial, chunk)):
+            if lines := await self._with_retries(self._encode_initial, chunk):
                 yield self.encoder.add_columns(lines)
 
     async def _encode_initial(self, entries: list[Entry]) -> bytes:
@@ -180,21 +181,20 @@ class _Watch:
     async def _live_events(self, subscription: Subscription) -> AsyncIterator[bytes]:
         cache, bookmarks = self.store.cache, self.bookmarks
         while True:
-            remaining = bookmarks.remaining if bookmarks is not None else None
             try:
-                batch = await subscription.next(within=remaining)
+                batch = await subscription.next(deadline=bookmarks.deadline if bookmarks else None)
             except WatchOverflow:
                 yield _error_event(resource_version.expired("the client is reading watch events too slowly"))
                 return
             if batch:
-                if lines := await self._encode_batch(batch):
+                if lines := await self._with_retries(self._encode_batch, batch):
                     yield self.encoder.add_columns(lines)
                 if not subscription.idle:
                     await asyncio.sleep(0)  # let other tasks run while this watch catches up
                     continue
             elif batch is None or self.resource.retired or not cache.live:
                 return
-            if bookmarks is not None and bookmarks.remaining == 0 and subscription.idle:
+            if bookmarks is not None and bookmarks.is_due() and subscription.idle:
                 bookmarks.reset()
                 yield self.encoder.bookmark(cache.revision)
 
@@ -202,7 +202,10 @@ class _Watch:
         shared = len(self.resource.watches) > 1 and not self.selection
         if shared and (cached := self.encoder.cached_batch(batch)) is not None:
             return cached
-        lines = b"".join([await self._with_retries(partial(self._encode, event)) async for event in time_sliced(batch)])
+        if len(batch) == 1:
+            lines = await self._encode(batch[0])
+        else:
+            lines = b"".join([await self._encode(event) async for event in time_sliced(batch)])
         if shared:
             self.encoder.cache_batch(batch, lines)
         return lines
@@ -214,11 +217,12 @@ class _Watch:
         if self.selection:
             old = old if old is not None and await self.selection.matches(old) else None
             new = new if new is not None and await self.selection.matches(new) else None
+        encode = self.encoder.encode_shared if len(self.resource.watches) > 1 else self.encoder.encode
         if new is not None:
-            return await self.encoder.encode_shared(ADDED if old is None else MODIFIED, new, event.revision)
-        return b"" if old is None else await self.encoder.encode_shared(DELETED, old, event.revision)
+            return await encode(ADDED if old is None else MODIFIED, new, event.revision)
+        return b"" if old is None else await encode(DELETED, old, event.revision)
 
-    async def _with_retries(self, encode: Callable[[], Awaitable[bytes]]) -> bytes:
+    async def _with_retries(self, encode: Callable[[T], Awaitable[bytes]], items: T) -> bytes:
         """Return the watch events that ``encode`` produces, retrying with backoff while version conversion fails.
 
         kube-apiserver also retries, because a skipped event would leave informers with stale data. Raises
@@ -227,7 +231,7 @@ class _Watch:
         delays = iter(_RETRY_DELAYS)
         while True:
             try:
-                return await encode()
+                return await encode(items)
             except StatusError as error:
                 if self.resource.retired:
                     raise _Unconvertible from error

@@ -38,7 +38,10 @@ class ResourceQuota(AdmissionPlugin):
         namespace = ctx.request.namespace
         if not ctx.info.namespaced or ctx.request.subresource not in ("", "resize"):
             return
-        if not self.cluster.cache.slices(f"{_QUOTA.prefix}{namespace}/")[0] or str(ctx.info.group_resource) in _IGNORED:
+        if (
+            not self.cluster.cache.has_prefix(f"{_QUOTA.prefix}{namespace}/")
+            or str(ctx.info.group_resource) in _IGNORED
+        ):
             return
         charged: set[str] = set()
         async with self._locks.setdefault(namespace, asyncio.Lock()):

@@ -1,0 +1,124 @@
+"""A quick check for writes that no admission webhook or policy can match, so that they need no admission request.
+
+It may report a match where there is none, because it ignores versions, scopes, names, exclusions and conditions.
+`crdkit.admission.matching` makes the exact decision.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final, NamedTuple
+
+from crdkit.admission.attributes import Target
+from crdkit.admission.configurations import KINDS, Configurations
+from crdkit.admission.matching import object_selector_matches, rule_covers
+from crdkit.admission.namespaces import Namespaces
+from crdkit.meta.selectors import structured_selectors
+from crdkit.meta.status import StatusError
+from crdkit.meta.types import JsonObject
+from crdkit.scheme.kinds import BuiltinKind
+from crdkit.storage.errors import Corrupted
+
+MAX_SELECTOR_TERMS: Final = 200
+"""With more selector terms than this, the prefilter leaves them to exact matching, which yields to other requests."""
+
+# Admission does not apply to its own configuration, so a broken webhook can always be removed.
+_EXEMPT: Final = frozenset((kind.group, kind.plural) for kind in KINDS)
+_MATCH_ALL: Final = {"apiGroups": ["*"], "operations": ["*"], "resources": ["*/*"]}
+
+
+class Candidate(NamedTuple):
+    """The non-empty label selectors of a webhook, or of a policy and one of its bindings. All of them must match."""
+
+    namespace_selectors: Sequence[JsonObject] = ()
+    object_selectors: Sequence[JsonObject] = ()
+
+
+class Prefilter:
+    """Finds the webhooks and policies of one admission phase, mutating or validating, that could match a write."""
+
+    def __init__(
+        self, configurations: Configurations, webhooks: BuiltinKind, policies: BuiltinKind, bindings: BuiltinKind
+    ) -> None:
+        self._configurations = configurations
+        self._webhooks, self._policies, self._bindings = webhooks, policies, bindings
+        self._generation = -1
+        self._rules_by_group: dict[str, list[tuple[JsonObject, list[Candidate]]]] = {}
+
+    def candidates(self, target: Target, operation: str, subresource: str) -> list[Candidate]:
+        """Return the selectors of the webhooks and policies whose rules cover a CREATE, UPDATE or DELETE."""
+        self._refresh()
+        if not self._rules_by_group or target.requested.resource[::2] in _EXEMPT:
+            return []
+        candidates, terms = [], 0
+        for candidate in self._covering(target, operation, subresource):
+            candidates.append(candidate)
+            terms += sum(_count_terms(selector) for selectors in candidate for selector in selectors)
+            if terms > MAX_SELECTOR_TERMS or not any(candidate):
+                return [Candidate()]
+        return candidates
+
+    def _covering(self, target: Target, operation: str, subresource: str) -> Iterator[Candidate]:
+        for group, resource in {version.resource[::2] for version in (target.requested, *target.equivalents)}:
+            for rule, candidates in (*self._rules_by_group.get(group, ()), *self._rules_by_group.get("*", ())):
+                if rule_covers(rule, operation, resource, subresource):
+                    yield from candidates
+
+    def _refresh(self) -> None:
+        """Index the rules again if a webhook configuration, policy or binding has changed."""
+        configurations = self._configurations
+        if self._generation == configurations.generation:
+            return
+        self._rules_by_group = {}
+        for configuration in configurations.objects(self._webhooks).values():
+            for webhook in configuration.get("webhooks") or ():
+                self._index(webhook.get("rules") or (), [_candidate(webhook)])
+        bindings: dict[str, list[JsonObject]] = {}
+        for binding in configurations.objects(self._bindings).values():
+            bindings.setdefault(binding["spec"]["policyName"], []).append(binding["spec"].get("matchResources") or {})
+        for name, policy in configurations.objects(self._policies).items():
+            constraints = policy["spec"]["matchConstraints"]
+            if policy["spec"].get("paramKind") is None:
+                candidates = [_candidate(constraints, criteria) for criteria in bindings.get(name, ())]
+            else:  # An unknown paramKind is an error even if no binding matches.
+                candidates = [_candidate(constraints)]
+            self._index(constraints.get("resourceRules") or (_MATCH_ALL,), candidates)
+        self._generation = configurations.generation
+
+    def _index(self, rules: Iterable[JsonObject], candidates: list[Candidate]) -> None:
+        for rule in rules:
+            for group in set(rule.get("apiGroups") or ()):
+                self._rules_by_group.setdefault(group, []).append((rule, candidates))
+
+
+def any_selects(
+    candidates: Iterable[Candidate], namespaces: Namespaces, namespace: str, *objects: JsonObject | None
+) -> bool:
+    """Return whether the selectors of any candidate could match a write, given its new and old object.
+
+    Namespace selectors are not evaluated if ``namespace`` is empty.
+    """
+    try:
+        labels = namespaces.stored_labels(namespace) if namespace else None
+    except (StatusError, Corrupted):
+        return True  # Exact matching reports the error, if it needs the namespace.
+    for namespace_selectors, object_selectors in candidates:
+        selected = True
+        for selector in namespace_selectors:
+            selected &= labels is None or structured_selectors.matches(selector, labels)
+        for selector in object_selectors:
+            selected &= object_selector_matches(selector, *objects)
+        if selected:
+            return True
+    return False
+
+
+def _candidate(*criteria: JsonObject) -> Candidate:
+    def selectors(field: str) -> list[JsonObject]:
+        return [each[field] for each in criteria if _count_terms(each.get(field) or {})]
+
+    return Candidate(selectors("namespaceSelector"), selectors("objectSelector"))
+
+
+def _count_terms(selector: JsonObject) -> int:
+    return len(selector.get("matchLabels") or ()) + len(selector.get("matchExpressions") or ())
