@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from crdkit.admission.attributes import EquivalentResource, GroupVersionKind, GroupVersionResource
+from crdkit.admission.prefilter import MAX_SELECTOR_TERMS
 from tests.admission.conftest import AdmissionApi
 from tests.admission.doubles import KILNS, add, allow, configuration, deny, patch, policy, webhook
 from tests.registry.conftest import MERGE
@@ -166,3 +167,18 @@ async def test_prefilter(api: AdmissionApi, changed: Json, expected: bool) -> No
     assert not prefilter.candidates(target, "CREATE", "")
     await api.install_webhook(allow, rules=[{**KILNS, **changed}])
     assert bool(prefilter.candidates(target, "CREATE", "")) is expected
+
+
+async def test_namespace_selector_follows_label_changes(api: AdmissionApi) -> None:
+    await api.install_webhook(deny(), namespaceSelector={"matchLabels": {"check": "yes"}})
+    assert (await api.create()).code == 201
+    labels = {"metadata": {"labels": {"check": "yes"}}}
+    assert (await api.request("patch", "default", labels, type=MERGE, of=("", "v1", "namespaces"))).code == 200
+    assert (await api.create("b")).code == 400
+
+
+async def test_selector_too_long_for_the_prefilter(api: AdmissionApi) -> None:
+    labels = {f"key{number}": "yes" for number in range(MAX_SELECTOR_TERMS + 1)}
+    await api.install_webhook(deny(), objectSelector={"matchLabels": labels})
+    assert (await api.create()).code == 201
+    assert (await api.create("b", metadata={"labels": labels})).code == 400

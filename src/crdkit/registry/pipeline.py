@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable
 from typing import TypeAlias
 
 from crdkit.meta.errors import FieldError
-from crdkit.meta.status import StatusError, invalid
+from crdkit.meta.status import invalid
 from crdkit.meta.types import JsonObject
 from crdkit.registry import metadata
 from crdkit.registry.admission import AdmissionChain, RequestAdmission
@@ -44,10 +44,9 @@ async def prepare_write(
     _set_system_fields(ctx, strategy, new, old)
     await strategy.begin_write(ctx, new, old)
     await ctx.run(strategy.prepare, ctx, new, old)
-    warnings = await ctx.run(_validate, ctx, strategy, new, old)
-    if errors := strategy.validate_references(ctx, new, old):
-        raise _invalid(strategy, new, errors)
-    ctx.request.warnings += warnings
+    await ctx.run(_validate, ctx, strategy, new, old)
+    _reject_if_invalid(strategy, new, strategy.validate_references(ctx, new, old))
+    ctx.request.warnings += await ctx.run(lambda: list(strategy.warnings(new, old)))
     await admission.validate(new)
     return new
 
@@ -72,14 +71,13 @@ def _set_system_fields(ctx: WriteContext, strategy: Strategy, new: JsonObject, o
     metadata.copy_system_fields(meta, old["metadata"])
 
 
-def _validate(ctx: WriteContext, strategy: Strategy, new: JsonObject, old: JsonObject | None) -> list[str]:
-    """Validate an object's metadata and content, and return the warnings for the client. Raises `StatusError` (422)."""
+def _validate(ctx: WriteContext, strategy: Strategy, new: JsonObject, old: JsonObject | None) -> None:
+    """Run the metadata checks that all updates share, then the kind's validation."""
     if old is not None:
         ctx.metadata_errors = metadata.validate_update(new["metadata"], old["metadata"], ctx.info)
-    if errors := [*ctx.metadata_errors, *strategy.validate(ctx, new, old)]:
-        raise _invalid(strategy, new, errors)
-    return list(strategy.warnings(new, old))
+    _reject_if_invalid(strategy, new, [*ctx.metadata_errors, *strategy.validate(ctx, new, old)])
 
 
-def _invalid(strategy: Strategy, obj: JsonObject, errors: list[FieldError]) -> StatusError:
-    return invalid(strategy.error_group_kind(obj), obj["metadata"].get("name") or "", errors, strategy.kube)
+def _reject_if_invalid(strategy: Strategy, obj: JsonObject, errors: list[FieldError]) -> None:
+    if errors:
+        raise invalid(strategy.error_group_kind(obj), obj["metadata"].get("name") or "", errors, strategy.kube)

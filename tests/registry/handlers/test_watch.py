@@ -136,8 +136,8 @@ async def test_an_event_is_encoded_once_for_all(api: Api, registry: Registry) ->
         return await original(*of)  # type: ignore[arg-type]
 
     resource.render_at = counted  # type: ignore[method-assign, assignment]
-    watches = [asyncio.create_task(api.watch(count=1)) for _ in range(10)]
     stays_open = asyncio.create_task(api.watch(count=2))  # A lone watcher does not use the cache.
+    watches = [asyncio.create_task(api.watch(count=1)) for _ in range(10)]
     await eventually(lambda: len(resource.watches) == 11)
     await api.request("create", body=kiln())
     assert [summarize(events) for events in await asyncio.gather(*watches)] == [[("ADDED", "a")]] * 10

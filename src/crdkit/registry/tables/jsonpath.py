@@ -40,9 +40,9 @@ class Budget:
     def __init__(self) -> None:
         self.remaining = MAX_COST
 
-    def spend(self) -> None:
-        """Count one JSON value visited by a JSONPath. Raises `LookupFailed` after `MAX_COST` values."""
-        self.remaining -= 1
+    def spend(self, count: int = 1) -> None:
+        """Count visited values. Raises `LookupFailed` once the budget is used up."""
+        self.remaining -= count
         if self.remaining < 0:
             raise LookupFailed("the path visits too many values")
 
@@ -57,7 +57,7 @@ class JSONPath:
     __slots__ = ("_steps",)
 
     def __init__(self, source: str) -> None:
-        self._steps = tuple(_compile(source))
+        self._steps = tuple(_join_fields(_compile(source)))
 
     def find(self, root: Json, budget: Budget | None = None) -> list[Json]:
         """Return every value in ``root`` that the path selects, in order. A missing field selects nothing.
@@ -70,9 +70,9 @@ class JSONPath:
         for step in self._steps:
             values, results = results, []
             for value in values:
-                for result in step(value, budget):
-                    budget.spend()
-                    results.append(result)
+                found = list(step(value, budget))
+                budget.spend(len(found))
+                results += found
             if not results:
                 break
         return results
@@ -89,7 +89,22 @@ class JSONPath:
 # Parsing
 
 
-def _compile(source: str) -> Iterator[_Step]:
+def _join_fields(parts: Iterable[_Step | str]) -> Iterator[_Step]:
+    """Replace each run of field names, such as those of ``.status.phase``, with a single step."""
+    names: list[str] = []
+    for part in parts:
+        if isinstance(part, str):
+            names.append(part)
+            continue
+        if names:
+            yield partial(_fields, names)
+            names = []
+        yield part
+    if names:
+        yield partial(_fields, names)
+
+
+def _compile(source: str) -> Iterator[_Step | str]:
     position = 0
     while position < len(source):
         char = source[position]
@@ -105,7 +120,7 @@ def _compile(source: str) -> Iterator[_Step]:
             match = _NAME.match(source, position + 1)
             assert match is not None
             if name := match.group().replace("\\", ""):
-                yield _children if name == "*" else partial(_field, name)
+                yield _children if name == "*" else name
             position = match.end()
         elif char in " @$":
             position += 1
@@ -131,11 +146,11 @@ def _closing_bracket(source: str, opening: int) -> int:
     raise JSONPathError("unterminated array")
 
 
-def _parse_subscript(source: str) -> _Step:
+def _parse_subscript(source: str) -> _Step | str:
     if source in ("*", "'*'"):
         return _children
     if match := _QUOTED.match(source):
-        return partial(_field, _ESCAPE.sub(r"\1", match[1]))
+        return _ESCAPE.sub(r"\1", match[1])
     if _INDEXES.match(source):
         return partial(_items_at, [int(index) for index in source.split(",")])
     if match := _SLICE.match(source):
@@ -181,8 +196,13 @@ def _parse_constant(source: str) -> Json:
 # Evaluation
 
 
-def _field(name: str, value: Json, _: Budget) -> Iterable[Json]:
-    return (value[name],) if isinstance(value, dict) and name in value else ()
+def _fields(names: list[str], value: Json, budget: Budget) -> Iterable[Json]:
+    for name in names:
+        if not isinstance(value, dict) or name not in value:
+            return ()
+        value = value[name]
+        budget.remaining -= 1
+    return (value,)
 
 
 def _children(value: Json, _: Budget) -> Iterable[Json]:

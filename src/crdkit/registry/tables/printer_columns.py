@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Sequence
 from datetime import UTC, datetime
+from functools import partial
 from typing import Final
 
 from crdkit.crd import model as definitions
@@ -40,7 +41,7 @@ def custom_table(columns: Sequence[definitions.PrinterColumn]) -> Table:
             column.description or f"Custom resource definition column (in JSONPath format): {column.json_path}"
         )
         headers.append(Column(column.name, column.type, column.format, description, column.priority))
-    return Table(headers, lambda obj: _cells(paths, obj))
+    return Table(headers, partial(_cells, paths))
 
 
 def _cells(paths: Sequence[tuple[JSONPath, str]], obj: JsonObject) -> list[Json]:
