@@ -1,4 +1,4 @@
-"""Runs a workload on several servers in short turns, so that changes in the machine's speed affect them alike."""
+"""Runs a workload on several servers in alternating batches, so that changes in machine load affect them equally."""
 
 from __future__ import annotations
 

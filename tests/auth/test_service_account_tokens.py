@@ -67,7 +67,7 @@ async def test_claims_are_checked(api: Api, account: Json, options: Json, audien
 
 
 @pytest.mark.parametrize("plural", ["serviceaccounts", "secrets"])
-async def test_a_token_dies_with_its_account_or_bound_object(api: Api, account: Json, plural: str) -> None:
+async def test_deleting_the_account_or_bound_object_invalidates_a_token(api: Api, account: Json, plural: str) -> None:
     tokens = authority(api)
     token = await issue(tokens, account, Secret=await create(api, "secrets"))
     assert tokens.authenticate(token, AUDIENCES)

@@ -52,7 +52,7 @@ def test_conditions_report_remaining_content() -> None:
     assert reported["NamespaceDeletionContentFailure"][0] == "False"
 
 
-def test_a_condition_keeps_the_time_of_its_last_change() -> None:
+def test_unchanged_condition_keeps_its_last_transition_time() -> None:
     first = with_conditions({}, RemainingContent(), "then")
     second = with_conditions(first, RemainingContent(Counter({"crates.example.com": 1})), "now")
     times = {condition["type"]: condition["lastTransitionTime"] for condition in second["status"]["conditions"]}

@@ -41,7 +41,7 @@ def test_names_of_unknown_fields_are_quoted():
     assert decoding.decode(sent, kube=V1_36).strict_errors == ['unknown field "spec.a\\"b\\n"']
 
 
-def test_below_items_and_additional_properties_unknown_fields_vanish_silently():
+def test_unknown_fields_below_items_and_additional_properties_are_dropped_silently():
     decoded = decoding.decode(
         with_schema(v={"items": {"readOnly": True}, "additionalProperties": {"xml": {}}}), kube=V1_36
     )
@@ -163,7 +163,7 @@ def test_normalize_uses_go_field_order_and_keeps_required_fields():
     ]
 
 
-def test_a_conversion_keeps_no_empty_webhook():
+def test_empty_conversion_webhook_is_dropped():
     written = decoding.normalize(
         decoding.decode(widget(conversion={"strategy": "None", "webhook": {}}), kube=V1_36).value, kube=V1_36
     )
@@ -195,7 +195,7 @@ def test_malformed_items_survive_until_normalization(items):
 @pytest.mark.parametrize(
     ("kube", "problems"), [(V1_36, []), (V1_33, ['unknown field "status.observedGeneration"'])], ids=["1.36", "1.33"]
 )
-def test_newer_versions_know_the_observed_generation(kube, problems):
+def test_observed_generation_is_decoded_in_newer_versions(kube, problems):
     assert decoding.decode(widget() | {"status": {"observedGeneration": 3}}, kube=kube).strict_errors == problems
 
 

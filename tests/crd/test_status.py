@@ -79,7 +79,7 @@ def test_a_wrong_non_structural_condition_is_removed():
     assert conditions(write) == conditions(established())
 
 
-def test_short_names_are_granted_all_or_none():
+def test_short_names_are_accepted_only_if_none_conflicts():
     gadget = widget(names={"plural": "gadgets", "kind": "Gadget", "shortNames": ["wg", "wd", "x"]})
     (write,) = status_updates(stored(gadget), established(shortNames=["wg", "wd"]))
     assert write["status"]["conditions"][0]["reason"] == "ShortNamesConflict"
@@ -104,13 +104,13 @@ def test_a_name_conflict_leaves_a_crd_established():
     assert conditions(write) == ["NamesAccepted=False ShortNamesConflict", "Established=True InitialNamesAccepted"]
 
 
-def test_a_withdrawn_request_leaves_the_condition_as_it_was():
+def test_reverting_a_name_change_keeps_the_condition():
     mine = established()
     mine["status"]["conditions"][0]["status"] = "False"
     assert status_updates(mine) == []
 
 
-def test_conditions_that_are_cleared_do_not_come_back():
+def test_cleared_conditions_are_not_restored():
     mine = established()
     mine["status"]["conditions"] = None
     assert status_updates(mine) == []
@@ -168,7 +168,7 @@ def test_a_crd_that_was_never_established_has_nothing_to_delete():
     assert conditions(finished) == ["Terminating=False NeverEstablished"]
 
 
-def test_the_time_of_a_transition_changes_with_the_status_only():
+def test_last_transition_time_changes_only_with_the_status():
     marked = status.mark_for_deletion(established(), NOW)
     failed = status.fail_cleanup(marked, LATER, "could not list instances: no such version")
     assert failed is not None

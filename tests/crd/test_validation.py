@@ -339,7 +339,7 @@ def test_immutable_fields():
     ]
 
 
-def test_a_stored_version_must_stay():
+def test_stored_version_cannot_be_removed():
     old = stored(widget())
     old["status"]["storedVersions"] = ["v1", "v7"]
     assert update_errors(old, lambda _: None) == [
@@ -370,7 +370,7 @@ def test_the_ca_bundle_is_validated_once_established(kube, value):
     ]
 
 
-def test_the_status_is_checked_for_its_names_only():
+def test_status_validation_checks_only_accepted_names():
     old = stored(widget())
     new = created(widget()) | {"metadata": dict(old["metadata"])}
     preparing.prepare_status_update(new, old)
@@ -394,7 +394,7 @@ def test_schema_errors_use_internal_paths():
     ]
 
 
-def test_defaults_need_pruning():
+def test_defaults_require_pruning_to_be_enabled():
     schema = {"openAPIV3Schema": {"type": "object", "properties": {"a": {"type": "string", "default": "x"}}}}
     assert create_errors(widget(version(schema=schema), preserveUnknownFields=True))[0] == (
         "spec.preserveUnknownFields: Invalid value: true: must be false in order to use defaults in the schema"

@@ -41,7 +41,7 @@ def test_changed_field_moves_to_the_updater() -> None:
     assert scenario.times == {"ann": "01", "bob": "02"}
 
 
-def test_the_same_value_changes_nothing() -> None:
+def test_writing_the_same_value_keeps_ownership() -> None:
     scenario = Scenario(SIZES)
     scenario.apply("ann", {"size": 1})
     before = scenario.object

@@ -1,4 +1,4 @@
-"""The feature table is the only place that knows which release does what."""
+"""Differences between Kubernetes versions are defined only in the feature table."""
 
 from __future__ import annotations
 

@@ -16,11 +16,11 @@ from tests.registry.conftest import MERGE, Api, kiln
 
 FEW, MANY = 500, 10_000
 AT_ONCE, ROUNDS = 40, 7
-MOST = 1.3
+MAX_SLOWDOWN = 1.3
 """Allows for noise. A cost that grows with the object count would be about ten times higher."""
 
 
-async def filled(count: int) -> Api:
+async def populated_registry(count: int) -> Api:
     """Start a registry and store copies of one created object."""
     cache = Cache(MemoryDriver())
     await cache.start()
@@ -55,10 +55,10 @@ async def page(api: Api, round_: int, number: int) -> int:
 
 
 async def test_request_cost_is_independent_of_object_count() -> None:
-    few, many = await filled(FEW), await filled(MANY)
+    few, many = await populated_registry(FEW), await populated_registry(MANY)
     for ask in (create, get, patch, page):
         ratios = [await seconds(ask, many, round_) / await seconds(ask, few, round_) for round_ in range(ROUNDS)]
-        assert statistics.median(ratios) < MOST, ask.__name__
+        assert statistics.median(ratios) < MAX_SLOWDOWN, ask.__name__
     for api in (few, many):
         await api.registry.stop()
         await api.registry.cache.close()

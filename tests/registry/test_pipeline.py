@@ -75,7 +75,7 @@ async def test_written_objects_are_not_decoded_for_responses_or_watches(
 
 
 @pytest.mark.parametrize("string", ['}],"name":"', ',"managedFields":[{', '\\","uid":', ',"uid":', "\N{SNOWMAN}"])
-async def test_strings_that_look_like_structure_survive(api: Api, string: str) -> None:
+async def test_strings_containing_json_syntax_are_preserved(api: Api, string: str) -> None:
     await api.create_crd(schema=OPEN_SCHEMA)
     annotations, spec = {"a": string, "uid": string}, {string: [1e20, 0.25, None], "uid": string}
     created = (await api.request("create", body=kiln(spec=spec, metadata={"annotations": annotations}))).body

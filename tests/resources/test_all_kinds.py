@@ -1,4 +1,4 @@
-"""Behaviour that every built-in kind has, and the kinds that have little more."""
+"""Behaviour common to all built-in kinds, and the kinds with too few rules for a test module of their own."""
 
 from __future__ import annotations
 

@@ -35,7 +35,7 @@ def test_tens_of_thousands_of_errors_are_all_reported():
     ],
     ids=["types", "duplicates", "embedded"],
 )
-def test_many_errors_leave_the_event_loop_and_are_bounded_in_size(items, keywords, values):
+def test_many_errors_need_a_worker_thread_and_are_bounded_in_size(items, keywords, values):
     schema = map_of_lists(items, **keywords)
     with pytest.raises(BudgetExceeded):
         schema.validate({"spec": {"k": values}}, inline=True)
@@ -43,7 +43,7 @@ def test_many_errors_leave_the_event_loop_and_are_bounded_in_size(items, keyword
 
 
 @pytest.mark.parametrize("mode", ["always", "never"])
-def test_many_junctor_branches_leave_the_event_loop(monkeypatch, mode):
+def test_many_junctor_branches_need_a_worker_thread(monkeypatch, mode):
     monkeypatch.setenv("CRDKIT_CODEGEN", mode)
     schema = map_of_lists({**STRING, "allOf": [{"minLength": 1}] * 200})
     with pytest.raises(BudgetExceeded):
@@ -92,7 +92,7 @@ def test_large_enums_are_not_searched_for_each_item():
 
 @pytest.mark.parametrize("mode", ["always", "never"])
 @pytest.mark.parametrize("values", [["a" * 20_000 + "c"], ["a" * 1001 + "c"] * 20], ids=["one", "many"])
-def test_long_pattern_matches_leave_the_event_loop(monkeypatch, mode, values):
+def test_long_pattern_matches_need_a_worker_thread(monkeypatch, mode, values):
     monkeypatch.setenv("CRDKIT_CODEGEN", mode)
     schema = map_of_lists({**STRING, "pattern": "a[ab]{1000}c"})
     with pytest.raises(BudgetExceeded):

@@ -27,5 +27,5 @@ def test_merge_keys(kind: BuiltinKind, own: dict[str, str]) -> None:
     assert merge_keys(kind.type_name, DEFAULT) == {**METADATA, **own}
 
 
-def test_types_that_contain_themselves_end() -> None:
+def test_recursive_types_terminate() -> None:
     assert merge_keys(kinds.CUSTOM_RESOURCE_DEFINITION.type_name, DEFAULT).items() >= METADATA.items()

@@ -33,7 +33,7 @@ from crdkit.storage.types import (
 )
 
 
-async def test_a_write_can_be_read_when_it_returns(cache: Cache) -> None:
+async def test_write_is_visible_as_soon_as_it_returns(cache: Cache) -> None:
     first = await cache.put("/a", b"1", expected=ABSENT)
     assert (cache.get("/a"), cache.revision) == (Entry("/a", b"1", first), first)
     second = await cache.delete("/a", expected=first)
@@ -49,7 +49,7 @@ async def test_conflicting_write_is_visible_after_a_conflict(cache: Cache) -> No
     assert cache.get("/a") == results[1].current == Entry("/a", b"2", Revision(first + 1))
 
 
-async def test_a_list_is_in_order_and_in_pages(cache: Cache) -> None:
+async def test_list_is_sorted_and_paginated(cache: Cache) -> None:
     await asyncio.gather(*(cache.put(f"/x/{number}", b"", expected=ABSENT) for number in (3, 1, 2, 0)))
     page = cache.list("/x/", limit=3)
     assert ([entry.key for entry in page.entries], page.revision, page.more, page.remaining) == (
@@ -95,7 +95,7 @@ async def test_snapshots_match_the_driver(steps: list[tuple[str, bool]], data: s
     await cache.close()
 
 
-async def test_a_watch_begins_where_a_list_ends(cache: Cache) -> None:
+async def test_watch_starts_at_the_revision_of_a_list(cache: Cache) -> None:
     keys = [f"/x/{number:03}" for number in range(200)]
     writes = [asyncio.ensure_future(cache.put(key, b"", expected=ABSENT)) for key in keys]
     await writes[50]
@@ -209,7 +209,7 @@ async def test_deletion_counts_the_deleted_value(cache: Cache) -> None:
         assert [len(await anext(unlimited)) for _ in range(3)] == [2, 2, 1]
 
 
-async def test_one_event_larger_than_a_batch_is_a_batch(cache: Cache) -> None:
+async def test_oversized_event_forms_its_own_batch(cache: Cache) -> None:
     with cache.watch("") as events:
         await cache.put("/a", bytes(1_000_000), expected=ABSENT)
         await cache.put("/b", b"", expected=ABSENT)
@@ -226,7 +226,7 @@ async def test_backlog_does_not_count_against_the_buffer_limit(cache: Cache) -> 
         assert len(await anext(events)) == 7
 
 
-async def test_a_wait_for_events_may_be_limited(cache: Cache) -> None:
+async def test_waiting_for_events_can_time_out(cache: Cache) -> None:
     with cache.watch("") as events:
         assert await events.next(deadline=0) == []
         waiting = asyncio.ensure_future(events.next())
@@ -344,7 +344,7 @@ async def test_cache_stops_after_a_driver_failure(caplog: pytest.LogCaptureFixtu
     await cache.close()
 
 
-async def test_ten_thousand_entries_stay_near_their_size(tmp_path: Path) -> None:
+async def test_memory_overhead_per_entry_is_small(tmp_path: Path) -> None:
     cache = Cache(await SqliteDriver.open(tmp_path))
     await cache.start()
     size = 2_000
@@ -375,7 +375,7 @@ async def test_revisions_need_not_be_consecutive() -> None:
     await cache.close()
 
 
-async def test_abandoned_wait_for_a_future_revision_leaves_nothing(cache: Cache) -> None:
+async def test_abandoned_wait_for_a_future_revision_does_not_leak(cache: Cache) -> None:
     with pytest.raises(TimeoutError):
         await asyncio.wait_for(cache.wait_for_revision(Revision(10**9)), 0.001)
     assert not cache._waiting

@@ -73,7 +73,7 @@ async def test_acknowledged_writes_survive_a_kill(tmp_path: Path) -> None:
         assert acknowledged.items() <= (await stored(tmp_path)).items()
 
 
-def cut(directory: Path, copy: Path, size: int) -> Path:
+def copy_truncated(directory: Path, copy: Path, size: int) -> Path:
     """Copy the store with a log that ends at ``size``."""
     copy.mkdir()
     shutil.copy(directory / "state.db", copy)
@@ -86,7 +86,7 @@ async def test_writes_are_logged_before_acknowledgement(tmp_path: Path) -> None:
     acks = write_and_die(tmp_path / "data", writers=4, acks=60)
     assert len(acks) == 60
     for number in range(0, 60, 12):
-        kept = await stored(cut(tmp_path / "data", tmp_path / f"copy{number}", acks[number].log_size))
+        kept = await stored(copy_truncated(tmp_path / "data", tmp_path / f"copy{number}", acks[number].log_size))
         assert {ack.key for ack in acks[: number + 1]} <= kept.keys()
 
 
@@ -134,5 +134,5 @@ async def test_writes_are_flushed_before_acknowledgement(tmp_path: Path) -> None
     sizes = list(flushed_sizes(trace))
     assert len(sizes) == 60
     for number in range(0, 60, 12):
-        kept = await stored(cut(tmp_path / "data", tmp_path / f"copy{number}", sizes[number][1]))
+        kept = await stored(copy_truncated(tmp_path / "data", tmp_path / f"copy{number}", sizes[number][1]))
         assert {key for key, _ in sizes[: number + 1]} <= kept.keys()

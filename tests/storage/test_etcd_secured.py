@@ -130,7 +130,7 @@ def cluster() -> Iterator[Cluster]:
     cluster.remove()
 
 
-async def ten_more(acknowledged: set[str], more: asyncio.Event) -> None:
+async def wait_for_writes(acknowledged: set[str], more: asyncio.Event) -> None:
     """Wait for ten more acknowledged writes."""
     wanted = len(acknowledged) + 10
     async with asyncio.timeout(15):
@@ -164,9 +164,9 @@ async def test_rolling_member_failures(cluster: Cluster, monkeypatch: pytest.Mon
     writers = [asyncio.create_task(write(caches[writer % 2], writer)) for writer in range(4)]
     for member in cluster.members:
         await asyncio.to_thread(member.kill)
-        await ten_more(acknowledged, more)
+        await wait_for_writes(acknowledged, more)
         await asyncio.to_thread(member.start)
-        await ten_more(acknowledged, more)
+        await wait_for_writes(acknowledged, more)
     running = False
     await asyncio.gather(*writers)
     for cache in caches:

@@ -79,7 +79,7 @@ async def test_every_commit_is_flushed(tmp_path: Path) -> None:
     await driver.close()
 
 
-async def test_the_log_stays_within_its_bound(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_write_ahead_log_size_is_bounded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(driver_module, "CHECKPOINT_SIZE", 256 * 1024)
     driver = await SqliteDriver.open(tmp_path)
     for start in range(0, 4_000, 50):

@@ -23,7 +23,7 @@ class Waiter:
             pass
 
 
-async def turn() -> None:
+async def run_pending_callbacks() -> None:
     """Run the event loop for a few iterations."""
     for _ in range(3):
         await asyncio.sleep(0)
@@ -33,7 +33,7 @@ async def test_idle_scheduler_wakes_immediately() -> None:
     scheduler, waiter = WakeScheduler(), Waiter()
     for count in (1, 2):
         scheduler.wake(waiter)
-        await turn()
+        await run_pending_callbacks()
         assert len(waiter.woken) == count
         await asyncio.sleep(0.01)
 
@@ -41,7 +41,7 @@ async def test_idle_scheduler_wakes_immediately() -> None:
 async def test_slow_round_delays_the_next() -> None:
     scheduler, waiter = WakeScheduler(), Waiter(busy=0.003)
     scheduler.wake(waiter)
-    await turn()
+    await run_pending_callbacks()
     scheduler.wake(waiter)
     scheduler.wake(waiter)
     await asyncio.sleep(5 * MAX_PAUSE)
@@ -74,9 +74,9 @@ async def test_watcher_without_events_is_not_woken() -> None:
     watchers = Watchers()
     reader = watchers.join("/a/")
     waiting = asyncio.create_task(reader.next())
-    await turn()
+    await run_pending_callbacks()
     reader.wake()
-    await turn()
+    await run_pending_callbacks()
     assert not waiting.done()
     watchers.close()
     assert await waiting is None

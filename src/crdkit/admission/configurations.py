@@ -40,7 +40,7 @@ class Configurations:
     def start(self) -> None:
         """Load the stored objects and subscribe to changes."""
         for kind in KINDS:
-            self._cache.require_readable(kind.prefix)  # skipping one would let requests bypass it
+            self._cache.require_readable(kind.prefix)  # an ignored configuration would let requests bypass admission
             self._unsubscribe.append(self._cache.subscribe(kind.prefix, partial(self._on_event, kind)))
             for entry in self._cache.list(kind.prefix).entries:
                 self._objects[kind.plural][entry.key.removeprefix(kind.prefix)] = json.decode(entry.value)

@@ -68,7 +68,7 @@ class NamespaceDefaultsController(Controller):
         key = resource.info.key(metadata["namespace"], name)
         if entry := self.cache.get(key):
             obj = json.decode(entry.value)
-            if obj | content == obj or self.cache.shared:  # A shared store's CA may be a real cluster's.
+            if obj | content == obj or self.cache.shared:  # A shared etcd may hold a real cluster's CA.
                 return
         else:
             fill_system_fields(metadata)

@@ -9,7 +9,7 @@ from crdkit.meta.histogram import Histogram
 
 CRD_BUCKETS: Final = tuple(0.001 * 2**power for power in range(15))
 CALL_BUCKETS: Final = (0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0, 20.0, 30.0, 45.0, 60.0)
-"""kube-apiserver's bucket bounds in seconds, for its per-CRD and its overall histogram."""
+"""Bucket bounds in seconds, as in kube-apiserver's per-CRD and overall conversion latency histograms."""
 _BUCKETS: Final = tuple(sorted({*CRD_BUCKETS, *CALL_BUCKETS}))
 _MAX_SERIES: Final = 10_000
 

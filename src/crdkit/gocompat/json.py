@@ -71,7 +71,7 @@ def decode_strict(data: bytes) -> tuple[Any, list[str]]:
 
 def _loads(data: bytes) -> Any:
     value = orjson.loads(data)
-    # Integers from 2**63 up must become floats, but orjson keeps them. They have at least 19 digits, so a look at every
+    # Integers from 2**63 up must become floats, but orjson keeps them. They have at least 19 digits, so checking every
     # fourth byte is enough to rule them out in most documents.
     if data[::4].translate(_DIGITS_TO_ZERO).find(b"0000") >= 0 and b"0" * 19 in data.translate(_DIGITS_TO_ZERO):
         return _limit_to_int64(value)

@@ -10,7 +10,7 @@ from crdkit.managedfields.fieldpath.sets import FieldSet
 from crdkit.meta.status import StatusError, failure
 
 Conflicts: TypeAlias = dict[ManagerId, FieldSet]
-"""The fields of other managers that an apply would change."""
+"""For each other field manager, the fields that it owns and that an apply would change."""
 
 
 def reject_conflicts(conflicts: Conflicts, allowed: FieldSet) -> None:

@@ -16,7 +16,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.validation.objectmeta import ANNOTATIONS_LIMIT
 
 KUBECTL: Final = "kubectl"
-"""The only field manager for which the annotation is read and updated."""
+"""The only field manager whose applies read and update the last-applied-configuration annotation."""
 ANNOTATION: Final = "kubectl.kubernetes.io/last-applied-configuration"
 
 

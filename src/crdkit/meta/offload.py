@@ -25,7 +25,7 @@ SMALL_JSON: Final = 128 * 1024
 WORKERS: Final = 8
 _SIZE_CLASSES: Final = (16 << 10, 64 << 10, 256 << 10, 1 << 20)
 _SWITCH_INTERVAL: Final = 0.0005
-"""Seconds that a worker keeps the GIL while the event loop waits for it. One request needs several turns."""
+"""Seconds that a worker keeps the GIL while the event loop waits for it. Each request waits several times."""
 
 
 class BudgetExceeded(Exception):

@@ -23,13 +23,13 @@ class ClusterOptions:
     """One network, or one of each IP family with the primary family first."""
     service_node_port_range: range = range(30000, 32768)
     service_account_issuer: tuple[str, ...] = ("https://kubernetes.default.svc",)
-    """New tokens have the first issuer; all are accepted."""
+    """The accepted issuers of ServiceAccount tokens. The first is used for new tokens."""
     service_account_signing_key_file: Path | None = None
-    """None uses a generated key, which is kept in the store."""
+    """The key that signs ServiceAccount tokens. If None, a key is generated and kept in the store."""
     service_account_key_file: tuple[Path, ...] = ()
     """Keys that verify tokens, in addition to the signing key."""
     api_audiences: tuple[str, ...] = ()
-    """Empty means the issuers."""
+    """The token audiences that the server accepts. If empty, the issuers are used."""
 
 
 DEFAULT_OPTIONS: Final = ClusterOptions()

@@ -52,13 +52,13 @@ class WriteContext:
     request: Request
     options: WriteOptions
     cluster: Cluster | None = None
-    """None during offline validation."""
+    """Access to the rest of the cluster, or None during offline validation."""
     use_thread: bool = False
     """Whether CPU-bound stages run in a worker thread, so that they do not delay other clients."""
     preconditions: list[Precondition] = field(default_factory=list)
-    """Other keys, such as the namespace, that must be unchanged when the write commits."""
+    """Storage keys, such as the namespace's, that must be unchanged when the write commits."""
     on_finish: list[Callable[[], Awaitable[None]]] = field(default_factory=list)
-    """Callbacks for the end of the attempt. They run whether or not it succeeded."""
+    """Callbacks that run when this write attempt ends, whether or not it succeeded."""
     committed: bool = False
     """Whether the new object has been stored. Stays false for dry runs and no-op updates."""
     applied: AppliedValues | None = None
@@ -67,9 +67,9 @@ class WriteContext:
     """The result of the metadata validation that all updates share."""
     has_generate_name: bool = False
     generated_name: bool = False
-    """Whether the name was actually generated, so that a collision can be retried."""
+    """Whether the name came from ``generateName``, in which case a name collision is retried."""
     canonical: bool = True
-    """Cleared by a stage that may leave the object in need of pruning or defaulting when it is read back."""
+    """Whether the object can be read back without pruning or defaulting. A stage that cannot ensure this clears it."""
 
     @property
     def on_event_loop(self) -> bool:

@@ -31,7 +31,7 @@ async def update_managed_fields(endpoint: Endpoint, new: JsonObject, old: JsonOb
     """Set the managedFields of ``new``, attributing its differences from ``old`` to the field manager ``manager``."""
     field_manager = endpoint.codec.field_manager
     view = new if endpoint.has_own_kind else endpoint.view(new)
-    # An empty list asks for a reset, and the external form may have dropped it.
+    # ``managedFields: []`` requests a reset, but converting the object may have dropped the empty list.
     copy_field(view["metadata"], new["metadata"], "managedFields")
     if old is None:
         field_manager.create(view, manager, time.now())

@@ -14,9 +14,9 @@ MAX_ETCD_REQUEST_BYTES: Final = 3 * 512 * 1024
 MAX_GRPC_MESSAGE_BYTES: Final = 2 * 1024 * 1024
 """The etcd client rejects larger requests without sending them."""
 MAX_INLINE_VALUES: Final = 2000
-"""The number of JSON values that every stage handles quickly, even if all of them are invalid."""
+"""An object with more JSON values is processed in a worker thread. Up to this many are fast even if all are invalid."""
 MAX_INLINE_DEFAULTS: Final = 20_000
-"""The limit for values added by defaults, which is higher because they are valid."""
+"""Like `MAX_INLINE_VALUES`, for values added by defaulting. It is higher because defaults cause no errors."""
 
 
 def needs_thread(request: Request, stored: bytes = b"", default_growth: int = 1) -> bool:

@@ -27,7 +27,7 @@ _SUFFIX_LENGTH: Final = 5
 _MAX_PREFIX_BYTES: Final = 58
 _SYSTEM_FIELDS: Final = ("creationTimestamp", "uid", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink")
 _INDEPENDENT_FIELDS: Final = ("generateName", "labels", "annotations", "ownerReferences", "finalizers", "managedFields")
-"""Optional fields that are validated on their own, so that a stored value need not be validated again."""
+"""Optional metadata fields whose validity depends on no other field, so an unchanged value is not validated again."""
 
 
 def metadata_of(obj: JsonObject) -> JsonObject:

@@ -20,7 +20,7 @@ from crdkit.registry.resource import Endpoint
 from crdkit.registry.strategy import Strategy
 
 Build: TypeAlias = Callable[[WriteContext, JsonObject | None], Awaitable[JsonObject]]
-"""A verb's own stage: decode, patch or apply; prune and default; update managedFields. It receives the old object."""
+"""Builds the new object from the old one: decodes, patches or applies, prunes, defaults and updates managedFields."""
 
 
 async def prepare_write(

@@ -55,7 +55,7 @@ class Resource(ABC):
         self.labels = LabelCache()
         self.watches: set[Subscription] = set()
         self.retired = False
-        """Whether the CRD has changed or gone. Open watches continue until `close`."""
+        """Whether the CRD has been changed or deleted. Open watches continue until `close`."""
         self._closed = False
 
     # Endpoints
@@ -238,7 +238,7 @@ class Endpoint:
     """
 
     has_own_kind = False
-    """Whether the view is of another kind than the stored object."""
+    """Whether the endpoint serves another kind than the stored object's, as /scale does."""
 
     def __init__(self, resource: Resource, codec: Codec, strategy: Strategy, subresource: str = "") -> None:
         self.resource = resource

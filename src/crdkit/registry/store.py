@@ -31,7 +31,7 @@ from crdkit.registry.resource import Endpoint, Resource, ResourceChanged
 from crdkit.storage.types import ABSENT, Conflict, Entry, Precondition, Revision
 
 _MAX_NAME_ATTEMPTS: Final = 8
-"""How many generated names a create tries."""
+"""The maximum number of names that a create with ``generateName`` tries."""
 
 
 class Store:

@@ -36,7 +36,7 @@ from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.storage.cache import Cache
 
 _MAX_ATTEMPTS: Final = 20
-"""How often a request is retried because its CRD or namespace changed while it was in progress."""
+"""The maximum number of attempts for a request whose CRD or namespace changes while it is in progress."""
 
 _Handler: TypeAlias = Callable[[Store, Endpoint, Request], Awaitable[Response | WatchResponse]]
 _OBJECT_HANDLERS: Final[Mapping[str, _Handler]] = {"get": get.get, "update": update.update, "patch": patch.patch}

@@ -111,7 +111,7 @@ class Structural:
 
 
 INT_OR_STRING: Final = (Structural(type="integer"), Structural(type="string"))
-"""The anyOf branches that spell out ``x-kubernetes-int-or-string``."""
+"""The anyOf branches that are equivalent to ``x-kubernetes-int-or-string``."""
 
 _VERBATIM: Final = {
     "type": "type",

@@ -17,7 +17,7 @@ GC_THRESHOLDS: Final = (10_000, 5, 200)
 """A collection pauses every request, so full collections are made rare."""
 MMAP_THRESHOLD_BYTES: Final = 320 * 1024
 TRIM_THRESHOLD_BYTES: Final = 2 * 1024 * 1024
-"""Both exceed the 256 KiB that a TLS read allocates, which would otherwise cost three system calls each time."""
+"""malloc thresholds. Both exceed the 256 KiB that a TLS read allocates, which saves three system calls per read."""
 
 # Parameters of mallopt(3).
 _M_TRIM_THRESHOLD: Final = -1

@@ -33,11 +33,11 @@ class Settings:
     host: str = LOOPBACK
     port: int = 6443
     certificate: ServingCertificate | None
-    """None serves plain HTTP."""
+    """The TLS serving certificate, or None to serve plain HTTP."""
     client_ca_file: Path | None = None
     tokens: Mapping[str, User] = field(default_factory=dict)
     rbac: bool = True
-    """False allows every request."""
+    """Whether requests are authorized with RBAC. If False, every request is allowed."""
     in_memory: bool = False
     fsync: bool = True
     """Whether SQLite flushes each write to disk."""

@@ -19,7 +19,7 @@ from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 
 DELAY_SECONDS: Final = 0.1
-"""Lets the first requests after start-up run without competition."""
+"""The delay before the warm-up begins, so that it does not slow down the first requests."""
 
 _GROUP: Final = "crdkit.example.com"
 _SCHEMA: Final[JsonObject] = {

@@ -21,7 +21,7 @@ logger = logging.getLogger(__name__)
 RETRY_SECONDS: Final = 5.0
 _BATCH_SIZE: Final = 100
 _MAX_SLEEP: Final = 60.0
-"""Deadlines are wall-clock times, and the event loop's clock stops while the machine is suspended."""
+"""Seconds between checks at most, since deadlines are wall-clock times and timers stop while a machine is suspended."""
 
 
 class TimeToLive(NamedTuple):

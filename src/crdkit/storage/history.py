@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 COUNT: Final = 10_000
 SIZE: Final = 8 * 1024 * 1024
-"""Limit on the bytes that only the history keeps alive: values that have been replaced or deleted."""
+"""The maximum bytes of replaced and deleted values that the watch history retains."""
 OVERHEAD: Final = 200
 """Approximate size of an event in bytes, excluding its values."""
 

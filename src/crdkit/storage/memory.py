@@ -40,7 +40,7 @@ LOG_SIZE: Final = 8 * 1024 * 1024
 CHANGE_OVERHEAD: Final = 250
 """Approximate size of a change in bytes, excluding its value."""
 COMPACTION_FRACTION: Final = 16
-"""When the history is full, compact one in this many of its bytes."""
+"""When the history is full, 1/COMPACTION_FRACTION of its bytes are compacted."""
 
 _revision = attrgetter("revision")
 

@@ -39,7 +39,7 @@ async def test_create(api: AdmissionApi) -> None:
     assert api.hooks.timeout_seconds == [10]
 
 
-async def test_a_mutating_webhook_sees_the_object_before_the_server_sets_anything(api: AdmissionApi) -> None:
+async def test_mutating_webhook_runs_before_system_fields_are_set(api: AdmissionApi) -> None:
     await api.install_webhook(allow, kind="Mutating")
     assert (await api.create(spec={"heat": 1, "junk": 2})).code == 201
     (request,) = api.hooks.requests
@@ -103,7 +103,7 @@ async def test_subresources(api: AdmissionApi) -> None:
     assert (scale["object"]["spec"], scale["oldObject"]["spec"]) == ({"replicas": 5}, {"replicas": 1})
 
 
-async def test_a_scale_may_be_changed(api: AdmissionApi) -> None:
+async def test_scale_can_be_mutated(api: AdmissionApi) -> None:
     await api.create(spec={"heat": 1})
     await api.install_webhook(patch(add("/spec/replicas", 7)), kind="Mutating", rules=[ALL])
     response = await api.request("patch", "a", {"spec": {"replicas": 5}}, type=MERGE, subresource="scale")

@@ -87,7 +87,7 @@ def test_removing_the_finalizer_ends_foreground_deletion(index: DependencyIndex)
     assert not len(index)
 
 
-def test_an_object_that_owns_itself_leaves_nothing_behind(index: DependencyIndex) -> None:
+def test_self_owned_object_does_not_leak_index_entries(index: DependencyIndex) -> None:
     index.put("/a", metadata("A", "A"))
     index.put("/a", metadata("A", "A", waiting=True))
     assert index.summary("A") == Dependents(some=True, blocking=True, waiting=True)
@@ -95,7 +95,7 @@ def test_an_object_that_owns_itself_leaves_nothing_behind(index: DependencyIndex
     assert not len(index)
 
 
-def test_random_writes_match_a_recount_and_leave_nothing(index: DependencyIndex) -> None:
+def test_random_writes_match_a_recount_and_do_not_leak(index: DependencyIndex) -> None:
     rng = random.Random(7)
     objects: dict[str, dict[str, Any]] = {}
     for _ in range(3000):

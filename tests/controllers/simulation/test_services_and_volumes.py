@@ -27,7 +27,7 @@ async def test_a_load_balancer_gets_an_address_unless_pending(cluster: Cluster) 
     assert (await cluster.get("Service"))["status"]["loadBalancer"]["ingress"][0]["ip"].startswith("198.")
 
 
-async def test_claims_outlive_their_stateful_set_and_take_their_volumes_along(cluster: Cluster) -> None:
+async def test_claims_outlive_their_stateful_set_and_deleting_them_deletes_their_volumes(cluster: Cluster) -> None:
     await cluster.create("StatefulSet", workload(volumeClaimTemplates=[{"metadata": {"name": "data"}, "spec": CLAIM}]))
     await cluster.delete("StatefulSet")
     claim = await cluster.get("PersistentVolumeClaim", "data-web-0")

@@ -76,13 +76,13 @@ def test_only_one_owner_may_be_the_controller() -> None:
     ]
 
 
-def test_finalizers_that_exclude_each_other() -> None:
+def test_mutually_exclusive_finalizers_are_rejected() -> None:
     assert created(finalizers=["orphan", "foregroundDeletion"]) == [
         'metadata.finalizers: Invalid value: ["orphan","foregroundDeletion"]: finalizer orphan and foregroundDeletion cannot be both set'
     ]
 
 
-def test_an_object_being_deleted_gains_no_finalizers() -> None:
+def test_finalizers_cannot_be_added_to_a_terminating_object() -> None:
     assert updated(
         {"finalizers": ["x/b", "x/a"], "deletionTimestamp": "t"}, {"finalizers": [], "deletionTimestamp": "t"}
     ) == [

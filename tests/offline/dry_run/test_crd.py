@@ -186,7 +186,7 @@ def test_a_version_that_is_not_served_has_no_match(crontabs: crdkit.CRD) -> None
     ]
 
 
-def test_the_version_of_the_url_can_be_given(crontabs: crdkit.CRD) -> None:
+def test_request_version_can_be_specified(crontabs: crdkit.CRD) -> None:
     result = crontabs.admit(crontab(api="example.com/v7"), version="v1")
     assert (
         result.message
@@ -288,7 +288,7 @@ def test_webhook_conversion_raises_needs_webhook() -> None:
     assert loaded.validate(crontab()) == []
 
 
-def test_pruning_and_defaulting_give_new_objects(crontabs: crdkit.CRD) -> None:
+def test_pruning_and_defaulting_return_copies(crontabs: crdkit.CRD) -> None:
     obj = crontab(unknown=1)
     assert crontabs.prune(obj) == crontab()
     assert crontabs.default(obj) == crontab(unknown=1, replicas=1)

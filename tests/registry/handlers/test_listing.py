@@ -40,7 +40,7 @@ async def test_pages_share_one_snapshot(api: Api) -> None:
     assert rest.body["metadata"]["resourceVersion"] == first.body["metadata"]["resourceVersion"]
 
 
-async def test_a_page_of_selected_objects_is_filled(api: Api) -> None:
+async def test_page_with_a_selector_is_filled_to_the_limit(api: Api) -> None:
     await fill(api, *(f"k{number:02}" for number in range(20)))
     first = await api.request("list", query="limit=2&labelSelector=tier+in+(k03,k09,k15)")
     assert names(first.body) == ["k03", "k09"]
@@ -63,7 +63,7 @@ async def test_long_selector_is_parsed_in_a_thread(api: Api, monkeypatch: pytest
     assert threads == [True, False]
 
 
-async def test_numbers_are_read_before_selectors(api: Api) -> None:
+async def test_numeric_parameters_are_parsed_before_selectors(api: Api) -> None:
     await api.create_crd()
     for verb in ("list", "watch", "deletecollection"):
         response = await api.request(verb, query="labelSelector=a+b&fieldSelector=c&limit=few&timeoutSeconds=long")

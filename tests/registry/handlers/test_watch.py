@@ -71,7 +71,7 @@ async def test_initial_events_at_a_future_version_time_out(api: Api, monkeypatch
     assert event["object"]["message"].startswith("Timeout: Too large resource version: 99999, current: ")
 
 
-async def test_columns_come_with_the_first_event_of_a_table(api: Api) -> None:
+async def test_only_the_first_table_event_has_column_definitions(api: Api) -> None:
     await api.create_crd()
     for name in ("a", "b"):
         await api.request("create", body=kiln(name))
@@ -124,7 +124,7 @@ async def start_watch(api: Api, registry: Registry) -> asyncio.Task[list[Json]]:
     return watching
 
 
-async def test_an_event_is_encoded_once_for_all(api: Api, registry: Registry) -> None:
+async def test_event_is_encoded_once_for_all_watchers(api: Api, registry: Registry) -> None:
     await api.create_crd()
     resource = registry.crds.resource(GROUP, "v1", "kilns")
     assert resource is not None

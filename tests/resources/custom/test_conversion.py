@@ -65,7 +65,7 @@ async def api(webhook: FakeWebhook) -> AsyncIterator[Api]:
         yield api
 
 
-async def make(api: Api, *names: str) -> None:
+async def create_objects(api: Api, *names: str) -> None:
     """Create objects in the storage version."""
     for name in names:
         response = await api.request(
@@ -75,7 +75,7 @@ async def make(api: Api, *names: str) -> None:
 
 
 async def test_conversion_is_cached_across_readers_and_formats(api, webhook):
-    await make(api, "a", "b")
+    await create_objects(api, "a", "b")
     assert (await api.request("get", "a")).body["spec"] == {"host": "a", "port": "1"}
     items = (await api.request("list")).body["items"]
     assert [item["spec"] for item in items] == [{"host": "a", "port": "1"}, {"host": "b", "port": "1"}]
@@ -87,7 +87,7 @@ async def test_conversion_is_cached_across_readers_and_formats(api, webhook):
 
 
 async def test_concurrent_lists_convert_each_object_once(api, webhook):
-    await make(api, *(f"k{number:03}" for number in range(100)))
+    await create_objects(api, *(f"k{number:03}" for number in range(100)))
     lists = await asyncio.gather(*(api.request("list") for _ in range(5)))
     assert [len(response.body["items"]) for response in lists] == [100] * 5
     assert len(webhook.converted) == len(set(webhook.converted)) == 100
@@ -97,13 +97,13 @@ async def test_concurrent_lists_convert_each_object_once(api, webhook):
 async def test_lists_are_converted_in_batches(webhook):
     async for api in serving(ConverterFactory(webhook, batch_size=40)):
         await api.create_crd(versions=VERSIONS, conversion=conversion())
-        await make(api, *(f"k{number:03}" for number in range(100)))
+        await create_objects(api, *(f"k{number:03}" for number in range(100)))
         assert len((await api.request("list")).body["items"]) == 100
     assert sorted(len(webhook.names(review)) for review in webhook.reviews) == [20, 40, 40]
 
 
 async def test_new_revision_is_converted_again(api, webhook):
-    await make(api, "a")
+    await create_objects(api, "a")
     await api.request("get", "a")
     await api.request("patch", "a", {"spec": {"hostPort": "z:9"}}, version="v1beta1", type=MERGE)
     assert (await api.request("get", "a")).body["spec"] == {"host": "z", "port": "9"}
@@ -139,7 +139,7 @@ async def test_converted_objects_are_pruned(api, webhook):
 
 
 async def test_hung_webhook_does_not_delay_other_crds(api, webhook):
-    await make(api, "a", "b", "hung")
+    await create_objects(api, "a", "b", "hung")
     webhook.held["hung"] = asyncio.Event()
     waiting = [asyncio.create_task(api.request("get", "hung")), asyncio.create_task(api.request("list"))]
     watching = asyncio.create_task(api.watch(count=3))
@@ -157,7 +157,7 @@ async def test_hung_webhook_does_not_delay_other_crds(api, webhook):
 
 
 async def test_cancelled_reader_does_not_cancel_shared_call(api, webhook):
-    await make(api, "a")
+    await create_objects(api, "a")
     webhook.held["a"] = asyncio.Event()
     leaving, staying = (asyncio.create_task(api.request("get", "a")) for _ in range(2))
     await eventually(lambda: "a" in webhook.converted)
@@ -175,7 +175,7 @@ def corrupt(review: Json) -> Json:
 
 
 async def test_unconvertible_object_fails_only_requests_that_include_it(api, webhook):
-    await make(api, "bad1", "bad2", "good")
+    await create_objects(api, "bad1", "bad2", "good")
     webhook.change = corrupt
     for _ in range(2):
         failed = await api.request("list")
@@ -196,7 +196,7 @@ async def test_unconvertible_object_fails_only_requests_that_include_it(api, web
 async def test_failed_batch_is_retried_for_other_readers(webhook):
     async for api in serving(ConverterFactory(webhook, batch_size=10)):
         await api.create_crd(versions=VERSIONS, conversion=conversion())
-        await make(api, "bad", "good")
+        await create_objects(api, "bad", "good")
         webhook.change = corrupt
         webhook.held["good"] = asyncio.Event()
         listing = asyncio.create_task(api.request("list"))
@@ -211,7 +211,7 @@ async def test_failed_batch_is_retried_for_other_readers(webhook):
 async def test_batch_reuses_results_of_other_readers(webhook):
     async for api in serving(ConverterFactory(webhook, batch_size=10)):
         await api.create_crd(versions=VERSIONS, conversion=conversion())
-        await make(api, "a", "b")
+        await create_objects(api, "a", "b")
         webhook.held = {"a": asyncio.Event(), "b": asyncio.Event()}
         getting = asyncio.create_task(api.request("get", "a"))
         await eventually(lambda: "a" in webhook.converted)
@@ -225,7 +225,7 @@ async def test_batch_reuses_results_of_other_readers(webhook):
 
 
 async def test_cancelled_list_starts_no_more_calls(api, webhook):
-    await make(api, *(f"k{number:03}" for number in range(100)))
+    await create_objects(api, *(f"k{number:03}" for number in range(100)))
     webhook.held["k000"] = asyncio.Event()
     webhook.held.update({f"k{number:03}": webhook.held["k000"] for number in range(100)})
     listing = asyncio.create_task(api.request("list"))
@@ -247,7 +247,7 @@ async def test_webhook_request_does_not_depend_on_caches(api, webhook):
         return webhook.reviews[-1]["request"]["objects"][0]
 
     stored, other = VERSIONS
-    await make(api, "a")
+    await create_objects(api, "a")
     first = await sent(stored, {**other, "selectableFields": []})
     served = (await api.request("get", "a", version="v1beta1")).body
     del served["metadata"]["resourceVersion"]
@@ -266,7 +266,7 @@ async def test_selectors_use_converted_labels(api, webhook):
             obj["metadata"]["labels"] = {"converted": obj["metadata"]["name"]}
         return review
 
-    await make(api, "a", "b")
+    await create_objects(api, "a", "b")
     webhook.change = change
     found = (await api.request("list", query="labelSelector=converted=b")).body["items"]
     assert [item["metadata"]["name"] for item in found] == ["b"]
@@ -287,7 +287,7 @@ async def test_object_is_stored_even_if_response_conversion_fails(api, webhook):
 
 
 async def test_dry_run_detects_existing_name_before_conversion(api, webhook):
-    await make(api, "bad")
+    await create_objects(api, "bad")
     webhook.change = corrupt
     for query, reported in (
         ("dryRun=All", 'kilns.example.com "bad" already exists'),
@@ -299,7 +299,7 @@ async def test_dry_run_detects_existing_name_before_conversion(api, webhook):
 
 
 async def test_unconvertible_apply_stores_nothing(api, webhook):
-    await make(api, "bad")
+    await create_objects(api, "bad")
     before = (await api.request("get", "bad", version="v1beta1")).body
     webhook.change = corrupt
     for version in ("v1", "v1beta1"):
@@ -329,7 +329,7 @@ async def test_managed_fields_record_the_request_version(api):
 
 async def test_watch_retries_failed_conversions(api, webhook, monkeypatch):
     monkeypatch.setattr("crdkit.registry.handlers.watch._RETRY_DELAYS", (0.001,))
-    await make(api, "bad", "good")
+    await create_objects(api, "bad", "good")
     webhook.change = corrupt
     watching = asyncio.create_task(api.watch(count=2))
     await eventually(lambda: len(webhook.reviews) >= 10)
@@ -339,7 +339,7 @@ async def test_watch_retries_failed_conversions(api, webhook, monkeypatch):
 
 
 async def test_objects_stored_in_a_removed_version_cannot_be_read(api):
-    await make(api, "a")
+    await create_objects(api, "a")
     crd = (
         await api.request("get", "kilns.example.com", of=("apiextensions.k8s.io", "v1", "customresourcedefinitions"))
     ).body

@@ -15,7 +15,7 @@ async def test_a_strategic_merge_patch_replaces_the_selector(api: Api) -> None:
     assert response.body["spec"] == {"minAvailable": 1, **spec}
 
 
-def test_rejects_more_than_all_pods() -> None:
+def test_rejects_a_percentage_above_100() -> None:
     assert create_errors("PodDisruptionBudget", {"spec": {"minAvailable": "101%"}}) == [
         'spec.minAvailable: Invalid value: "101%": must not be greater than 100%'
     ]

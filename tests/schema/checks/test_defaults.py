@@ -89,7 +89,7 @@ def test_unknown_fields_and_invalid_values_are_both_reported() -> None:
 
 
 @pytest.mark.parametrize("schema", [{"type": "object", "default": {}}, field({**EMBEDDED, "default": {}})])
-def test_a_resource_has_a_kind(schema: JsonObject) -> None:
+def test_embedded_resource_default_requires_a_kind(schema: JsonObject) -> None:
     at = "S.default" if "default" in schema else V
     assert schema_errors(schema) == [f"{at}.apiVersion: Required value", f"{at}.kind: Required value"]
     assert schema_errors(schema, kube=V1_33) == [
@@ -109,17 +109,17 @@ def test_a_resource_has_a_kind(schema: JsonObject) -> None:
         ),
     ],
 )
-def test_a_resource_within_a_default(default: Json, error: str) -> None:
+def test_embedded_resource_within_a_default_is_validated(default: Json, error: str) -> None:
     assert schema_errors(field({**EMBEDDED, "default": default})) == [error]
 
 
-def test_metadata_of_a_resource_within_a_default_is_rewritten() -> None:
+def test_embedded_metadata_within_a_default_is_normalized() -> None:
     default = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a", "labels": {}, "odd": 1}}
     assert schema_errors(field({**EMBEDDED, "default": default})) == []
     assert default["metadata"] == {"name": "a"}
 
 
-def test_a_default_in_the_metadata_of_a_resource_makes_valid_metadata() -> None:
+def test_default_in_embedded_metadata_must_be_valid_metadata() -> None:
     labels = {"type": "object", "additionalProperties": {"type": "string"}, "default": {"a b": "c"}}
     schema = field({**EMBEDDED, "properties": {"metadata": {"type": "object", "properties": {"labels": labels}}}})
     assert schema_errors(schema) == [

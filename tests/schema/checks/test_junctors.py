@@ -48,11 +48,11 @@ def test_branches_may_not_specify_metadata() -> None:
 
 
 @pytest.mark.parametrize("node", [{"anyOf": PATTERN}, {"allOf": [{"anyOf": PATTERN, "minimum": 1}, {"maximum": 2}]}])
-def test_int_or_string_may_be_spelled_out(node: JsonObject) -> None:
+def test_int_or_string_allows_explicit_type_branches(node: JsonObject) -> None:
     assert schema_errors(field({"x-kubernetes-int-or-string": True, **node})) == []
 
 
-def test_a_branch_of_int_or_string_may_spell_out_that_it_has_no_additional_properties() -> None:
+def test_int_or_string_branch_allows_additional_properties_false() -> None:
     assert (
         schema_errors(
             field(

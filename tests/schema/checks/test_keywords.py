@@ -48,7 +48,7 @@ def test_schemas_under_unsupported_keywords_are_checked() -> None:
     ]
 
 
-def test_a_list_of_items() -> None:
+def test_items_must_not_be_an_array() -> None:
     assert schema_errors(field({"type": "array", "items": [{"type": "null"}]})) == [
         f"{V}.items: Forbidden: items must be a schema object and not an array",
         f"{V}.items[0].type: Forbidden: type cannot be set to null, use nullable as an alternative",
@@ -57,7 +57,7 @@ def test_a_list_of_items() -> None:
 
 
 @pytest.mark.parametrize("values", [False, {"type": "string"}])
-def test_a_map_has_no_properties(values: Json) -> None:
+def test_additional_properties_and_properties_are_mutually_exclusive(values: Json) -> None:
     node = {"type": "object", "properties": {"a": {"type": "string"}}, "additionalProperties": values}
     assert schema_errors(field(node)) == [
         f"{V}.additionalProperties: Forbidden: additionalProperties and properties are mutual exclusive"

@@ -19,7 +19,7 @@ def map_of(items: JsonObject, *keys: str) -> JsonObject:
     )
 
 
-def test_the_types_of_lists_and_maps() -> None:
+def test_list_type_and_map_type_values() -> None:
     node = {"type": "object", "x-kubernetes-list-type": "bag", "x-kubernetes-map-type": "loose"}
     assert schema_errors(field(node)) == [
         f'{V}.type: Invalid value: "object": must be array if x-kubernetes-list-type is specified',
@@ -29,7 +29,7 @@ def test_the_types_of_lists_and_maps() -> None:
 
 
 @pytest.mark.parametrize(("items", "several"), [(True, "null"), ([], "[]")])
-def test_a_map_needs_a_single_schema(items: bool | list[JsonObject], several: str) -> None:
+def test_map_list_requires_a_single_items_schema(items: bool | list[JsonObject], several: str) -> None:
     node = {"type": "array", "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["k"], "items": items}
     detail = "must only have a single schema if x-kubernetes-list-type is map"
     assert schema_errors(field(node)) == [
@@ -38,7 +38,7 @@ def test_a_map_needs_a_single_schema(items: bool | list[JsonObject], several: st
     ]
 
 
-def test_no_type_at_all() -> None:
+def test_missing_type() -> None:
     node = {
         "x-kubernetes-preserve-unknown-fields": True,
         "x-kubernetes-list-type": "atomic",
@@ -83,7 +83,7 @@ def test_items_of_sets_and_maps_are_not_null() -> None:
     ]
 
 
-def test_keys_need_a_map() -> None:
+def test_list_map_keys_require_list_type_map() -> None:
     node: JsonObject = {"type": "array", "items": {"type": "string"}, "x-kubernetes-list-map-keys": ["k"]}
     detail = "must be map if x-kubernetes-list-map-keys is non-empty"
     assert schema_errors(field(node)) == [f"{V}.x-kubernetes-list-type: Required value: {detail}"]
@@ -92,14 +92,14 @@ def test_keys_need_a_map() -> None:
     ]
 
 
-def test_a_map_needs_keys_and_objects() -> None:
+def test_map_list_requires_keys_and_object_items() -> None:
     assert schema_errors(map_of({"type": "string"})) == [
         f'{V}.items.type: Invalid value: "string": must be object if parent array\'s x-kubernetes-list-type is map',
         f"{V}.x-kubernetes-list-map-keys: Required value: must not be empty if x-kubernetes-list-type is map",
     ]
 
 
-def test_a_map_without_items() -> None:
+def test_map_list_requires_items() -> None:
     node = {"type": "array", "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["k"]}
     assert schema_errors(field(node)) == [
         f"{V}.items: Required value: must be specified",
@@ -107,7 +107,7 @@ def test_a_map_without_items() -> None:
     ]
 
 
-def test_keys_are_scalar_fields_that_always_have_a_value() -> None:
+def test_list_map_keys_must_be_required_or_defaulted_scalars() -> None:
     items = {
         "type": "object",
         "required": ["o"],

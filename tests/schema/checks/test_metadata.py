@@ -14,7 +14,7 @@ def with_metadata(metadata: JsonObject) -> JsonObject:
 
 
 @pytest.mark.parametrize("keyword", ["required", "x-kubernetes-list-map-keys", "x-kubernetes-validations"])
-def test_an_empty_list_is_set_too(keyword: str) -> None:
+def test_keyword_with_an_empty_list_counts_as_set(keyword: str) -> None:
     assert schema_errors(with_metadata({"type": "object", keyword: []})) == [ONLY_NAMES]
 
 
@@ -43,7 +43,7 @@ def test_names_may_be_restricted(metadata: JsonObject) -> None:
         {"x-kubernetes-map-type": "atomic"},
     ],
 )
-def test_nothing_else_of_metadata_may_be_restricted(addition: JsonObject) -> None:
+def test_other_metadata_fields_may_not_be_restricted(addition: JsonObject) -> None:
     assert schema_errors(with_metadata({"type": "object", **addition})) == [ONLY_NAMES]
 
 

@@ -53,7 +53,7 @@ def test_a_minimal_schema_is_valid() -> None:
         "stray items",
     ],
 )
-def test_each_node_has_its_type(schema: JsonObject, error: str) -> None:
+def test_every_node_requires_a_type(schema: JsonObject, error: str) -> None:
     assert schema_errors(schema) == [error]
 
 

@@ -88,7 +88,7 @@ def test_invalid_values(name: str) -> None:
     assert [value for value in BAD[name] if check(value)] == []
 
 
-def test_dashes_do_not_matter() -> None:
+def test_dashes_in_format_names_are_ignored() -> None:
     assert string_format("i-p-v-4", V1_36) is string_format("ipv4", V1_36)
 
 

@@ -41,7 +41,7 @@ OF_OUTER: tuple[Json, ...] = (
     {"rule": "!has(self.o) || !has(self.p) || !has(self.o.a) || !has(self.p.b) || self.o.a != self.p.b"},
     {"rule": "!has(self.o) || !has(self.o.n) || self.o.n in [1, 2]"},
 )
-UNSTEADY: tuple[Json, ...] = (
+UNSTABLE: tuple[Json, ...] = (
     {"rule": "!has(self.i) || !has(self.j) || self.i != self.j"},
     {"rule": "!has(self.i) || self.i.size() < 2 || self.i.map(n, n)[0] < 3"},
     {"rule": "!has(self.m) || self.m.size() == 0 || self.m.map(k, self.m[k])[0] != 'x'"},
@@ -84,7 +84,7 @@ def _rules(of: tuple[Json, ...]) -> st.SearchStrategy[Json]:
 @st.composite
 def _inner(draw: st.DrawFn, /, **below: st.SearchStrategy[Json]) -> Json:
     text = {"type": "string"}
-    of_objects = OF_OBJECTS + UNSTEADY + (OF_OUTER if below else ()) + (FAILING if draw(st.integers(0, 9)) == 0 else ())
+    of_objects = OF_OBJECTS + UNSTABLE + (OF_OUTER if below else ()) + (FAILING if draw(st.integers(0, 9)) == 0 else ())
     item = {
         "type": "object",
         "required": ["k"],

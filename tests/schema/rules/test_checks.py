@@ -150,7 +150,7 @@ class TestOldSelf:
             == []
         )
 
-    def test_any_variable_of_that_name_counts(self) -> None:
+    def test_any_variable_named_old_self_makes_a_transition_rule(self) -> None:
         rule = {"rule": "[1].all(oldSelf, oldSelf > 0)", "optionalOldSelf": True}
         assert schema_errors(spec_schema(v=with_rules(STRING, rule))) == []
 
@@ -196,7 +196,7 @@ class TestCosts:
             "S: Forbidden: x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema exceeds budget by factor of 1.1"
         )
 
-    def test_a_message_counts_once_however_often_its_rule_runs(self) -> None:
+    def test_message_expression_cost_is_not_multiplied_by_cardinality(self) -> None:
         rule = {"rule": "true", "messageExpression": "'bad: ' + self"}
         assert schema_errors(spec_schema(v={"type": "array", "items": with_rules({"type": "string"}, rule)})) == []
 

@@ -64,7 +64,7 @@ class TestWording:
             ),
         ]
 
-    def test_a_message_that_fails_is_logged(self, caplog: pytest.LogCaptureFixture) -> None:
+    def test_failing_message_expression_is_logged(self, caplog: pytest.LogCaptureFixture) -> None:
         with caplog.at_level(logging.WARNING):
             failures(
                 spec_schema(v=with_rules(NUMBER, {"rule": "false", "messageExpression": "string(1 / self)"})), {"v": 0}
@@ -91,7 +91,7 @@ class TestOrder:
     def test_rules_do_not_run_on_null(self) -> None:
         assert failures(spec_schema(v=with_rules({**STRING, "nullable": True}, "false")), {"v": None}) == []
 
-    def test_the_values_of_maps_are_named_by_their_keys(self) -> None:
+    def test_error_paths_include_map_keys(self) -> None:
         assert failures(
             spec_schema(v={"type": "object", "additionalProperties": with_rules(STRING, "self != 'x'")}),
             {"v": {"k": "x"}},
@@ -153,7 +153,7 @@ class TestRatcheting:
         found = run_rules(schema, spec, old)
         return [error.text() for error in found.errors], [error.text() for error in found.warnings]
 
-    def test_a_failure_that_has_not_changed_becomes_a_warning(self) -> None:
+    def test_ratcheted_failure_becomes_a_warning(self) -> None:
         schema = spec_schema(v=with_rules(NUMBER, {"rule": "self < 5", "message": "five at most"}), w=NUMBER)
         assert self.schema_errors(schema, {"v": 10, "w": 2}, {"v": 10, "w": 1}) == (
             [],
@@ -193,7 +193,7 @@ class TestRatcheting:
 class TestBudgets:
     LONG = "self.all(a, self.all(b, a + b >= 0))"
 
-    def test_one_evaluation_may_cost_a_million(self) -> None:
+    def test_cost_limit_per_evaluation_is_one_million(self) -> None:
         schema = spec_schema(v=with_rules({"type": "array", "items": NUMBER}, self.LONG, "false"))
         assert failures(schema, {"v": [1] * 500}) == [
             (
@@ -202,14 +202,14 @@ class TestBudgets:
             )
         ]
 
-    def test_one_object_may_cost_ten_million(self) -> None:
+    def test_cost_budget_per_object_is_ten_million(self) -> None:
         lists = {"type": "array", "items": with_rules({"type": "array", "items": NUMBER}, self.LONG)}
         assert failures(spec_schema(v=lists), {"v": [[1] * 300] * 20}) == [
             'spec.v[15]: Invalid value: "array": validation failed due to running out of cost budget, no further validation rules will be run'
         ]
 
     @pytest.mark.parametrize("rule", [LONG, {"rule": "self.size() < 20", "messageExpression": f"{LONG} ? 'a' : 'b'"}])
-    def test_compilation_and_expensive_expressions_leave_the_event_loop(self, rule) -> None:
+    def test_compilation_and_expensive_expressions_need_a_worker_thread(self, rule) -> None:
         rules = rules_of(spec_schema(v=with_rules({"type": "array", "items": NUMBER}, rule)))
         small, large = {"spec": {"v": [1] * 10}}, {"spec": {"v": [1] * 300}}
         with pytest.raises(BudgetExceeded):

@@ -44,7 +44,7 @@ def test_junctors_are_revalidated_if_anything_changed() -> None:
     ]
 
 
-def test_a_list_with_duplicates_may_get_more() -> None:
+def test_duplicates_are_allowed_if_the_old_list_had_any() -> None:
     field = {"type": "array", "items": {"type": "string"}, "x-kubernetes-list-type": "set"}
     assert update_errors(field, ["a", "a"], ["a", "a", "b", "b"]) == []
     assert update_errors(field, ["a"], ["a", "a"]) == ['spec.v[1]: Duplicate value: "a"']

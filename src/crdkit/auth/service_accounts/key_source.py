@@ -58,7 +58,7 @@ class KeySource:
 
             header = {"apiVersion": "crdkit/v1", "kind": "SigningKey", "metadata": {"name": _KEY_NAME}}
             value = json.encode({**header, "pem": keys.generate_key().decode()})
-            with suppress(Conflict):  # Another request or server was first, and its key is now in the cache.
+            with suppress(Conflict):  # Another request or server created the key first; it is now in the cache.
                 await self._cache.put(STORAGE_PREFIX + _KEY_NAME, value, expected=ABSENT)
         return self.current()
 

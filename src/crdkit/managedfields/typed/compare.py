@@ -15,7 +15,7 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import same_fingerprint
 
 _Nodes: TypeAlias = tuple[FieldSet | None, FieldSet | None]
-"""The node of one element in the written set and in the removed set; None where a set does not have it."""
+"""A field's subtree in the set of written fields and in the set of removed fields, each None if it is absent."""
 _UNCHANGED: Final = (None, None)
 _MODIFIED: Final = (LEAF, None)
 

@@ -47,7 +47,7 @@ class ListType:
     keys: tuple[str, ...] = ()
     atomic: bool = True
     needs_all_keys: bool = False
-    """Whether every key needs a value or a default, rather than at least one of them."""
+    """Whether every list map key must be set or have a default. Otherwise one key is enough."""
 
 
 Atom: TypeAlias = MapType | ListType | Scalar
@@ -82,10 +82,10 @@ class Type:
 
 
 UNTYPED_ATOMIC: Final = Type(scalar=Scalar.UNTYPED)
-"""Any value, owned as a whole."""
+"""The type of a schemaless value that a field manager owns as a whole."""
 UNTYPED_ATOMIC.list = ListType(UNTYPED_ATOMIC)
 UNTYPED_ATOMIC.map = MapType(values=UNTYPED_ATOMIC, atomic=True)
 
 DEDUCED: Final = Type(scalar=Scalar.UNTYPED, list=ListType(UNTYPED_ATOMIC))
-"""Any value; maps are granular and lists are atomic."""
+"""The type of a schemaless value whose map entries are owned separately and whose lists are atomic."""
 DEDUCED.map = MapType(values=DEDUCED)

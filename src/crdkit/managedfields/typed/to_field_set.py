@@ -11,7 +11,7 @@ from crdkit.managedfields.typed.schema import ListType, MapType, Scalar, Type
 from crdkit.meta.types import Json, JsonObject
 
 _NULL_ITEM: Final = "k:{}"
-"""The element for the null that pruning leaves in a list when it removes every field of an item."""
+"""The path element of a null list item, which results when an apply prunes every field of an item."""
 
 
 def to_field_set(type_: Type, value: Json) -> FieldSet:

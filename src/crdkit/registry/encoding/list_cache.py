@@ -22,9 +22,9 @@ from crdkit.storage.types import Entry
 MAX_BYTES: Final = 6 * 1024 * 1024
 """Limit for all cached bytes. The least recently used chunk is evicted first."""
 MAX_BYTES_PER_LIST: Final = MAX_BYTES // 2
-"""Limit for one list. The rest is encoded as it is sent."""
+"""The maximum cached bytes for one list response. Further items are encoded as they are sent."""
 MAX_VARIANTS: Final = 16
-"""Limit on the encodings of one storage chunk, which differ by API version and page boundary."""
+"""The maximum number of cached encodings of one storage chunk. They differ by API version and page boundary."""
 ITEMS_PER_CHUNK: Final = 64
 
 

@@ -19,7 +19,7 @@ from crdkit.storage.types import Entry, Revision
 MAX_ENTRIES: Final = 200_000
 """The number of cached entries per resource. Each takes about 150 bytes."""
 MAX_BYTES: Final = 32 * 1024 * 1024
-"""The space per resource for the JSON of entries that are not canonical."""
+"""The cache size per resource for objects whose stored bytes cannot be served as they are."""
 
 _HEAD_FIELDS: Final = ("apiVersion", "kind", "metadata")
 _RESOURCE_VERSION: Final = b',"resourceVersion":"%d"'

@@ -96,8 +96,8 @@ class EventEncoder:
             self._cache.put(self._batch_key(batch), lines, len(lines))
 
     def _batch_key(self, batch: Sequence[Event]) -> Hashable:
-        # Prefixes that share a key are nested, so the two ends and the length identify a batch.
-        # Revisions alone do not: an expiring etcd lease deletes keys of many namespaces in one revision.
+        # Two watches that see the same key have nested prefixes, so the first event, last event and length identify a
+        # batch. Revisions alone do not: an expiring etcd lease deletes keys of many namespaces in one revision.
         first, last = batch[0], batch[-1]
         return self._variant, first.key, first.revision, last.key, last.revision, len(batch)
 

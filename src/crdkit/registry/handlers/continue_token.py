@@ -17,7 +17,7 @@ from crdkit.scheme.decode_errors import DecodeError
 _VERSION: Final = "meta.k8s.io/v1"
 _INVALID: Final = "invalid continue token: continue key is not valid"
 CURRENT: Final = -1
-"""The revision in a token that continues from the current state because its snapshot has been compacted."""
+"""The revision in a continue token that resumes from the latest state, because its snapshot has been compacted."""
 
 
 class ContinueToken(NamedTuple):

@@ -34,7 +34,7 @@ class Patcher(ABC):
     """
 
     uses_converter = False
-    """Whether kube-apiserver converts the result from a map instead of parsing it, which words errors differently."""
+    """Whether kube-apiserver decodes the result with its unstructured converter, which has other error messages."""
 
     def __init__(self, ctx: WriteContext, codec: Codec) -> None:
         self._request, self._kube, self._codec = ctx.request, ctx.info.kube, codec

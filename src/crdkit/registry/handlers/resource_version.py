@@ -13,7 +13,7 @@ from crdkit.storage.cache import Cache
 from crdkit.storage.types import Revision
 
 FUTURE_WAIT: Final = 3.0
-"""Seconds that a read waits for a resourceVersion in the future."""
+"""Seconds that a read waits for the store to reach a requested resourceVersion."""
 
 
 class InvalidResourceVersion(ValueError):

@@ -39,7 +39,7 @@ PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
     "nodes:PodTopologyLabels": ("pods", "pods/binding"),
     "resource_quota:ResourceQuota": ("*",),
 }
-"""Each ``module:Class`` in calling order, with endpoints such as ``jobs.batch``, ``pods/status``, ``*``."""
+"""The plugins as ``module:Class`` in calling order, each with the resources it handles, such as ``pods/status``."""
 
 _UNIMPLEMENTED: Final = """
     AlwaysAdmit AlwaysDeny AlwaysPullImages ClusterTrustBundleAttest DenyServiceExternalIPs EventRateLimit

@@ -103,7 +103,7 @@ def _validate_indexed(spec: JsonObject, path: FieldPath) -> Iterator[FieldError]
 
 def _validate_restart_policy(spec: JsonObject, path: FieldPath) -> Iterator[FieldError]:
     policy = spec["template"]["spec"]["restartPolicy"]
-    if policy == "Always":  # The default of pod templates, so the client probably named none.
+    if policy == "Always":  # This is the default for pod templates, so the client probably omitted the field.
         yield errors.required(path, 'valid values: "OnFailure", "Never"')
     elif policy not in ("OnFailure", "Never"):
         yield errors.not_supported(path, policy, ["OnFailure", "Never"])

@@ -25,7 +25,7 @@ _GROUP_PRIORITIES: Final = {
     "admissionregistration": 16700, "apiextensions": 16700, "scheduling": 16600, "coordination": 16500, "node": 16300,
     "discovery": 16200, "resource": 16200, "flowcontrol": 16100, "storagemigration": 15800,
 }  # fmt: skip
-"""By the first label of the group. The group apiregistration.k8s.io has no APIService."""
+"""API group priorities, keyed by the group name up to the first dot. apiregistration.k8s.io has no APIService."""
 _VERSION_PRIORITIES: Final = {
     "v1": 1,
     "autoscaling/v2": 30,

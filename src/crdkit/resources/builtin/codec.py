@@ -127,6 +127,8 @@ class BuiltinCodec(Codec):
             raise ObjectDecodeError(str(error)) from error
         obj = {"kind": self.kind, "apiVersion": self.api_version, **decoded.value}
         if (value.get("metadata") or {}).get("managedFields") == []:
-            obj["metadata"]["managedFields"] = []  # An empty list asks for a reset, so it must survive decoding.
+            obj["metadata"][
+                "managedFields"
+            ] = []  # ``managedFields: []`` requests a reset, so the empty list must survive decoding.
         self._set_defaults(obj)
         return obj, decoded

@@ -95,7 +95,7 @@ def aggregated(catalog: Catalog, kube: KubeVersion, *, core: bool) -> JsonObject
 
 
 def _aggregate(resource: APIResource, group: str, version: str) -> JsonObject:
-    if resource.builtin:  # Empty values stand for the enclosing group and version.
+    if resource.builtin:  # An empty group and version mean those of the enclosing list.
         group = version = ""
     kind = {"group": group, "version": version, "kind": resource.kind}
     subresources = [

@@ -20,7 +20,7 @@ BUILTIN_LIST_TYPES: Final = OBJECT_TYPES + STREAM_TYPES
 
 MAX_CLAUSES: Final = 100
 MAX_HEADER_LENGTH: Final = 8192
-"""Only this much of a negotiation header is read."""
+"""The number of characters of an Accept or Content-Type header that are parsed."""
 
 _TRANSFORMS: Final = frozenset({"Table", "PartialObjectMetadata", "PartialObjectMetadataList"})
 _TRUE: Final = frozenset({"1", "t", "T", "true", "TRUE", "True"})
@@ -61,7 +61,7 @@ class Payload(enum.IntEnum):
     """Whether a response holds custom resources, built-in objects or a Status. Each supports different encodings."""
 
     CUSTOM = enum.auto()
-    """Custom resources, of which only the metadata has a protobuf encoding."""
+    """The response formats of custom resources. Protobuf is available only for their metadata."""
     BUILTIN = enum.auto()
     STATUS = enum.auto()
 

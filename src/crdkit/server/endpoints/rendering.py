@@ -23,7 +23,7 @@ _TOKEN: Final = re.compile(rb'"(?:[^"\\]++|\\.)*+"?|[{}\[\],:]|[^\s{}\[\],:"]++'
 _GZIP_WBITS: Final = 16 + zlib.MAX_WBITS
 
 _recent_protobuf: Final[LRUCache[tuple[KubeVersion, bytes], bytes]] = LRUCache(2 << 20)
-"""Protobuf by JSON document, because the writer of an object and all its watchers receive the same one."""
+"""Caches protobuf encodings by JSON document, since a write's response and its watch events have the same object."""
 
 
 async def render(document: bytes, media_type: str, kube: KubeVersion, *, pretty: bool = False) -> bytes:

@@ -35,7 +35,7 @@ def generate(directory: Path, hosts: Sequence[str]) -> None:
         try:
             staging.rename(directory)
         except OSError:
-            if not directory.exists():  # otherwise another server was faster
+            if not directory.exists():  # otherwise another server created it first
                 raise
     finally:
         shutil.rmtree(staging, ignore_errors=True)

@@ -18,7 +18,7 @@ BUCKETS: Final = (0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 
 MAX_SERIES: Final = 10_000
 """The oldest series are dropped beyond this number. A hundred CRDs need about 2,000."""
 SWEEP_EVERY: Final = 500
-"""The number of new series after which those of deleted CRDs are dropped."""
+"""The series of deleted CRDs are dropped each time this many new series have been added."""
 
 _PATHS: Final = {"/", "/api", "/api/v1", "/apis", "/metrics", "/openapi/v2", "/openapi/v3", "/version", *health.PATHS}
 _METHODS: Final = {"get", "head", "post", "put", "patch", "delete", "options"}

@@ -178,7 +178,7 @@ def _v2_document_fields() -> Iterator[Field]:
 
 def _v3_schema_fields() -> Iterator[Field]:
     schema = _or_reference(_V3_SCHEMA)
-    # The message for a default has no place for objects and arrays, so it stays empty for them.
+    # gnostic's message for a default holds only scalars, so it stays empty for objects and arrays.
     default = one_of(json_type_name, Field("number", 1, DOUBLE), Field("bool", 2, BOOL), Field("string", 3, STRING))
     yield Field("nullable", 1, BOOL)
     yield Field("externalDocs", 6, _EXTERNAL_DOCS)

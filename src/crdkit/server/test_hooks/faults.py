@@ -43,7 +43,7 @@ class Fault:
     matcher: RequestMatcher
     times: int | None = 1
     delay: float = 0
-    """Seconds to wait before anything else happens."""
+    """Seconds to delay the request before it is handled or failed."""
     code: int | None = None
     """The HTTP status to respond with instead of handling the request."""
     drop: bool = False

@@ -84,7 +84,7 @@ class Client:
         credentials = _credentials(settings)
         self._channels = [_channel(endpoint, credentials) for endpoint in settings.endpoints]
         self._member = 0
-        # Wait for a lone member to come back; with several, fail over instead.
+        # Wait for the only member to recover; if there are several, fail over instead.
         self._wait_for_ready = len(self._channels) == 1
         self._token: str | None = None
         self._streams: set[Any] = set()

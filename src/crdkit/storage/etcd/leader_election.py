@@ -21,7 +21,7 @@ from crdkit.storage.types import Conflict, Precondition
 logger = logging.getLogger(__name__)
 
 KEY: Final = "/registry/crdkit/controllers"
-"""Outside every resource's prefix. The value names the leader."""
+"""The leader election key, which is outside every resource's prefix. Its value identifies the leader."""
 
 LEASE_SECONDS: Final = 15
 """Lease duration: how long the controllers are down if the leader dies."""
@@ -86,7 +86,7 @@ class LeaderElector:
             finally:
                 await self._end()
         except Conflict:
-            return  # another server was faster
+            return  # another server won the election
         finally:
             with contextlib.suppress(StorageError):
                 await client.call(calls.LEASE_REVOKE, messages.lease_id(lease), seconds=self._renewal)

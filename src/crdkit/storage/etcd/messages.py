@@ -60,7 +60,7 @@ class TxnResponse:
     revision: int = 0
     succeeded: bool = False
     current: list[KeyValue | None] = field(default_factory=list)
-    """For a failed transaction, the current pair of each compared key."""
+    """For a failed transaction, the current key-value pair of each compared key."""
 
 
 @record(frozen=False)

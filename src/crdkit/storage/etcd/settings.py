@@ -9,7 +9,7 @@ from urllib.parse import urlsplit
 from crdkit.meta.records import record
 
 ROOT: Final = "/registry"
-"""kube-apiserver's default etcd prefix, and the start of every key outside the driver."""
+"""kube-apiserver's default etcd prefix. The driver translates it to the configured prefix."""
 
 _PORT: Final = 2379
 

@@ -27,7 +27,7 @@ class Job:
     work: Callable[[sqlite3.Connection], object]
     future: asyncio.Future[object]
     last: bool = False
-    """Whether the thread exits afterwards."""
+    """Whether the commit thread exits after this job."""
 
 
 DoneCallback = Callable[[Batch | Job, object], None]

@@ -29,7 +29,7 @@ PRAGMA journal_size_limit = {WAL_SIZE_LIMIT};
 """
 
 BUSY_TIMEOUT_SECONDS: Final = 0.05
-"""Busy timeout of the other connections. Short, because writers wait while a checkpoint waits for readers."""
+"""Busy timeout of all but the write connection. Short, because writers wait while a checkpoint waits for readers."""
 
 STATEMENTS: Final = 250
 """Size of the prepared statement cache: one insert per batch size, plus the other queries."""

@@ -117,7 +117,7 @@ async def test_unscheduled_pod_waits_only_for_its_finalizers(api: Api) -> None:
     assert (await api.request("get", "a", **PODS)).code == 404
 
 
-async def test_concurrent_evictions_do_not_overdraw_a_budget(api: Api) -> None:
+async def test_concurrent_evictions_do_not_exceed_a_disruption_budget(api: Api) -> None:
     for name in "abc":
         await create(api, "nodeName: node", name=name)
         await patch(api, "status", name, status={"phase": "Running"})

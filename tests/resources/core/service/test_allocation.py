@@ -26,7 +26,7 @@ async def test_concurrent_creates_fill_the_range_exactly() -> None:
     assert responses[-1].message.endswith("failed to allocate a serviceIP: range is full")
 
 
-async def test_unsuccessful_writes_and_dry_runs_hold_nothing(api: Api) -> None:
+async def test_failed_writes_and_dry_runs_allocate_nothing(api: Api) -> None:
     assert (await create(api, "a", "dryRun=All", **FIXED)).code == 201
     assert (await create(api, "a", sessionAffinity="Cookie", **FIXED)).code == 422
     assert (await create(api, "kubernetes", **FIXED)).code == 409

@@ -34,7 +34,7 @@ async def change_pod(
     while True:
         pod, entry = await read_pod(store, pods, ctx.request.namespace, name)
         change(pod)
-        with contextlib.suppress(Conflict):  # Another writer was first: try again.
+        with contextlib.suppress(Conflict):  # Retry after a concurrent write.
             if not ctx.options.dry_run and (encoded := await pods.encode(pod)).data != entry.value:
                 await store.put(pods, entry.key, encoded, entry.revision)
             return
