@@ -183,14 +183,17 @@ class StructDecoder(Decoder):
                 state.add_unknown_field(name)
                 continue
             position, passthrough, decode, step, omit_empty = plan
-            decoded = item
-            if type(item) is not passthrough and item is not None:
+            if type(item) is passthrough:
+                if item or not omit_empty:
+                    result[name] = item
+            elif item is not None:
                 path.append(step)
                 decoded = decode(item, state)
                 path.pop()
-            if decoded or (decoded is not None and (not omit_empty or (state.keep_empty and decoded in ([], {})))):
-                result[name] = decoded
-                ordered, previous = ordered and position > previous, position
+                if decoded or (decoded is not None and (not omit_empty or (state.keep_empty and decoded in ([], {})))):
+                    result[name] = decoded
+            ordered = ordered and position > previous
+            previous = position
         for name, zero in self._always_written:
             if name not in result:
                 result[name], ordered = zero(), False

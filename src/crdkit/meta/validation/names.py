@@ -9,6 +9,7 @@ import re
 from collections.abc import Callable
 from typing import Final
 
+from crdkit.gocompat.lru import cache_short_strings
 from crdkit.meta.features import Feature
 from crdkit.meta.version import KubeVersion
 
@@ -116,11 +117,17 @@ def dns1035_label(value: str) -> list[str]:
     return errors
 
 
+@cache_short_strings
+def _is_label_key(value: str) -> bool:
+    prefix, slash, name = value.rpartition("/")
+    return bool(len(name) <= LABEL_LIMIT and _is_key_name(name) and not (slash and dns1123_subdomain(prefix)))
+
+
 def label_key(value: str, kube: KubeVersion) -> list[str]:
     """Return error messages unless a value is a valid label key, such as ``app`` or ``example.com/app``."""
-    prefix, slash, name = value.rpartition("/")
-    if len(name) <= LABEL_LIMIT and _is_key_name(name) and not (slash and dns1123_subdomain(prefix)):
+    if _is_label_key(value):
         return []
+    prefix, slash, name = value.rpartition("/")
     rule = f"must {_LABEL_CHARACTERS}"
     examples = ("MyName", "my.name", "123-abc")
     if "/" in prefix:

@@ -46,6 +46,8 @@ class AppliedValues:
         A field that has changed since decoding, for example in admission, is left alone. If there is nothing to put
         back, ``obj`` itself is returned.
         """
+        if not (self._metadata or self._content):
+            return obj
         metadata, content = _restore(obj["metadata"], self._metadata), _restore(obj, self._content)
         return obj if metadata is obj["metadata"] and content is obj else {**content, "metadata": metadata}
 

@@ -10,7 +10,6 @@ from typing_extensions import override
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
@@ -41,11 +40,11 @@ class ConfigMapStrategy(BuiltinStrategy):
         data, binary = obj.get("data", {}), obj.get("binaryData", {})
         for field in ("data", "binaryData"):
             for key in obj.get(field, ()):
-                path = (ROOT / field).key(key)
-                yield from (errors.invalid(path, key, message) for message in names.config_key(key))
+                for message in names.config_key(key):
+                    yield errors.invalid(f"{field}[{key}]", key, message)
                 if field == "data" and key in binary:
-                    yield errors.invalid(path, key, "duplicate of key present in binaryData")
-        size = sum(len(value.encode("utf-8", "surrogatepass")) for value in data.values()) + decoded_size(binary)
+                    yield errors.invalid(f"{field}[{key}]", key, "duplicate of key present in binaryData")
+        size = len("".join(data.values()).encode("utf-8", "surrogatepass")) + decoded_size(binary)
         if size > MAX_DATA_BYTES:
             yield errors.too_long("[]", MAX_DATA_BYTES, self.kube)
 
@@ -70,4 +69,4 @@ def validate_immutable_data(new: JsonObject, old: JsonObject, *fields: str) -> I
 
 def decoded_size(data: Mapping[str, str]) -> int:
     """Return the total number of bytes in a map of base64 values."""
-    return sum(len(base64.b64decode(value)) for value in data.values())
+    return sum(map(len, map(base64.b64decode, data.values())))

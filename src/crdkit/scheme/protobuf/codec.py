@@ -103,6 +103,17 @@ class _String(Codec):
     def decode(self, payload: Payload, previous: Json = None, depth: int = 0) -> Json:
         return str(payload, "utf-8", "crdkit.go")
 
+    @override
+    def field_encoder(self, number: int) -> Encoder:
+        tag, encode_any = encode_varint(number << 3 | LENGTH), super().field_encoder(number)
+
+        def encode(value: str | None) -> bytes:
+            if value and len(value) < 0x80 and value.isascii():
+                return tag + _SHORT_LENGTHS[len(value)] + value.encode()
+            return encode_any(value)
+
+        return encode
+
 
 STRING: Final = _String()
 BOOL: Final = Scalar(VARINT, lambda value: b"\x01" if value else b"\x00", bool)
