@@ -68,7 +68,7 @@ def _manager() -> FieldManager:
     crd = CRD(decode_crd(parcels.crd(), DEFAULT), 1, DEFAULT)
     version = crd.version("v1")
     assert version is not None
-    return kinds.custom(version)
+    return kinds.custom(version, kinds.CRDVersions(version))
 
 
 def measure_stages(seconds: float) -> Iterator[Row]:

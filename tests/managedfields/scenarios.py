@@ -92,7 +92,8 @@ class Scenario:
         return result
 
     def manager(self, version: str, subresource: str = "") -> FieldManager:
-        return kinds.custom(self.version(version), self.convert, subresource=subresource)
+        hub = self.version(version)
+        return kinds.custom(hub, kinds.CRDVersions(hub, self.convert), subresource=subresource)
 
     @property
     def now(self) -> str:

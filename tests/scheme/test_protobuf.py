@@ -131,6 +131,10 @@ def test_repeated_occurrences_of_a_message_are_merged():
     assert decoded == {"metadata": {"name": "a", "namespace": "n"}}
 
 
+def test_later_empty_value_overrides_an_earlier_one():
+    assert decode_message("meta.v1.ObjectMeta", b"\x0a\x01a\x0a\x00\x1a\x00") == {"name": ""}
+
+
 def test_unknown_fields_are_skipped():
     unknown = b"\x7a\x01x" + b"\x7b\x08\x01\x7c" + b"\x78\x05" + b"\x7d1234" + b"\x7912345678"
     assert decode_message("meta.v1.ShardInfo", unknown + b"\x0a\x01a") == {"selector": "a"}

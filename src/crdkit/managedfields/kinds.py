@@ -35,7 +35,7 @@ class CRDVersions:
     ``hub`` is the version of the request. A conversion between two other versions goes through it in two steps.
     """
 
-    def __init__(self, hub: CRDVersion, convert: Convert) -> None:
+    def __init__(self, hub: CRDVersion, convert: Convert = set_api_version) -> None:
         self._crd = hub.crd
         self._hub = hub.api_version
         self._convert = convert
@@ -76,15 +76,15 @@ class SingleVersion(NamedTuple):
         """Return None, meaning that ``api_version`` does not exist, because this kind has no other version."""
 
 
-def custom(version: CRDVersion, convert: Convert = set_api_version, *, subresource: str = "") -> FieldManager:
+def custom(version: CRDVersion, versions: CRDVersions, *, subresource: str = "") -> FieldManager:
     """Return the object that handles server-side apply and managedFields for a CRD version or its /status.
 
-    ``convert`` converts a custom resource to another apiVersion, for field managers that used a different one.
+    ``versions`` has the schemas and conversion of all API versions, for field managers that used a different one.
     """
     return FieldManager(
         api_version=version.api_version,
         kind=version.crd.names.kind,
-        versions=CRDVersions(version, convert),
+        versions=versions,
         kube=version.crd.kube,
         subresource=subresource,
         reset=_custom_reset_fields(version, subresource),

@@ -13,11 +13,11 @@ def reconcile(type_: Type, fields: FieldSet) -> FieldSet:
     no adjustment. Returns ``fields`` itself if nothing changes.
     """
     changed: FieldSet = {}
-    map_, list_ = type_.map, type_.list
+    map_, items = type_.map, type_.list.items if type_.list else None
     for element, node in fields.items():
         if not node:
             continue
-        child = map_.fields.get(element[2:], map_.values) if map_ else list_ and list_.items
+        child = map_.fields.get(element[2:], map_.values) if map_ else items
         if child is None:
             continue
         if child.map:

@@ -28,15 +28,14 @@ if TYPE_CHECKING:
 class CustomCodec(Codec):
     """Decodes, prunes and defaults the custom resources that clients send to one CRD version or its /status.
 
-    ``convert`` converts an object to another version of the CRD, for managedFields entries written in that version.
+    ``versions`` has the server-side apply schemas of the CRD's versions and converts objects between them.
     """
 
-    def __init__(self, version: CRDVersion, convert: field_managers.Convert, subresource: str = "") -> None:
+    def __init__(self, version: CRDVersion, versions: field_managers.CRDVersions, subresource: str = "") -> None:
         self.kind, self.api_version = version.crd.names.kind, version.api_version
         self._version, self._crd = version, version.crd
-        self._convert = convert
         self._subresource = subresource
-        self._merge_types = field_managers.CRDVersions(version, convert)
+        self._versions = versions
 
     @override
     def decode(self, request: Request, options: WriteOptions) -> JsonObject:
@@ -83,11 +82,11 @@ class CustomCodec(Codec):
 
     @override
     def create_field_manager(self) -> FieldManager:
-        return field_managers.custom(self._version, self._convert, subresource=self._subresource)
+        return field_managers.custom(self._version, self._versions, subresource=self._subresource)
 
     @override
     def merge_type(self, api_version: str) -> Type | None:
-        return self._merge_types.merge_type(api_version) if self._crd.version(api_version.rpartition("/")[2]) else None
+        return self._versions.merge_type(api_version) if self._crd.version(api_version.rpartition("/")[2]) else None
 
     @override
     def default_mutated(self, obj: JsonObject) -> JsonObject:

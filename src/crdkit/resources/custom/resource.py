@@ -11,6 +11,7 @@ from crdkit.conversion.none import NoneConverter
 from crdkit.crd.model import CRDVersion
 from crdkit.gocompat import fmt, json
 from crdkit.managedfields import versions
+from crdkit.managedfields.kinds import CRDVersions
 from crdkit.meta.offload import is_large, run_in_thread_if
 from crdkit.meta.status import unknown
 from crdkit.meta.time_slice import time_sliced
@@ -59,10 +60,11 @@ class CustomResource(Resource):
     def create_endpoints(self) -> Iterator[Endpoint]:
         version, convert = self.served, self._convert_for_managed_fields
         strategy = CustomStrategy(self.info, version, self._find_crd)
-        yield Endpoint(self, CustomCodec(version, convert), strategy)
+        versions = CRDVersions(version, convert)
+        yield Endpoint(self, CustomCodec(version, versions), strategy)
         if version.has_status:
             status_strategy = CustomStatusStrategy(self.info, version, self._find_crd)
-            yield Endpoint(self, CustomCodec(version, convert, "status"), status_strategy, "status")
+            yield Endpoint(self, CustomCodec(version, versions, "status"), status_strategy, "status")
         if version.scale is not None:
             yield CustomScaleEndpoint(self, strategy, self.crd, version.scale)
 
