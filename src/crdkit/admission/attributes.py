@@ -71,7 +71,10 @@ class Target(Protocol):
         ...
 
     def apply_defaults(self, obj: JsonObject) -> JsonObject:
-        """Decode a patched object of any version and apply its defaults. Raises `StatusError` if it is undecodable."""
+        """Decode and default an object that a mutating webhook or policy has patched.
+
+        The object may be in any API version of the resource. Raises `StatusError` if it cannot be decoded.
+        """
         ...
 
     def merge_type(self, kind: GroupVersionKind) -> Type | None:

@@ -38,7 +38,7 @@ class Configurations:
         self.generation = 0
 
     def start(self) -> None:
-        """Load the stored objects and subscribe to changes."""
+        """Load the webhook configurations, policies and bindings from storage, and start following their changes."""
         for kind in KINDS:
             self._cache.require_readable(kind.prefix)  # an ignored configuration would let requests bypass admission
             self._unsubscribe.append(self._cache.subscribe(kind.prefix, partial(self._on_event, kind)))
@@ -52,9 +52,9 @@ class Configurations:
             self._unsubscribe.pop()()
 
     def objects(self, kind: BuiltinKind) -> Mapping[str, JsonObject]:
-        """Return the stored objects of one kind, such as ValidatingAdmissionPolicy, by name.
+        """Return the stored objects of one kind, such as ValidatingAdmissionPolicy, keyed by name.
 
-        An update produces a new dict, so callers can detect changes with ``is``.
+        An updated object is replaced, never modified, so callers can use ``is`` to see whether an object changed.
         """
         return self._objects[kind.plural]
 

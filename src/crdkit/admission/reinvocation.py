@@ -23,34 +23,41 @@ class Reinvocation:
         self._output: JsonObject | None = None
 
     def begin(self, obj: JsonObject | None) -> None:
-        """Note that a plugin (webhooks or policies) is about to run on ``obj``.
+        """Check, before the second round of mutation, whether ``obj`` has changed since `end` was called.
 
-        If the other plugin has changed the object since this one's first pass, its ``IfNeeded`` members run again.
+        For example, a webhook may have changed the object after the policies ran. The policies that have
+        ``reinvocationPolicy: IfNeeded`` must then run again. In the first round, this does nothing.
         """
         if self.is_second_pass and not deep_equal(self._output, obj):
             self.record_change()
 
     def end(self, obj: JsonObject | None) -> None:
-        """Remember the object as this plugin left it, so that `begin` can detect changes by other plugins.
+        """Remember the object after all webhooks, or all policies, have run, so that `begin` can see later changes.
 
         No copy is needed, because mutations replace the object instead of modifying it.
         """
         self._output = obj
 
     def record_change(self) -> None:
-        """Record an object change, and schedule the ``IfNeeded`` webhooks or policies run so far to run again."""
+        """Record that the object was mutated.
+
+        Every webhook or policy that has already run and has ``reinvocationPolicy: IfNeeded`` must now run again.
+        """
         self.changed = True
         self._pending |= self._invoked
         self._invoked.clear()
 
     def record_invocation(self, key: Hashable, spec: JsonObject) -> None:
-        """Note that the webhook or policy ``key`` has run, so that a later change can make it run again.
+        """Record that a webhook or policy has run, so that it runs again if the object is changed afterwards.
 
-        This has no effect unless its ``spec`` has ``reinvocationPolicy: IfNeeded``.
+        ``key`` identifies it. Nothing is recorded unless its ``spec`` has ``reinvocationPolicy: IfNeeded``.
         """
         if spec.get("reinvocationPolicy") == "IfNeeded":
             self._invoked.add(key)
 
     def skips(self, key: Hashable) -> bool:
-        """Return whether this is the second round of mutation and a webhook or policy does not need to run again."""
+        """Return whether to skip the mutating webhook or policy identified by ``key``.
+
+        The first round of mutation skips nothing. The second skips all but those scheduled to run again.
+        """
         return self.is_second_pass and key not in self._pending

@@ -78,7 +78,10 @@ def expand(rule: PolicyRule) -> Iterator[PolicyRule]:
 
 
 def compact(permissions: Sequence[PolicyRule]) -> list[PolicyRule]:
-    """Merge RBAC rules for resources that differ only in their verbs, to shorten an error message."""
+    """Merge RBAC rules that differ only in their verbs, to shorten an error message.
+
+    Rules for non-resource URLs are not merged.
+    """
     verbs: dict[PolicyRule, list[str]] = {}
     for permission in permissions:
         if not permission.urls:

@@ -63,7 +63,7 @@ def _list_index(key: Value) -> int:
 
 
 def check_key(key: Value) -> Value:
-    """Return a key or index, or raise `EvaluationError` if its type cannot be used as one."""
+    """Check that ``key`` has a type allowed in CEL's ``container[key]``, and return it. Raises `EvaluationError`."""
     if not isinstance(key, _KEY_TYPES):
         raise EvaluationError(f"invalid qualifier type: {go_type_name(key)}")
     return key

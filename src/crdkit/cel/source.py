@@ -39,7 +39,7 @@ class Source:
             position = text.find("\n", position + 1)
 
     def position(self, offset: int) -> tuple[int, int]:
-        """Return the 1-based line and 0-based column of an offset."""
+        """Convert a character offset in the CEL expression to a 1-based line and a 0-based column."""
         if offset == NO_LOCATION:
             return -1, -1
         if offset == BEFORE_START:

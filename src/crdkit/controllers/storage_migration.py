@@ -58,7 +58,10 @@ def mark_running(migration: JsonObject, now: str) -> JsonObject:
 
 
 def mark_finished(migration: JsonObject, now: str, failure: str | None) -> JsonObject:
-    """Return a copy of a migration that has failed with the given message, or succeeded if that is None."""
+    """Return a copy of a StorageVersionMigration with its final conditions set.
+
+    ``failure`` is the error message, or None if the migration succeeded.
+    """
     completed = Condition(RUNNING, "False", "MigrationCompleted", "Migration completed")
     if failure is None:
         outcome = Condition(SUCCEEDED, "True", "StorageVersionMigrationSucceeded", "")
@@ -137,9 +140,10 @@ class StorageMigrationController(Controller):
                 await self._rewrite(resource, entry)
 
     async def _discover(self, name: str, target: str) -> Resource:
-        """Wait until ``target`` (``plural.group``), the resource of the migration ``name``, is served, and return it.
+        """Wait until the resource to migrate is served, and return it.
 
-        Raises `_MigrationFailed` if it does not appear in time or cannot be listed and updated.
+        ``target`` names the resource, as in ``widgets.example.com``, and ``name`` names the StorageVersionMigration.
+        Raises `_MigrationFailed` if the resource does not appear in time or cannot be listed and updated.
         """
         plural, _, group = target.partition(".")
         if (group, plural) == ("", "componentstatuses"):

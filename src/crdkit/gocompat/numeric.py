@@ -15,10 +15,10 @@ _EXACT: Final = 1 << 53
 
 
 def parse_decimal(string: str) -> int:
-    """Convert digits with an optional sign to an integer, safely for input of any length.
+    """Parse a string of digits with an optional sign, without the slowness or errors of `int` on huge input.
 
-    `int` is slow or fails on thousands of digits. Here, a number with more than 40 is replaced by one that is still
-    too large for 64 bits, so the caller's range check rejects it.
+    A number with more than 40 digits is not parsed exactly. The result is then a placeholder outside the 64-bit
+    range, which the caller's range check rejects.
     """
     if len(string) <= _MAX_DIGITS:
         return int(string)

@@ -86,10 +86,10 @@ class ScaleHandler:
         )
 
     def to_parent(self, parent: list[JsonObject], scale: list[JsonObject]) -> list[JsonObject]:
-        """Return the new managedFields of a scaled object, such as a Deployment, after a write to its /scale.
+        """Return the new managedFields of an object, such as a Deployment, after a write to its /scale.
 
-        ``parent`` is the object's current managedFields. Its replicas field passes to the managers that own the
-        replicas in ``scale``, the managedFields of the written Scale.
+        ``parent`` is the object's current managedFields, and ``scale`` is the managedFields of the written Scale.
+        The managers that own the Scale's replicas become the owners of the object's replicas.
         """
         parent_entries, scale_entries = entries.read(parent), entries.read(scale)
         result: ManagedFields = {}

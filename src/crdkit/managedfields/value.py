@@ -34,7 +34,10 @@ class NonJsonValue(str):
     go_type: str
 
     def __new__(cls, text: str, syntax: str, go_type: str) -> Self:
-        """Create a value from the ways that Go prints it: as text (``%v``), source (``%#v``) and type (``%T``)."""
+        """Create the placeholder from the three strings that kube-apiserver's errors may show for the value.
+
+        ``text`` is the output of Go's ``%v`` format, ``syntax`` that of ``%#v``, and ``go_type`` that of ``%T``.
+        """
         value = super().__new__(cls, text)
         value.syntax = syntax
         value.go_type = go_type

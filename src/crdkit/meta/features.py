@@ -1,7 +1,7 @@
 """Every behaviour that differs between Kubernetes releases. Test for one with ``kube.has(Feature.WATCH_LIST)``.
 
-No other module compares versions. To support a new release, add it to `crdkit.meta.version` and add its changes here.
-Which built-in kinds and fields a release has is data, in the type table of `crdkit.scheme`.
+No other module compares versions. To support a new release, add it to `crdkit.meta.version` and add its changes
+here. The built-in kinds and fields of each release are listed separately, in the data files of `crdkit.scheme`.
 """
 
 from __future__ import annotations

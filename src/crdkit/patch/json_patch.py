@@ -36,7 +36,7 @@ class InvalidPatch(ValueError):
 
 
 def decode_patch(value: Json) -> list[JsonObject]:
-    """Return a decoded JSON value as a list of operations. Raises `InvalidPatch`."""
+    """Check that a parsed request body is a list of JSON Patch operations, and return it. Raises `InvalidPatch`."""
     if value is None:
         return []
     if type(value) is not list:
@@ -69,7 +69,7 @@ def split_pointer(pointer: str) -> list[str]:
 
 
 class _Patcher:
-    """A document being patched, with one method per operation."""
+    """Applies JSON Patch operations to the JSON value ``root``. Each operation, such as ``add``, is a method."""
 
     def __init__(self, root: Json, kube: KubeVersion) -> None:
         self.root = root

@@ -1,7 +1,8 @@
-"""Reproduces the cases where it matters that kube-apiserver patches JSON text instead of parsed values.
+"""Emulates the visible effects of kube-apiserver applying patches to JSON text instead of to parsed values.
 
-It keeps numbers and strings exactly as the client wrote them, and sorts the keys of only those objects that a patch
-enters. This affects ``test`` operations, and error messages that quote the patched object.
+kube-apiserver keeps numbers and strings exactly as the client wrote them, such as ``1.50``. It sorts the keys of
+only those objects that lie on the path to a patched field. Clients notice this in ``test`` operations, and in error
+messages that quote the patched object.
 """
 
 from __future__ import annotations
@@ -78,7 +79,10 @@ def check_tests(body: bytes, operations: list[JsonObject], original: JsonObject)
 
 
 def _visited_paths(operations: list[JsonObject]) -> _PathTree:
-    """Return the objects and lists that a JSON Patch enters, as nested dicts: ``/a/b/c`` gives ``{"a": {"b": {}}}``."""
+    """Return a tree of the objects and lists that the paths of a JSON Patch pass through.
+
+    For example, an operation on ``/a/b/c`` gives ``{"a": {"b": {}}}``.
+    """
     visited: _PathTree = {}
     for operation in operations:
         for path in (operation.get("path"), operation.get("from")):
@@ -89,9 +93,10 @@ def _visited_paths(operations: list[JsonObject]) -> _PathTree:
 
 
 def _order_unvisited(patched: Any, visited: _PathTree | None) -> Any:
-    """Mark the objects that a JSON Patch did not enter, so that printing keeps their key order instead of sorting.
+    """Prepare the result of a JSON Patch for printing with the same key order as in kube-apiserver.
 
-    ``visited`` holds the entered paths below ``patched`` as nested dicts, or is None if ``patched`` was not entered.
+    Objects that no patch path passes through are wrapped in `Ordered`, which prevents their keys from being sorted.
+    ``visited`` is the tree of paths that pass through ``patched``, or None if there are none.
     """
     if type(patched) is list:
         return [_order_unvisited(item, (visited or {}).get(str(index))) for index, item in enumerate(patched)]
@@ -102,7 +107,10 @@ def _order_unvisited(patched: Any, visited: _PathTree | None) -> Any:
 
 
 def _order_untouched(patched: Any, original: Any) -> Any:
-    """Mark the objects that a merge patch left alone, so that printing keeps their key order instead of sorting."""
+    """Prepare the result of a merge patch for printing with the same key order as in kube-apiserver.
+
+    Objects that the patch did not touch are wrapped in `Ordered`, which prevents their keys from being sorted.
+    """
     if type(patched) is list:
         return [_order_untouched(item, item) for item in patched] if patched is original else patched
     if type(patched) is not dict:

@@ -85,7 +85,10 @@ def _merge_field(result: JsonObject, name: str, value: Json, keys: MergeKeys, pa
 
 
 def _strip_directives(value: Json) -> Json:
-    """Clean a patch value that is added instead of merged: drop null fields and objects with a ``$patch`` directive."""
+    """Return part of a patch as ordinary data, for insertion where there is nothing to merge it with.
+
+    Null fields are removed, and so are nested objects that contain a ``$patch`` directive.
+    """
     if type(value) is dict:
         return {
             name: _strip_directives(item)

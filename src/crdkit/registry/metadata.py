@@ -99,7 +99,10 @@ def ensure_namespace(metadata: JsonObject, info: ResourceInfo, namespace: str) -
 
 
 def ensure_matches_url(metadata: JsonObject, info: ResourceInfo, request: Request) -> None:
-    """Default an object's namespace, and raise `StatusError` (400) unless it is the object that the URL names."""
+    """Raise `StatusError` (400) unless an object's name and namespace match the request URL.
+
+    A missing namespace is filled in from the URL.
+    """
     ensure_namespace(metadata, info, request.namespace)
     name = metadata.get("name")
     if not name:
@@ -150,7 +153,7 @@ def check_resource_version(new: JsonObject, old: JsonObject, info: ResourceInfo)
 
 
 def validate_update(new: JsonObject, old: JsonObject, info: ResourceInfo) -> list[FieldError]:
-    """Return the errors in changing an object's metadata from ``old`` to ``new``, by the rules of all kinds.
+    """Validate an update of ObjectMeta from ``old`` to ``new``, using the checks that apply to every kind.
 
     As in kube-apiserver, a kind's own validation often repeats these checks, so clients may see an error twice.
     """
@@ -195,7 +198,7 @@ def dedupe_owner_references(metadata: JsonObject, warnings: list[str], *, after_
 def with_null_creation_timestamp(obj: JsonObject, kube: KubeVersion) -> JsonObject:
     """Return a built-in object with ``creationTimestamp: null`` added if it has no creation time.
 
-    Older Kubernetes versions serialize an unset timestamp that way. If ``kube`` omits it, ``obj`` is returned as is.
+    Only older Kubernetes releases write an unset timestamp that way. For newer ones, ``obj`` is returned unchanged.
     """
     if kube.has(Feature.OMIT_NULL_CREATION_TIMESTAMP):
         return obj

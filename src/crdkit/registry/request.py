@@ -1,4 +1,7 @@
-"""The requests that the registry handles and the responses that it returns, independent of HTTP."""
+"""The request and response types used by the handlers of API verbs, such as create, list and watch.
+
+They do not depend on the HTTP server.
+"""
 
 from __future__ import annotations
 

@@ -96,9 +96,9 @@ class Resource(ABC):
 
     @abstractmethod
     def served_versions(self, subresource: str) -> Sequence[str]:
-        """Return every apiVersion in which this resource serves ``subresource``, or is served at all if that is empty.
+        """Return every apiVersion that serves a subresource of this resource. Pass "" for the resource itself.
 
-        Admission uses them to match rules that have ``matchPolicy: Equivalent``.
+        Admission needs these versions to match rules that have ``matchPolicy: Equivalent``.
         """
 
     def codec_for_version(self, api_version: str) -> Codec | None:
@@ -116,16 +116,17 @@ class Resource(ABC):
         return True
 
     def default_growth(self) -> int:
-        """Estimate the largest factor by which schema defaults can multiply the number of values in an object.
+        """Estimate how many times larger an object can become when its schema's defaults are applied.
 
-        This helps to decide whether a small request body is still expensive enough to need a worker thread.
+        Size is counted in JSON values. A small request body that can grow a lot may still need a worker thread.
         """
         return 1
 
     def preconditions(self) -> list[Precondition]:
-        """Return the other stored objects that must be unchanged when a write commits, such as the resource's CRD.
+        """Return the conditions that storage must check when it commits a write to this resource.
 
-        Raises `ResourceChanged` if the CRD has already changed.
+        A custom resource requires that its CRD is still at the same revision. Raises `ResourceChanged` if the CRD
+        has already changed.
         """
         return []
 
@@ -134,10 +135,10 @@ class Resource(ABC):
         return False
 
     async def prefetch(self, entries: Sequence[Entry]) -> Mapping[str, Serialization]:
-        """Call the conversion webhook concurrently for the stored objects that need it, before they are read.
+        """Convert stored objects ahead of reading them, so that the conversion webhook calls run concurrently.
 
-        Returns the converted JSON by storage key, which is empty for resources without a webhook. Raises
-        `StatusError` if a conversion fails.
+        Returns a mapping from storage key to converted JSON. The mapping is empty if the resource has no conversion
+        webhook. Raises `StatusError` if a conversion fails.
         """
         return {}
 
@@ -259,9 +260,10 @@ class Endpoint:
         return self.codec.to_external(obj)
 
     def view_for_update(self, old: JsonObject) -> JsonObject:
-        """Return the stored object as this endpoint presents it to a patch, field management or mutating admission.
+        """Return the stored object ``old`` in the form that an update through this endpoint starts from.
 
-        By default this is what a GET returns. For /scale, the Scale also gets managedFields.
+        For example, a patch is applied to the result. It is usually what a GET returns. For /scale, it is a Scale
+        with managedFields added.
         """
         return self.view(old)
 

@@ -169,9 +169,9 @@ class Store:
 
 
 def _with_applied_values(ctx: WriteContext, obj: JsonObject) -> JsonObject:
-    """Return ``obj`` with the values of a server-side apply that decoding dropped, such as ``labels: {}``, put back.
+    """Return ``obj`` with the empty values that a server-side apply set, such as ``labels: {}``, restored.
 
-    kube-apiserver stores such values, except when it converts the object to another storage version.
+    Decoding drops such values, but kube-apiserver stores them if the request uses the storage version.
     """
     if ctx.applied is None or ctx.info.api_version != ctx.info.stored_api_version:
         return obj
@@ -181,7 +181,10 @@ def _with_applied_values(ctx: WriteContext, obj: JsonObject) -> JsonObject:
 
 
 async def _encode(ctx: WriteContext, endpoint: Endpoint, obj: JsonObject) -> Encoded:
-    """Encode an object for storage. Every verb but apply drops managedFields if the object is too large with them."""
+    """Encode an object for storage.
+
+    If it is too large for etcd, its managedFields are removed, unless the request is a server-side apply.
+    """
     resource = endpoint.resource
     encoded = await ctx.run_coroutine(resource.encode(obj), calls_webhook=resource.uses_webhook)
     too_large = len(encoded.data) > limits.MAX_ETCD_REQUEST_BYTES
@@ -207,7 +210,10 @@ async def _is_canonical(ctx: WriteContext, endpoint: Endpoint, obj: JsonObject, 
 async def _render_unstored(
     ctx: WriteContext, endpoint: Endpoint, obj: JsonObject, encoded: Encoded, revision: int
 ) -> bytes:
-    """Render an object that is not stored as if it had been stored and read back."""
+    """Return the response body for a write that stores nothing, such as a dry run.
+
+    The object is pruned and defaulted as if it had been stored and read back.
+    """
     if not await _is_canonical(ctx, endpoint, obj, encoded):
         encoded = await endpoint.resource.reencode(encoded.data)
     return response_formats.render_unstored(endpoint, ctx.request, encoded, revision)

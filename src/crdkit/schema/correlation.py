@@ -48,9 +48,10 @@ class Correlated:
         return None if schema is None or old is ABSENT else Correlated(schema, self.value[step], old, self._comparison)
 
     def is_unchanged(self) -> bool:
-        """Return whether the value equals the old one, ignoring the order of map lists.
+        """Return whether an update left this value unchanged.
 
-        As in kube-apiserver, a field without a schema or a map list item without a key always counts as changed.
+        Order is ignored in lists with ``x-kubernetes-list-type: map``. As in kube-apiserver, an item of such a list
+        always counts as changed if it lacks a key, and so does a field that has no schema.
         """
         return self._comparison.equal(self.schema, self.value, self.old)
 

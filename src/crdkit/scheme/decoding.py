@@ -57,7 +57,8 @@ def decode(
 def normalize(type_name: str, obj: JsonObject, *, kube: KubeVersion) -> JsonObject:
     """Return a built-in object as kube-apiserver would read it back after storing it as protobuf.
 
-    Unknown and empty optional fields are dropped, and other empty lists and maps become null.
+    Unknown fields are dropped, and so are optional fields that are empty. An empty list or map in a field that is
+    not optional becomes null.
     """
     normalized: JsonObject = _run(type_name, obj, DecodeState(kube, as_stored=True))
     return normalized
@@ -149,8 +150,8 @@ def _decode_schema_or_bool(value: Json, state: DecodeState) -> Json:
 def _decode_schema_or_array(value: Json, state: DecodeState) -> Json:
     """Decode the ``items`` keyword of a CRD schema, which holds a schema or a list of schemas.
 
-    kube-apiserver treats any other value as set but empty. That is returned as True if ``state.keep_empty`` is set,
-    so that validation sees it, and as None otherwise.
+    kube-apiserver decodes anything else, such as ``items: 5``, as present but empty. For such input, this returns
+    the placeholder True if ``state.keep_empty`` is set, so that validation sees the keyword, and None otherwise.
     """
     if isinstance(value, dict):
         return _nested(_SCHEMA, value, state)

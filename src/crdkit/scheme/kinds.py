@@ -114,9 +114,9 @@ def find_kind(api_version: str, kind: str, kube: KubeVersion = DEFAULT) -> Built
 
 
 def is_registered(api_version: str, kind: str, kube: KubeVersion) -> bool:
-    """Return whether kube-apiserver's decoder for built-in resources knows a kind, even one it no longer serves.
+    """Return whether kube-apiserver's decoder for built-in resources recognizes a kind, served or not.
 
-    A request body of the wrong kind gets a different error depending on this.
+    This selects the error message for a request whose body has the wrong kind for its URL.
     """
     name = find_type_name(api_version, kind, kube)
     if name is None:

@@ -81,7 +81,7 @@ _OBJECT: Final[JsonObject] = {
 
 
 async def warm_up(kube: KubeVersion) -> None:
-    """Trigger the imports and CEL set-up that the first writes need, in another thread."""
+    """Create a throwaway CRD and custom resource in a thread, to load the code that real writes will need."""
     await asyncio.sleep(DELAY_SECONDS)
     await asyncio.to_thread(lambda: asyncio.run(_create_samples(kube)))
 

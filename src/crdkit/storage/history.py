@@ -21,9 +21,10 @@ OVERHEAD: Final = 200
 
 
 class History:
-    """The recent storage events in order, complete from just after revision ``oldest``.
+    """Holds, in order, every storage event whose revision is greater than ``oldest``.
 
-    Beyond ``count`` events or ``size`` bytes, the earliest events are dropped and ``oldest`` advances.
+    When the history exceeds ``count`` events or ``size`` bytes, it drops the earliest events and raises the value of
+    ``oldest``.
     """
 
     def __init__(self, oldest: Revision, events: Iterable[Event] = (), *, count: int = COUNT, size: int = SIZE) -> None:

@@ -20,7 +20,10 @@ class RevisionPoller:
         self._next: asyncio.Task[Revision] | None = None
 
     async def poll(self) -> Revision:
-        """Return a revision at least as new as the store's at the time of this call. Raises `StorageError`."""
+        """Return etcd's current revision, which covers every write completed before this call.
+
+        Raises `StorageError` if the query fails.
+        """
         if self._next is None:
             self._next = asyncio.create_task(self._send(self._running), name="storage revision")
             self._next.add_done_callback(_retrieve_exception)  # every caller may have been cancelled

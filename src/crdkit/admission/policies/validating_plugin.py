@@ -50,7 +50,7 @@ class _Dispatcher:
         self.audited_failures: list[JsonObject] = []
 
     async def run(self, policy: ValidatingPolicy, bindings: Sequence[Binding]) -> None:
-        """Evaluate one policy, if it matches, for each of its bindings."""
+        """Evaluate and enforce a policy for each of its bindings. Do nothing if it does not match the request."""
         try:
             matched = match_resources(policy.spec["matchConstraints"], self._attributes, self._context.namespaces)
             if matched is None:

@@ -110,7 +110,10 @@ class _Checker:
         return Checked(root, types, self._overloads, self._issues, make)
 
     def _check(self, node: Node) -> Node:
-        """Type-check a syntax node and return it, or a single identifier if it was a dotted name like ``net.IP``."""
+        """Type-check a node of the syntax tree, and return the node to use in its place.
+
+        That is usually the same node. A name like ``net.IP``, parsed as a field access, becomes one identifier.
+        """
         match node:
             case Ident():
                 return self._ident(node)

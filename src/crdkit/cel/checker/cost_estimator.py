@@ -176,10 +176,10 @@ class _Estimator:
         return total
 
     def index_size(self, node: Call, overload: Overload, size: Interval | None) -> Interval | None:
-        """Return the estimated size of the element that the call ``a[b]`` selects, or None if it is unknown.
+        """Estimate the size of the element that ``a[b]`` selects, or return None if it is unknown.
 
-        The element's path is recorded, so that its schema limits can be found later. Other calls return ``size`` as
-        is.
+        This also records the element's path, so that its limits can be looked up in the schema later. If ``node`` is
+        not an indexing operation, the existing estimate ``size`` is returned.
         """
         step = _INDEX_STEPS.get(overload.id)
         if step is None:
@@ -191,9 +191,10 @@ class _Estimator:
     def overload(
         self, node: Call, overload: Overload, arguments: list[_Argument], costs: list[Interval]
     ) -> tuple[Interval, Interval | None]:
-        """Estimate the cost of a CEL call and the size of its result (None if unknown), assuming one overload.
+        """Estimate a CEL call's cost and result size (None if unknown), assuming that it runs ``overload``.
 
-        The cost includes ``costs``, those of evaluating the arguments, but not that of ``x`` in ``x.f(y)``.
+        ``costs`` holds the cost of evaluating each argument, which is included in the estimate. The cost of
+        evaluating the receiver, such as ``x`` in ``x.f(y)``, is not included.
         """
         if overload.id in ("logical_and", "logical_or"):
             return Interval(costs[0].low, costs[0].plus(costs[1]).high), None
@@ -253,7 +254,10 @@ class _Estimator:
         return cost.plus(iterations.times(per_iteration))
 
     def record_result_size(self, node: Comprehension, iterations: Interval) -> None:
-        """Record the estimated size of a loop's result. One that builds a list or map adds an entry per iteration."""
+        """Estimate and record the size of the result of a CEL loop such as ``items.map(x, x.name)``.
+
+        A loop that builds a list or map is assumed to add one entry per iteration.
+        """
         if isinstance(node.init, Literal):
             size = self.known_size(node.init)
             if size is not None:

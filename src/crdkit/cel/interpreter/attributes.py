@@ -64,8 +64,8 @@ def evaluator(plan: Plan) -> Evaluator:
 def resolver(plan: Plan, qualifiers: tuple[Qualifier, ...] = ()) -> Evaluator:
     """Return a function that evaluates a CEL subexpression and then the field or index accesses in ``qualifiers``.
 
-    It counts a CEL cost of 1 per access but none for reading the variable, as cel-go does in a branch of ``? :`` and
-    inside an index.
+    Each access has a CEL cost of 1. Unlike with `evaluator`, reading the variable itself is free, so ``a.b`` costs 1
+    instead of 2. cel-go counts this way in the branches of ``? :`` and inside an index.
     """
     match plan:
         case Conditional():

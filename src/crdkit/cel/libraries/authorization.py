@@ -51,7 +51,10 @@ class UserAuthorizer(Protocol):
 
 
 class _AuthorizationValue(Opaque):
-    """The base class of CEL's ``authorizer`` and the values that its methods return. They are compared by field."""
+    """The base class of CEL's ``authorizer`` variable and of the values that its methods return.
+
+    Two such values are equal if all of their fields are equal.
+    """
 
     __slots__ = ()
 

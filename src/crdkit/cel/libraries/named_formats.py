@@ -25,7 +25,8 @@ Check = Callable[[str], list[str]]
 class NamedFormat(Opaque):
     """A string format as a CEL value, such as the result of ``format.dns1123Label()``.
 
-    ``check`` returns a string's errors. Its CEL cost is that of a regular expression of ``pattern_size`` characters.
+    ``check`` validates a string and returns error messages. CEL charges as much for one check as for matching a
+    regular expression that is ``pattern_size`` characters long.
     """
 
     __slots__ = ("check", "name", "pattern_size")

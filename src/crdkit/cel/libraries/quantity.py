@@ -20,7 +20,10 @@ LIBRARY.equality(QUANTITY, fixed(1))
 
 
 class QuantityValue(Opaque):
-    """A quantity as a CEL value; ``is_sum`` marks the result of ``add`` or ``sub``."""
+    """A Kubernetes quantity, such as ``1.5Gi``, as a CEL value.
+
+    ``is_sum`` marks a result of ``add`` or ``sub``, which kube-apiserver rejects on the right-hand side of ``==``.
+    """
 
     __slots__ = ("is_sum", "quantity")
     cel_type: ClassVar[Type] = QUANTITY

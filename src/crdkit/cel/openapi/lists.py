@@ -134,7 +134,10 @@ class MapList(UnstructuredList):
         return True
 
     def plus(self, other: Value) -> Value:
-        """Merge the lists: elements of the other replace those with the same key, and the rest are appended."""
+        """Implement CEL's ``+`` by merging two lists on their key fields.
+
+        Each element of ``other`` replaces the element that has the same key, or is appended if there is none.
+        """
         result = list(self)
         indexes = {self._key(raw): index for index, raw in enumerate(self.raw)}
         for value in other:

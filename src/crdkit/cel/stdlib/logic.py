@@ -1,4 +1,7 @@
-"""Declares CEL's ``!``, ``&&``, ``||`` and ``? :``. All but ``!`` skip operands, so the interpreter implements them."""
+"""Declares CEL's logical operators: ``!``, ``&&``, ``||`` and ``? :``.
+
+Only ``!`` is implemented here. The others short-circuit, so the interpreter handles them itself.
+"""
 
 from __future__ import annotations
 

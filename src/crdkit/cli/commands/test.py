@@ -50,7 +50,10 @@ def test(
 
 
 def _find_files(path: str) -> list[str]:
-    """Return the test files in a directory, or any other path as it is. Exits if a directory has none."""
+    """Return the test files under ``path``, or ``[path]`` if it is not a directory.
+
+    Exits with an error if a directory has no test files.
+    """
     if not Path(path).is_dir():
         return [path]
     try:

@@ -32,7 +32,7 @@ class Owner(NamedTuple):
 
 
 class Dependents(NamedTuple):
-    """Whether an object owns any other objects, and whether those hold up its foreground deletion."""
+    """A summary of an object's dependents for the garbage collector. ``some`` is true if it has at least one."""
 
     some: bool = False
     blocking: bool = False

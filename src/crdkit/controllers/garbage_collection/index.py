@@ -52,7 +52,7 @@ class DependencyIndex:
         return list(owner.dependents) if owner is not None else []
 
     def summary(self, uid: str) -> Dependents:
-        """Return whether the object with this UID has dependents, and whether they hold up its foreground deletion."""
+        """Summarize an owner's dependents: whether it has any, and whether any block its foreground deletion."""
         owner = self._owners.get(uid)
         if owner is None or not owner.dependents:
             return Dependents()
@@ -86,9 +86,9 @@ class DependencyIndex:
         return affected
 
     def remove(self, key: str, uid: str) -> Iterable[str]:
-        """Forget a deleted object, and return the storage keys of the objects that must now be checked.
+        """Forget a deleted object, and return the storage keys that the garbage collector must now check.
 
-        Those are its dependents, and any owner whose foreground deletion it was the last to block.
+        These are the keys of its dependents, and of any owner whose foreground deletion can now finish.
         """
         affected: dict[str, None] = {}
         for owner_uid in self._references.pop(key, ()):
@@ -126,9 +126,9 @@ class DependencyIndex:
             del self._owners[uid]
 
     def _update_waiting(self, key: str, metadata: JsonObject, affected: dict[str, None]) -> None:
-        """Record that an object has entered or left foreground deletion, if it has.
+        """Update the index's record of whether an object is in foreground deletion, waiting for its dependents.
 
-        The storage keys of the objects that must then be checked again are added to the ordered set ``affected``.
+        If that changed, the storage keys that the garbage collector must check again are added to ``affected``.
         """
         uid = metadata.get("uid", "")
         if waits_for_dependents(metadata) == (key in self._waiting):

@@ -9,7 +9,7 @@ from crdkit.resources.registry import Registry
 
 
 class Location(NamedTuple):
-    """Where the objects of a kind are stored: a key prefix such as ``/registry/pods/``, and whether by namespace."""
+    """The storage key prefix of a kind, such as ``/registry/pods/``, and whether the kind is namespaced."""
 
     prefix: str
     namespaced: bool

@@ -50,7 +50,10 @@ class ReplicaSetSimulator(WorkloadSimulator):
 
 
 class DeploymentSimulator(WorkloadSimulator):
-    """Simulates rollouts: each new pod template gets a ReplicaSet, and old ones shrink as it becomes available."""
+    """Simulates Deployment rollouts.
+
+    Each new pod template gets a ReplicaSet. Older ReplicaSets are scaled down as the new pods become available.
+    """
 
     kind, prefix = DEPLOYMENT, DEPLOYMENT.prefix
     depends_on = (REPLICA_SET,)
@@ -87,9 +90,9 @@ class DeploymentSimulator(WorkloadSimulator):
 
 
 def _annotated_template(deployment: JsonObject) -> JsonObject:
-    """Return a copy of a Deployment with its pod template's annotations merged into its own.
+    """Return a copy of a Deployment that also carries the annotations of its pod template.
 
-    The copy thus has the ``crdkit/simulate`` annotation that decides whether the Deployment's new pods fail.
+    This lets the caller find the ``crdkit/simulate`` annotation in either place. The template takes precedence.
     """
     metadata = deployment["metadata"]
     annotations = metadata.get("annotations", {}) | deployment["spec"]["template"]["metadata"].get("annotations", {})

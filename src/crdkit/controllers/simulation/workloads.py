@@ -58,10 +58,10 @@ class WorkloadSimulator(Simulator):
         return sorted(owned, key=lambda obj: obj["metadata"]["creationTimestamp"])
 
     async def create_pods(self, owner: JsonObject, pods: Sequence[JsonObject], desired: int = 0) -> str | None:
-        """Create a workload's pods, stopping at the first failure.
+        """Create ``pods`` for the workload ``owner``, and return an error message or None.
 
-        Return an error message if a pod is rejected or the ``desired`` pod count exceeds `MAX_PODS`. Return None on
-        success, and after a conflict, which is retried.
+        Creation stops at the first failure. A 409 Conflict gives no message, because the workload is simply retried.
+        ``desired`` is the total number of pods that the workload wants; more than `MAX_PODS` is an error.
         """
         try:
             async for pod in time_sliced(pods):

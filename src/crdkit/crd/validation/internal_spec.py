@@ -47,5 +47,5 @@ class InternalSpec:
         return cls(shared, stripped, first["name"])
 
     def has_status(self, version: JsonObject) -> bool:
-        """Return whether the status subresource is enabled for a CRD version, individually or for all versions."""
+        """Return whether a CRD version has the status subresource."""
         return (version.get("subresources") or self.shared.get("subresources") or {}).get("status") is not None

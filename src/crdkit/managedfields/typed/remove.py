@@ -11,10 +11,10 @@ from crdkit.meta.version import KubeVersion
 
 
 def remove(type_: Type, value: Json, fields: FieldSet, kube: KubeVersion) -> Json:
-    """Return a copy of ``value``, which must match the schema ``type_``, without the fields in a FieldsV1 tree.
+    """Return a copy of a JSON value with the given ``fields``, a FieldsV1 tree, removed.
 
-    Unchanged parts are shared with the original. In most Kubernetes versions, a map or list that ends up empty
-    becomes null.
+    ``value`` must match the schema ``type_``. Unchanged parts are shared with the original. In most Kubernetes
+    versions, a map or list that ends up empty becomes null.
     """
     atom = type_.atom(value)
     remaining: Json

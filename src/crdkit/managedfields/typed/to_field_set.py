@@ -1,4 +1,4 @@
-"""The set of fields that an applied configuration specifies."""
+"""Computes which fields a field manager owns after it sends an object with server-side apply."""
 
 from __future__ import annotations
 

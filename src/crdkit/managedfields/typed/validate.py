@@ -16,7 +16,10 @@ from crdkit.meta.types import Json
 
 
 class Mismatch(NamedTuple):
-    """One validation error, at a path such as ``.spec.ports[name="a"]``."""
+    """A place where an object does not fit the schema that server-side apply uses, with the error message.
+
+    ``path`` has a form such as ``.spec.ports[name="a"]``.
+    """
 
     path: str
     message: str

@@ -22,9 +22,9 @@ _CONFIG_KEY: Final = "[-._a-zA-Z0-9]+"
 
 
 def _matcher(pattern: str) -> Callable[[str], re.Match[str] | None]:
-    """Return a function that matches a whole string against ``pattern``.
+    """Return a function that matches a whole string against the regular expression ``pattern``.
 
-    The patterns are written as error messages quote them. Their groups are made non-capturing here, for speed.
+    Groups are made non-capturing for speed. Callers cannot write them that way, as error messages quote the pattern.
     """
     return re.compile(pattern.replace("(", "(?:"), re.ASCII).fullmatch
 

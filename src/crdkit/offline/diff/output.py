@@ -23,7 +23,10 @@ _MARKDOWN_SYNTAX: Final = re.compile(r"[\\`*_\[\]|~$]")
 
 @dataclass(frozen=True)
 class DiffReport:
-    """The changes to ``crd_count`` CRDs, and their effect on existing objects if any were given."""
+    """The result of ``crdkit diff``: the changes found, and the number of CRDs compared.
+
+    If the user supplied existing custom resources, ``objects`` says how the changes affect them.
+    """
 
     crd_count: int
     changes: list[Change]

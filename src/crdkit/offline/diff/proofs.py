@@ -65,9 +65,10 @@ def _suspects(probe: Probe, node: Node, old: Sampler) -> Iterator[tuple[Json, Js
 
 
 def _repaired(values: list[Json], violates: Callable[[Json, Json], bool], node: Node, old: Sampler) -> Iterator[Json]:
-    """Yield values that the old schema accepts and the new one rejects, made by editing ``values`` that both reject.
+    """Edit candidate ``values`` until the old schema accepts them, and yield those for which this succeeds.
 
-    ``node`` is the field's old schema. ``violates`` tests that the change in question still rejects a value.
+    A value proves a breaking change only if it used to be valid. ``node`` is the field's old schema. ``violates``
+    checks that the new schema still rejects the edited value.
     """
 
     def condition(value: Json) -> bool:
@@ -80,10 +81,11 @@ def _repaired(values: list[Json], violates: Callable[[Json, Json], bool], node: 
 
 
 def _writes(old: Sampler, example: JsonObject, previous: JsonObject | None) -> Iterator[tuple[JsonObject | None, str]]:
-    """Yield the request, if any, with which to submit an example object, as ``(existing object, subresource)``.
+    """Choose how to submit an example object, and yield at most one ``(object to update, subresource)`` pair.
 
-    That is a create (None) or an update of ``previous``. An example with a status goes to the status subresource, if
-    the CRD has one. Nothing is yielded if the old CRD would reject the existing object.
+    The object to update is normally ``previous``, where None means a create. If the example has a status and the CRD
+    has a status subresource, the example is sent as an update to /status. Nothing is yielded if the old CRD rejects
+    the object to update.
     """
     if previous is not None and not (old.root.accepts(previous) and old.write(previous).accepted):
         return

@@ -94,7 +94,7 @@ class CRD:
 
     @classmethod
     def from_result(cls, result: ValidationResult, kube: KubeVersion) -> CRD:
-        """Build a `CRD` from a manifest that is validated already: ``result`` is the response that accepted it."""
+        """Build a `CRD` from a successful result of `validate_crd`, without validating the manifest again."""
         assert result.object is not None
         return cls(model.CRD(_established(result.object, kube), 0, kube), result.warnings)
 
@@ -176,7 +176,10 @@ class CRD:
         subresource: str = "",
         field_validation: FieldValidation = FieldValidation.WARN,
     ) -> ValidationResult:
-        """Return the server's response to a create or update like `admit`, but modify the objects instead of copies."""
+        """Return the server's response to creating ``obj``, or to updating ``old`` to it.
+
+        Unlike `admit`, this does not copy the two objects first, so it may modify them.
+        """
         name = self._version_of(obj) if version is None else version
         resource = self._resource(name)
         if resource is None:

@@ -26,5 +26,8 @@ class Baseline:
             raise NoInput(f"{path}: expected the output of crdkit lint -o json") from error
 
     def suppresses(self, finding: Finding) -> bool:
-        """Return whether to hide a lint finding because it is in the baseline. Server errors and warnings never are."""
+        """Return whether to hide a lint finding because an earlier run (the baseline) already reported it.
+
+        Errors and warnings that the API server itself would return are never hidden.
+        """
         return bool(finding.rule) and (finding.subject.name, finding.rule, finding.message) in self._known

@@ -48,7 +48,10 @@ class Hints:
         return list(dict.fromkeys(number + offset for number in numbers for offset in (0, 1, -1)))
 
     def sizes(self, limit: int) -> list[int]:
-        """Return string or list lengths worth trying: those at or next to a number in the schema, up to ``limit``."""
+        """Return the string or list lengths to try in generated examples, up to ``limit``.
+
+        They test the boundaries of the schema's constraints. For example, ``size(self) <= 5`` gives 4, 5 and 6.
+        """
         return sorted({int(number) for number in self.numbers if 0 <= number <= limit})
 
     def _add_keywords(self, schema: Structural) -> None:

@@ -30,7 +30,7 @@ _NO_FOLDING: Final = 1 << 20
 
 
 class NotUpgradable(ValueError):
-    """A document that mentions v1beta1 cannot be parsed for rewriting."""
+    """Raised when a manifest that may be a v1beta1 CRD cannot be upgraded, because its YAML cannot be parsed."""
 
 
 @record

@@ -27,9 +27,10 @@ from crdkit.scheme.kinds import all_kinds
 
 
 class Stage(enum.IntEnum):
-    """The phases in which manifests are applied, so that policies, CRDs and namespaces precede what they affect.
+    """The phases in which ``crdkit validate`` applies manifests to its in-memory cluster.
 
-    Ordinary objects come last, as dry runs. The objects of all earlier phases are really stored.
+    Objects that affect others, such as policies, CRDs and namespaces, come first and are stored. All remaining
+    objects come last and are applied as dry runs.
     """
 
     PARAM_DEPENDENCY = enum.auto()
@@ -110,7 +111,10 @@ class Plan:
                 self._namespaced[kind] = crd["spec"].get("scope") != "Cluster"
 
     def _library_crds(self, library: CRDLibrary, items: Sequence[Input]) -> list[Input]:
-        """Look up in ``library`` the CRDs that the manifests need but lack. The result includes any parse errors."""
+        """Return CRDs from ``library`` for the custom kinds that the manifests use but do not define.
+
+        If a library file cannot be parsed, the list contains its parse error.
+        """
         used = {group_kind(value, *path) for value in _values(items) for path in ((), ("spec", "paramKind"))}
         missing = sorted(kind for kind in used - self.kinds.keys() if "." in kind.group)
         found = list({id(item): item for kind in missing for item in library.find(kind)}.values())

@@ -53,10 +53,11 @@ def validate(
     library: CRDLibrary | None = None,
     advance: Callable[[], None] = lambda: None,
 ) -> Report:
-    """Validate each document as a create, or as an update if ``against`` contains the same object.
+    """Validate the manifests in ``inputs`` by applying them to an in-memory cluster, and return the findings.
 
-    ``library`` supplies CRDs that are not in the input. ``advance`` is called after each object, to show progress.
-    This runs its own event loop, so asynchronous code must call it in a thread.
+    ``against`` holds the objects that already exist. A manifest for one of those is validated as an update, and any
+    other as a create. ``library`` supplies missing CRDs. ``advance`` is called after each manifest, to show
+    progress. This function runs its own event loop, so asynchronous code must call it in a thread.
     """
     plan = Plan(inputs, against, library or CRDLibrary(), settings.kube)
     report = Report(plan.parse_errors)
@@ -90,7 +91,7 @@ def validate_text(text: str, settings: Settings, *, against: str = "", crds: Ite
 
 
 class _Validator:
-    """Applies manifests one by one to an in-memory cluster, and adds its errors and warnings to a report."""
+    """Applies manifests one by one to an in-memory cluster, and reports the errors and warnings that it returns."""
 
     def __init__(self, cluster: Cluster, plan: Plan, settings: Settings, report: Report) -> None:
         self._cluster, self._kinds, self._settings, self._report = cluster, plan.kinds, settings, report
@@ -154,9 +155,9 @@ class _Validator:
         return result
 
     async def _add_existing(self, step: Step) -> None:
-        """Load an object that is said to exist already into the in-memory cluster, if validation depends on it.
+        """Load an existing object, given with ``--against``, into the in-memory cluster if it is needed.
 
-        That is so if a manifest updates it, or if it affects other objects, as a CRD or a policy does.
+        It is needed if a manifest updates it, or if it affects other objects, as a CRD or a policy does.
         """
         update, problem = self._inputs.get(step.key), ""
         if step.stage is not Stage.DRY_RUN:
@@ -170,7 +171,10 @@ class _Validator:
             self._add_finding(update, "apiVersion", f"validated as a create, not an update: {problem}")
 
     async def _store_old(self, step: Step, new_api_version: str) -> str:
-        """Store the existing object that an input manifest updates. Return an error message, or "" if there is none."""
+        """Store an existing object, so that the manifest for it is validated as an update.
+
+        ``new_api_version`` is that manifest's apiVersion. Returns an error message, or "" on success.
+        """
         old = step.document.value
         if (resource := self._cluster.find(old)) is None:
             return unknown_kinds.not_served(old, {}).message
@@ -195,8 +199,8 @@ class _Validator:
     def _warn_if_redefined(self, step: Step) -> None:
         """Warn if an earlier manifest defined the same object.
 
-        Ordinary objects from different Helm charts or kustomize overlays may repeat, as may identical CRDs and the
-        like.
+        For objects that affect others, such as CRDs and policies, identical copies get no warning. For all other
+        objects, copies from different Helm charts or kustomize overlays get none.
         """
         document, is_stored = step.document, step.stage is not Stage.DRY_RUN
         scope = step.key, step.existing, "" if is_stored else document.rendered_from

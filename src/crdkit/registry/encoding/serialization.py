@@ -1,7 +1,8 @@
 """Encodes objects so that responses can be assembled from stored bytes without parsing them.
 
-Every encoded object starts with a fixed *head*: apiVersion, kind and the opening of metadata. A response replaces the
-head and inserts the resourceVersion, which is not stored. An entry is *canonical* if it needs nothing else: no
+The JSON of every object starts with apiVersion, kind and the opening of metadata. This prefix is called the *head*.
+To build a response, the server swaps in the head for the requested API version and inserts the resourceVersion,
+which is not stored. A stored object is called *canonical* if these two edits are enough, because it needs no
 conversion, pruning or defaulting.
 """
 
@@ -39,7 +40,11 @@ _MANAGED_FIELDS_ENTRY: Final = ("manager", "operation", "apiVersion", "time", "f
 
 
 class Encoded(NamedTuple):
-    """An object's JSON with the storage apiVersion, and the byte offset at which to insert its resourceVersion."""
+    """An object encoded as JSON in the format used for storage.
+
+    ``data`` has the apiVersion of the storage version, and no resourceVersion. Responses insert the resourceVersion
+    at the byte position ``offset``.
+    """
 
     data: bytes
     offset: int
@@ -125,11 +130,10 @@ class SerializationCache:
         return added
 
     async def track_write(self, key: str, canonical: Encoded, write: Awaitable[Revision]) -> Revision:
-        """Await the storage operation ``write``, note that responses can reuse its bytes, and return the revision.
+        """Await a storage write, cache the written JSON for use in responses, and return the new revision.
 
-        ``canonical`` is the JSON being stored at ``key``. It must need no conversion, pruning or defaulting when
-        read. It is noted before the write completes, because a watch may receive the event before this coroutine
-        resumes.
+        ``canonical`` is the JSON that ``write`` stores at ``key``. It must need no conversion, pruning or defaulting
+        when read. The cache learns of it before the write completes, because a watch may receive the event first.
         """
         self._in_flight[key] = canonical
         try:

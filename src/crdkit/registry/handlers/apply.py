@@ -20,7 +20,10 @@ from crdkit.registry.resource import Endpoint
 
 
 async def build_applied(ctx: WriteContext, endpoint: Endpoint, old: JsonObject | None) -> JsonObject:
-    """Return the defaulted result of a server-side apply of the request body to ``old``. Raises `StatusError`."""
+    """Merge the body of a server-side apply into the stored object ``old``, set defaults and return the result.
+
+    ``old`` is None if the object does not exist yet. Raises `StatusError`, for example on a field conflict.
+    """
     request = ctx.request
     config, duplicates = await ctx.run(_parse_configuration, ctx)
     live = old and await ctx.run(endpoint.view_for_update, old)
@@ -63,10 +66,10 @@ def _body_noun(ctx: WriteContext) -> str:
 
 
 def _decode(codec: Codec, merged: JsonObject, live: JsonObject | None) -> tuple[JsonObject, AppliedValues]:
-    """Set defaults in ``merged``, the result of a server-side apply to the stored object ``live``.
+    """Decode and default ``merged``, the result of a server-side apply to the stored object ``live``.
 
-    Returns the defaulted object, and the applied values that decoding dropped but that must still be stored, such as
-    ``labels: {}``. As in kube-apiserver, defaulting is skipped if the apply changed only managedFields.
+    Decoding drops some values that must still be stored, such as ``labels: {}``, so this returns ``(object, dropped
+    values)``. As in kube-apiserver, defaulting is skipped if only managedFields changed.
     """
     if live is None:
         return merged, codec.decode_applied(merged)

@@ -39,7 +39,10 @@ def decode_crd(raw: JsonObject, kube: KubeVersion) -> JsonObject:
 
 
 class _Written(NamedTuple):
-    """A CRD as it was last encoded for storage: the stored bytes, the object, and the position of its spec in them."""
+    """A recently written CRD, cached both as JSON (``data``) and in decoded form (``crd``).
+
+    ``data[spec_range]`` is the JSON of the spec, which a status update can reuse.
+    """
 
     data: bytes
     crd: JsonObject
@@ -66,14 +69,17 @@ class CRDResource(BuiltinResource):
     def normalize(self, crd: JsonObject) -> JsonObject:
         """Return a CRD without its empty optional fields, which is the form that is stored and sent to clients.
 
-        If its spec is the very object cached from the last write, the spec is already in that form and is skipped.
+        To keep status updates fast, a spec that is reused from the CRD's previous write is not processed again.
         """
         if self._written_with_spec_of(crd) is not None:
             return decoding.normalize({**crd, "spec": {}}, kube=self.info.kube) | {"spec": crd["spec"]}
         return decoding.normalize(crd, kube=self.info.kube)
 
     def _written_with_spec_of(self, crd: JsonObject) -> _Written | None:
-        """Return the cached last write of a CRD if it has the very same spec object, as in a status change."""
+        """Return the cached previous write of a CRD if ``crd`` reuses its spec, and otherwise None.
+
+        This lets a status update skip processing the large spec again. The specs are compared with ``is``.
+        """
         recent = self._recent.get(self.info.key("", crd["metadata"].get("name", "")))
         return recent if recent is not None and recent.crd["spec"] is crd["spec"] else None
 

@@ -138,14 +138,17 @@ class BuiltinResource(Resource):
         )
 
     def _subresource_codec(self, subresource: Subresource) -> Codec:
-        """Create the request decoder for a subresource that takes another kind of object, such as Scale or Eviction."""
+        """Create the request decoder for a subresource whose body has its own kind, such as Scale or Eviction."""
         group, _, version = (subresource.api_version or self.info.api_version).rpartition("/")
         kind = replace(self.builtin_kind, group=group, version=version, kind=subresource.kind or self.info.kind)
         return BuiltinCodec(kind, self.info.kube, subresource.name)
 
 
 class _ManagedFieldsVersions(Versions):
-    """Provides schemas and conversion for the managedFields entries of other API versions of a built-in kind."""
+    """Gives server-side apply the schema of each API version of a built-in kind, and converts between them.
+
+    This is needed because each managedFields entry lists its fields in the API version that its manager used.
+    """
 
     def __init__(self, resource: Resource, kinds: Mapping[str, BuiltinKind]) -> None:
         self._resource, self._kinds = resource, kinds

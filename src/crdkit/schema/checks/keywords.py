@@ -47,10 +47,11 @@ class _Context:
 
 
 class KeywordChecks:
-    """Checks the keywords of every node in a schema on construction, and stores the problems in ``errors``.
+    """Checks the keywords of every node in a CRD's schema. The constructor runs the checks and fills ``errors``.
 
-    ``structural`` is the parsed form of the same schema. If it is given, ``sites`` lists the nodes whose CEL rules
-    should be compiled next, children first. A node with an error at or below it is left out.
+    If ``structural``, the parsed form of the schema, is given, the constructor also fills ``sites`` with the nodes
+    whose CEL rules the caller should compile. Children come before their parents. A node is left out if it or one of
+    its descendants has an error.
     """
 
     def __init__(self, schema: JsonObject, at: FieldPath, *, structural: Structural | None, kube: KubeVersion) -> None:

@@ -1,6 +1,6 @@
-"""Types through which CRD schema validation calls the checks of CEL rules.
+"""The interface between the validation of a CRD's schema and the code that checks its CEL rules.
 
-They are defined here so that the CEL package, which is slow to import, loads only if a schema has rules.
+It is a separate module so that the CEL package, which is slow to import, loads only if a schema has rules.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ class RuleSite:
 class ExistingRules(NamedTuple):
     """The CEL expressions that a CRD already had before an update.
 
-    They may keep using functions that this Kubernetes version does not yet allow in new expressions.
+    To keep rollbacks safe, Kubernetes forbids its newest CEL functions in new expressions. Existing ones are exempt.
     """
 
     rules: frozenset[str] = frozenset()

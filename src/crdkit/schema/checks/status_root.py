@@ -1,7 +1,7 @@
 """Restricts the keywords at the root of a CRD's schema when the status subresource is enabled.
 
-A write to ``/status`` is validated against the schema of ``status`` alone, so it would bypass a root-level
-``anyOf``.
+A write to ``/status`` is validated only against the schema of the ``status`` field. Keywords such as ``anyOf`` are
+forbidden at the root because such a write would bypass them.
 """
 
 from __future__ import annotations

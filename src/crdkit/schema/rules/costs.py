@@ -32,7 +32,10 @@ class Bound:
 
 
 def enclosing_bounds(site: RuleSite) -> Iterator[Bound]:
-    """Yield the maxItems or maxProperties, set or not, of each list and map around a schema node, innermost first."""
+    """Yield the size limit of each list and map that contains a schema node, innermost first.
+
+    These limits determine how often the node's CEL rules can run. An unset limit is yielded with ``current=None``.
+    """
     for ancestor in site.ancestors():
         node = ancestor.node
         if node.type == "array":
@@ -56,7 +59,10 @@ def cardinality(limits: Iterable[int | None], min_size: int) -> int:
 
 
 def max_occurrences(min_size: int) -> int:
-    """Return how many comma-separated values of ``min_size`` bytes fit into the largest request."""
+    """Estimate the maximum length of a list or map that has no size limit in its schema.
+
+    This is the number of items of ``min_size`` bytes, plus a comma each, that fit into the largest allowed request.
+    """
     return MAX_REQUEST_BYTES // (min_size + 1)
 
 

@@ -22,10 +22,11 @@ _MAX_COST: Final = 20_000
 
 
 def generate_rules(rules: Sequence[CompiledRule], to_cel: Callable[[Json], Value]) -> GeneratedRules | None:
-    """Translate a schema node's CEL rules into one Python function, or return None if that is not possible.
+    """Translate a schema node's CEL rules into one fast Python function, or return None if that is not possible.
 
-    The function takes a new and an old JSON value. It returns None, which leaves the decision to the interpreter, if
-    a rule raises an error or a messageExpression must be evaluated. ``to_cel`` converts a JSON value to a CEL value.
+    The generated function takes the new and the old JSON value, and returns the CEL cost and the indexes of the
+    failed rules. It returns None if the caller must use the CEL interpreter instead, for example to report an
+    evaluation error or run a messageExpression. ``to_cel`` converts a JSON value to a CEL value.
     """
     conditions = []
     for index, rule in enumerate(rules):

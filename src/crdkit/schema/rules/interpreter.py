@@ -66,11 +66,11 @@ class RuleResults:
 
 @record
 class Correlation:
-    """Tracks the old value of the field being validated, to supply ``oldSelf`` and to detect that it is unchanged.
+    """Tracks what the field being validated held before an update, for ``oldSelf`` and for ratcheting.
 
-    ``current`` pairs the new value with the old one. If there is no old value, it is None and ``ancestor``, the
-    nearest enclosing pair, decides whether anything changed. ``ratchets`` says whether unchanged values may fail
-    their rules.
+    Ratcheting tolerates a failed CEL rule if the value did not change, and ``ratchets`` enables it. ``current``
+    pairs the new value with the old one, or is None if no old value can be identified. In that case, the field
+    counts as unchanged if ``ancestor``, the nearest parent with an old value, is unchanged.
     """
 
     current: Correlated | None
@@ -83,9 +83,9 @@ class Correlation:
         return None if self.current is None else self.current.old
 
     def child(self, step: str | int) -> Correlation:
-        """Descend to the field or list index ``step`` in both the new and the old object.
+        """Return the `Correlation` for one field or list item of this value. ``step`` is its name or index.
 
-        Ratcheting is turned off for the top-level apiVersion and kind.
+        The top-level apiVersion and kind must pass their CEL rules even if an update leaves them unchanged.
         """
         if self.current is None:
             return self

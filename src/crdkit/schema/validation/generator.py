@@ -1,8 +1,8 @@
-"""Generation of Python predicates that decide whether a value is valid, without saying why.
+"""Speeds up validation by translating an OpenAPI schema into Python functions that return True or False.
 
-Each object or list node becomes one function, compiled when a value first reaches it. Only the common keywords are
-translated; for the rest the generated code calls the interpreter. No part of the schema appears in the source: names,
-patterns and limits are all passed in as constants.
+Each object or list in the schema gets one function, which is compiled on first use. Only common keywords are
+translated; for the rest, the generated code calls the slower schema interpreter. Field names, patterns and limits
+are passed in as constants, so a schema cannot inject code into the generated source.
 """
 
 from __future__ import annotations

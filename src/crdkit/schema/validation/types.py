@@ -42,10 +42,10 @@ class TypeConstraint:
         self.classes = tuple(cls for cls, name in _JSON_TYPES.items() if name in self.names)
 
     def mismatch(self, value: Json) -> tuple[str, str] | None:
-        """Return the expected and the actual type for an error message, or None if the value matches.
+        """Return ``(expected type, actual type)`` for an error message, or None if the value has an allowed type.
 
-        A format has odd effects in kube-openapi: any string or list then matches a non-numeric type, and other
-        mismatches name the format instead of the type.
+        Two quirks of kube-apiserver apply if the schema has a ``format``. Every string and list is accepted, unless
+        the schema's type is numeric. For other values, the error may name formats instead of types.
         """
         names, kind = self.names, type(value)
         if value is None:

@@ -21,7 +21,10 @@ _GENERATE_AFTER: Final = 250
 
 
 class Validator:
-    """Validates values against a schema. Generated code only recognizes valid values; the interpreter reports errors.
+    """Validates JSON values against an OpenAPI schema.
+
+    A schema that is used often is translated to a fast Python function that returns True or False. Only values that
+    it rejects go through the slower code that produces error messages.
 
     Set ``for_default`` to validate the schema's own default. kube-apiserver then ignores
     ``x-kubernetes-int-or-string`` and does not discard unrecognized formats.
@@ -41,8 +44,9 @@ class Validator:
     ) -> list[FieldError]:
         """Validate a value against the schema and return the errors. ``at`` is the value's field path.
 
-        On update, ``correlated`` pairs the value with its old value, and unchanged parts are skipped. Set ``inline``
-        when calling from the event loop: too many values or errors then raise `BudgetExceeded`.
+        On update, ``correlated`` supplies the old value, and unchanged parts are skipped. Set ``inline`` when
+        calling from the event loop. Expensive validation then raises `BudgetExceeded`, so that the caller can retry
+        in a worker thread.
         """
         self._interpreted_runs_left -= 1
         if self._interpreted_runs_left < 0 and (run_inline(self._is_valid, value) if inline else self._is_valid(value)):

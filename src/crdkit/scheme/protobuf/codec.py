@@ -198,7 +198,11 @@ class Message(Codec):
 
     @cached_property
     def _encoders(self) -> tuple[list[bytes], dict[str, tuple[int, Encoder]], list[tuple[int, Encoder]]]:
-        """The encoding of each unset field in output order; the positions and encoders of named and inline fields."""
+        """Three lookup tables that speed up encoding this message: ``(unset, named, inline)``.
+
+        ``unset`` lists, in output order, the bytes to write for each field if it has no value. ``named`` maps a JSON
+        key to its position in that list and its encoder. ``inline`` has the same pairs for embedded structs.
+        """
         unset, named, inline = [], {}, []
         for position, field in enumerate(sorted(self._make_fields(), key=lambda field: field.number)):
             encode = field.encoder()
@@ -211,7 +215,10 @@ class Message(Codec):
 
     @cached_property
     def _decoders(self) -> dict[int, tuple[Field, int, str, bool, bool]]:
-        """By field number: the field, its wire type, name and ``always`` flag, and whether it is a single string."""
+        """A lookup table that speeds up decoding this message.
+
+        It maps each field number to ``(field, wire type, JSON name, field.always, is a non-repeated string)``.
+        """
         return {
             field.number: (
                 field,

@@ -37,14 +37,18 @@ class ProvidedCertificate:
             raise OSError(errno.EINVAL, message, str(self._key_file)) from error
 
     def ca_bundle(self) -> bytes:
-        """Return the certificates for clients to trust: the whole chain, without any key in the same file."""
+        """Return the PEM certificates for clients to trust, which are all those in the certificate file.
+
+        If that file also contains a private key, the key is left out.
+        """
         return b"".join(block + b"\n" for block in _PEM_CERTIFICATE.findall(self._cert_file.read_bytes()))
 
 
 class GeneratedCertificate:
-    """A certificate for ``host`` and localhost with its own CA, cached in a directory that servers may share.
+    """A generated serving certificate for ``host`` and localhost, and the CA that signed it.
 
-    It is generated in a subprocess if possible, because importing cryptography costs 13 MiB for the life of the server.
+    Both are cached in a directory that servers may share. They are generated in a subprocess if possible, because
+    importing the ``cryptography`` package would permanently add 13 MiB to the server's memory.
     """
 
     def __init__(self, directory: Path, host: str) -> None:
@@ -111,7 +115,10 @@ ServingCertificate = ProvidedCertificate | GeneratedCertificate
 
 
 def accept_client_certificates(context: ssl.SSLContext, ca_file: Path) -> None:
-    """Let clients present a certificate signed by a CA in ``ca_file``. Raises an `OSError` that names the file."""
+    """Configure a TLS context to accept, but not require, client certificates signed by a CA in ``ca_file``.
+
+    Raises `OSError` if the file cannot be read or has no PEM certificates.
+    """
     try:
         context.load_verify_locations(ca_file)
     except ssl.SSLError as error:

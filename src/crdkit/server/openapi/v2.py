@@ -32,7 +32,7 @@ _FNV_PRIME: Final = 0x100000001B3
 
 
 def build_document(kinds: Sequence[BuiltinKind], versions: Sequence[CRDVersion], kube: KubeVersion) -> JsonObject:
-    """Build the document for all built-in kinds and CRD versions."""
+    """Build the specification served at ``/openapi/v2``, covering the given built-in kinds and CRD versions."""
     routes = build_routes(kinds, versions, kube)
     schemas = crd_schemas.collect(versions, crd_schemas.object_schema_v2)
     schemas |= builtin_schemas.collect(referenced_schemas(routes) - schemas.keys(), kube)
@@ -86,7 +86,8 @@ class _SharedParameters:
     def render(self, source: Parameter | RequestBody) -> JsonObject:
         """Return the OpenAPI v2 entry for a parameter or request body.
 
-        One that many operations use is added to the document's shared parameters, and a ``$ref`` to it is returned.
+        A parameter that is common to many operations is defined once, in the top-level ``parameters``. Its entry is
+        then a ``$ref`` to that definition.
         """
         if source not in self._references:
             if isinstance(source, RequestBody):
@@ -102,7 +103,10 @@ class _SharedParameters:
 
 
 def _short_hash(data: bytes) -> str:
-    """Return the first 48 bits of the 64-bit FNV-1 hash in base64."""
+    """Hash a shared OpenAPI parameter's JSON to get the suffix that makes its name unique.
+
+    As in kube-apiserver, the suffix is the first 48 bits of the 64-bit FNV-1 hash, in base64.
+    """
     value = _FNV_OFFSET_BASIS
     for byte in data:
         value = (value * _FNV_PRIME % 2**64) ^ byte

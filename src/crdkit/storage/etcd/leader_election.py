@@ -92,7 +92,10 @@ class LeaderElector:
                 await client.call(calls.LEASE_REVOKE, messages.lease_id(lease), seconds=self._renewal)
 
     async def _renew(self, client: Client, lease: int) -> None:
-        """Renew the lease until it expires or cannot be renewed in time."""
+        """Keep renewing the leader's etcd lease, and return when this server must stop leading.
+
+        That happens when the lease has expired, or is about to because renewals keep failing.
+        """
         loop = asyncio.get_running_loop()
         renewed_at = loop.time()
         # Leave a margin, so that this server stops before etcd lets another lead.

@@ -44,7 +44,10 @@ def validate_ip(string: str, path: FieldPath, kube: KubeVersion) -> Iterator[Fie
 
 
 def validate_canonical_ip(string: str, path: FieldPath) -> list[FieldError]:
-    """Validate an IP address that must be written in canonical form, such as ``2001:db8::1``, in every release."""
+    """Validate that a string is an IP address in canonical form, such as ``2001:db8::1``.
+
+    Unlike `validate_ip`, this check is equally strict in all Kubernetes releases.
+    """
     field_errors, canonical = list(_validate_ip(string, path, legacy=False)), str(parse_ip(string))
     if field_errors or canonical == string:
         return field_errors

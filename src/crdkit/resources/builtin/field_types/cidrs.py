@@ -60,7 +60,10 @@ def validate_cidr(string: str, path: FieldPath, kube: KubeVersion) -> Iterator[F
 
 
 def validate_canonical_cidr(string: str, path: FieldPath) -> list[FieldError]:
-    """Validate a CIDR that must be written in canonical form, such as ``2001:db8::/64``, in every release."""
+    """Validate that a string is a CIDR in canonical form, such as ``2001:db8::/64``.
+
+    Unlike `validate_cidr`, this check is equally strict in all Kubernetes releases.
+    """
     field_errors, canonical = list(_validate_cidr(string, path, legacy=False)), str(parse_cidr(string))
     if field_errors or canonical == string:
         return field_errors

@@ -1,4 +1,4 @@
-"""Keeps the AppArmor fields of a new Pod and the deprecated annotations that preceded them in agreement (KEP-24)."""
+"""Copies a new Pod's AppArmor profiles between the deprecated annotations and the newer fields (KEP-24)."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from crdkit.resources.core.pod.warnings import APPARMOR_DEPRECATION
 
 
 def sync_apparmor_profiles(pod: JsonObject, kube: KubeVersion) -> list[str]:
-    """Set each container's missing ``appArmorProfile`` from the Pod's deprecated AppArmor annotation, in place.
+    """Copy AppArmor profiles from a Pod's deprecated annotations to containers that lack ``appArmorProfile``.
 
-    Older Kubernetes releases also add a missing annotation from the field. Return a deprecation warning for each
-    container whose profile is set only by an annotation.
+    Older Kubernetes releases also copy the other way, if an annotation is missing. Modifies ``pod``, and returns a
+    deprecation warning for each container whose profile was set only by an annotation.
     """
     metadata, spec, warnings = pod["metadata"], pod["spec"], []
     if spec.get("os") == {"name": "windows"}:

@@ -1,4 +1,4 @@
-"""Reading and writing the conditions of pods and their disruption budgets."""
+"""Helpers to read and set ``status.conditions`` on Pods and PodDisruptionBudgets."""
 
 from __future__ import annotations
 

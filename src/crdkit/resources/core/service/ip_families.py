@@ -52,7 +52,10 @@ def resolve_ip_families(
 
 
 def validate_unchanged_addresses(spec: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate that an update at most adds or removes the secondary cluster IP and family."""
+    """Reject a Service update that changes an existing cluster IP or the primary IP family.
+
+    Adding or removing a second IP and family, to switch to or from dual-stack, is allowed.
+    """
     if not uses_cluster_ip(spec):
         return
     for index, (address, previous) in enumerate(zip(spec["clusterIPs"], old.get("clusterIPs", ()), strict=False)):

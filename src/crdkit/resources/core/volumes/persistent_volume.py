@@ -67,7 +67,10 @@ def _validate_capacity(capacity: JsonObject, path: FieldPath, scope: Scope) -> I
 
 
 def _validate_source_constraints(obj: JsonObject) -> Iterator[FieldError]:
-    """Validate the PersistentVolume settings that depend on its type, such as no Recycle policy for hostPath ``/``."""
+    """Validate the PersistentVolume settings that depend on its volume source (hostPath, csi or iscsi).
+
+    For example, a hostPath volume for ``/`` may not have the reclaim policy Recycle.
+    """
     spec, metadata = obj["spec"], obj["metadata"]
     mounts_root = not posixpath.normpath(spec.get("hostPath", {}).get("path", "")).strip("/")
     if mounts_root and spec["persistentVolumeReclaimPolicy"] == "Recycle":
