@@ -83,14 +83,14 @@ def empty_schema(kube: KubeVersion) -> CompiledSchema:
     return CompiledSchema({}, kube=kube)
 
 
-@dataclass(frozen=True, eq=False)
+@dataclass(frozen=True, eq=False, repr=False)
 class CRDVersion:
     """One version of a CRD. ``raw`` is its entry in ``spec.versions`` and must not be modified."""
 
     crd: CRD
     raw: JsonObject
 
-    @property
+    @cached_property
     def name(self) -> str:
         """The version's name, such as ``v1``."""
         name: str = self.raw["name"]
@@ -101,7 +101,7 @@ class CRDVersion:
         """Whether the version is served."""
         return bool(self.raw.get("served"))
 
-    @property
+    @cached_property
     def storage(self) -> bool:
         """Whether this is the storage version."""
         return bool(self.raw.get("storage"))
@@ -111,7 +111,7 @@ class CRDVersion:
         """Whether the version is deprecated."""
         return bool(self.raw.get("deprecated"))
 
-    @property
+    @cached_property
     def api_version(self) -> str:
         """The apiVersion of custom resources in this version."""
         return f"{self.crd.group}/{self.name}"
@@ -164,7 +164,7 @@ class CRDVersion:
     def _subresources(self) -> JsonObject:
         return self.raw.get("subresources") or {}
 
-    @property
+    @cached_property
     def has_status(self) -> bool:
         """Whether the status subresource is enabled."""
         return self._subresources.get("status") is not None
@@ -199,7 +199,7 @@ def _column(raw: JsonObject) -> PrinterColumn:
     )
 
 
-@dataclass(frozen=True, eq=False)
+@dataclass(frozen=True, eq=False, repr=False)
 class CRD:
     """One revision of a stored CustomResourceDefinition. ``raw`` is the stored object and must not be modified."""
 

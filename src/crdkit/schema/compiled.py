@@ -109,7 +109,7 @@ class CompiledSchema:
         if self.structural.contains_defaults:
             self._defaulter.apply(obj)
 
-    @property
+    @cached_property
     def default_growth(self) -> int:
         """An estimate of how many times larger defaulting can make an object, counted in JSON values."""
         return self._defaulter.growth

@@ -15,6 +15,7 @@ from crdkit.schema.structural import RESOURCE_FIELDS, Structural
 _Location: TypeAlias = "tuple[_Location, str | int] | None"
 """A path as a linked list: the parent's location and a field name or index. Much cheaper to build than `FieldPath`."""
 
+_SCALARS: Final = frozenset((str, int, bool, float))
 _NO_SCHEMA: Final = Structural(nullable=True)
 """Applies to list items and map values without a schema: all their fields are unknown."""
 
@@ -51,38 +52,38 @@ class _Pruner:
         self._nulls = nulls
 
     def visit(
-        self, schema: Structural, value: Json, at: _Location, *, preserve: bool = False, is_resource: bool = False
+        self, schema: Structural, value: Json, at: _Location, preserve: bool = False, is_resource: bool = False
     ) -> None:
-        # List items inherit x-kubernetes-preserve-unknown-fields; properties and map values do not.
-        preserve = preserve or schema.preserve_unknown_fields or self._preserve_all
+        """Prune any value. List items inherit ``preserve`` from their list; properties and map values do not."""
         if type(value) is dict:
-            self._visit_object(schema, value, at, preserve, is_resource or schema.embedded_resource)
-        elif type(value) is list and (schema.items is not None or not preserve):
-            for index, item in enumerate(value):
-                if type(item) is dict or type(item) is list:
-                    self.visit(schema.items or _NO_SCHEMA, item, (at, index), preserve=preserve)
+            self._visit_object(schema, value, at, preserve, is_resource)
+        elif type(value) is list:
+            preserve = preserve or schema.preserve_unknown_fields or self._preserve_all
+            if schema.items is not None or not preserve:
+                for index, item in enumerate(value):
+                    if type(item) is dict or type(item) is list:
+                        self.visit(schema.items or _NO_SCHEMA, item, (at, index), preserve)
 
     def _visit_object(
-        self, schema: Structural, obj: JsonObject, at: _Location, preserve: bool, is_resource: bool
+        self, schema: Structural, obj: JsonObject, at: _Location, preserve: bool = False, is_resource: bool = False
     ) -> None:
         properties = schema.properties
         additional = None if schema.additional_properties is None else schema.values or _NO_SCHEMA
-        implicit = RESOURCE_FIELDS if is_resource else ()
+        implicit = RESOURCE_FIELDS if is_resource or schema.embedded_resource else ()
         dropped = []
         for name, value in obj.items():
             child = properties.get(name, additional)
             if child is None:
-                if not preserve and name not in implicit:
+                if not (preserve or schema.preserve_unknown_fields or self._preserve_all or name in implicit):
                     dropped.append(name)
                     self.removed.append((at, name))
-            elif type(value) is str:
+            elif type(value) in _SCALARS:
                 continue
-            elif type(value) is dict or type(value) is list:
-                if name not in implicit:
-                    self.visit(child, value, (at, name))
-                elif self._nulls and (child.properties or child.values):
-                    drop_nulls(child, value)
             elif value is None and self._nulls and not child.nullable and not child.has_default:
                 dropped.append(name)
+            elif name not in implicit:
+                (self._visit_object if type(value) is dict else self.visit)(child, value, (at, name))
+            elif self._nulls and (child.properties or child.values):
+                drop_nulls(child, value)
         for name in dropped:
             del obj[name]

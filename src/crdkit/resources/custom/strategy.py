@@ -86,8 +86,10 @@ class CustomStrategy(Strategy):
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterable[str]:
+        if not (finalizers := new["metadata"].get("finalizers")):
+            return ()
         existing = old["metadata"].get("finalizers") or [] if old else []
-        return objectmeta.finalizer_warnings(sorted(set(new["metadata"].get("finalizers") or ())), existing)
+        return objectmeta.finalizer_warnings(sorted(set(finalizers)), existing)
 
     def _validate_type(self, obj: JsonObject) -> Iterator[FieldError]:
         for field, expected in (("kind", self.info.kind), ("apiVersion", self.info.api_version)):
@@ -122,7 +124,9 @@ class CustomStrategy(Strategy):
         Raises `BudgetExceeded` if the work is too slow for the event loop and must be redone in a thread.
         """
         schema = self._version.compiled
-        if schema.has_rules and schema.blocks_rules(earlier):
+        if not schema.has_rules:
+            return []
+        if earlier and schema.blocks_rules(earlier):
             message = (
                 "some validation rules were not checked because the object was invalid; "
                 "correct the existing errors to complete validation"

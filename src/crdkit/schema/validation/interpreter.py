@@ -139,7 +139,8 @@ class NodeValidator:
             validate = self.child(schema.items).validate
             for index, item in enumerate(items):
                 validate(item, (location, index), correlated and correlated.child(index), report)
-        self._validate_size(len(items), schema.min_items, schema.max_items, "items", location, report)
+        if schema.min_items is not None or schema.max_items is not None:
+            self._validate_size(len(items), schema.min_items, schema.max_items, "items", location, report)
         if schema.unique_items and duplicate_indexes(items):
             report.add_invalid(location, "", "shouldn't contain duplicates")
 

@@ -139,7 +139,7 @@ def _verify(context: ssl.SSLContext, ca_file: Path) -> None:
     client_context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     client_context.load_verify_locations(ca_file)
     to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()
-    client = client_context.wrap_bio(to_client, to_server, server_hostname="localhost")
+    client = client_context.wrap_bio(to_client, to_server, server_hostname=b"localhost")  # bytes avoid the IDNA codec
     server = context.wrap_bio(to_server, to_client, server_side=True)
     for side in (client, server):
         with contextlib.suppress(ssl.SSLWantReadError):
