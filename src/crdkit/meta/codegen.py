@@ -25,7 +25,7 @@ def mode() -> str:
 
 
 def threshold(auto: int) -> float:
-    """Return the number of runs after which a schema or CEL rule is compiled to Python instead of interpreted.
+    """Return the number of runs, or the CEL cost, after which an interpreted schema or rule is compiled to Python.
 
     That is normally the number passed as ``auto``. ``CRDKIT_CODEGEN=always`` makes it 0, and ``never`` infinite.
     """

@@ -72,3 +72,13 @@ def test_deeply_nested_conditions() -> None:
     rule = "self == ''" + "".join(f" || (self == '{number}'" for number in range(120)) + ")" * 120
     assert failures(spec_schema(v=with_rules(STRING, rule)), {"v": "119"}) == []
     assert len(failures(spec_schema(v=with_rules(STRING, rule)), {"v": "no"})) == 1
+
+
+def test_code_is_generated_once_interpreting_has_been_expensive(monkeypatch) -> None:
+    monkeypatch.setenv("CRDKIT_CODEGEN", "auto")
+    schema = build(with_rules({"type": "array", "items": STRING}, "self.all(item, item != '')"))
+    node = RuleNode(schema, schema, V1_36)
+    SchemaRules(node, V1_36).validate(["a"])
+    assert node.run_generated([], None) is None
+    SchemaRules(node, V1_36).validate(["a"] * 500)
+    assert node.run_generated([], None) is not None

@@ -223,9 +223,10 @@ class RuleRunner:
             for index in failed:
                 self._report_violation(node.rules[index], _Subject(node, value, at, correlation))
             return
-        subject = _Subject(node, value, at, correlation)
+        subject, budget = _Subject(node, value, at, correlation), self._results.budget
         for rule in node.rules:
             self._run_rule(rule, subject)
+        node.count_interpreted_run(budget - self._results.budget)
 
     def _run_rule(self, rule: Rule, subject: _Subject) -> None:
         compiled = rule.compiled

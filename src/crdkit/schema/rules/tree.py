@@ -21,11 +21,11 @@ from crdkit.schema.rules.compiler import OLD_SELF, CompiledRule, compile_rule, t
 from crdkit.schema.rules.generator import GeneratedRules, Outcome, generate_rules
 from crdkit.schema.structural import Structural
 
-_GENERATE_AFTER: Final = 100
-"""The number of interpreted runs before a node's rules are translated to Python.
-
-For the rules of public CRDs, translating takes as long as 20 to 150 interpreted runs.
-"""
+# A node's rules are translated to Python once interpreting them has taken as long as translating will. These are
+# times, measured on public CRDs, in the unit of interpreting one point of CEL cost.
+_INTERPRETER_OVERHEAD: Final = 15
+_TRANSLATION_OVERHEAD: Final = 500
+_TRANSLATION_PER_CHARACTER: Final = 4
 
 _serials: Final = itertools.count()
 
@@ -53,7 +53,8 @@ class RuleNode:
         """Identifies this node in cache keys."""
         self._kube = kube
         self._is_root = is_root
-        self._interpreted_runs_left = codegen.threshold(_GENERATE_AFTER) if schema.validations else 0
+        length = sum(len(rule.get("rule") or "") for rule in schema.validations)
+        self._cost_until_codegen = codegen.threshold(_TRANSLATION_OVERHEAD + _TRANSLATION_PER_CHARACTER * length)
         element = self.view and element_schema(self.view)
         self.items: RuleNode | None = self._child(schema.items, element)
         self.values: RuleNode | None = self._child(schema.values, element)
@@ -87,7 +88,7 @@ class RuleNode:
     @property
     def needs_compiling(self) -> bool:
         """Whether the next run of this schema node's CEL rules will be slow because it must compile them first."""
-        return ("rules" if self._interpreted_runs_left > 0 else "_generated") not in self.__dict__
+        return ("rules" if self._cost_until_codegen > 0 else "_generated") not in self.__dict__
 
     @cached_property
     def to_cel(self) -> Callable[[Json], Value]:
@@ -121,7 +122,10 @@ class RuleNode:
 
         None means that the caller must run the rules in the interpreter.
         """
-        self._interpreted_runs_left -= 1
-        if self._interpreted_runs_left >= 0 or self._generated is None:
+        if self._cost_until_codegen > 0 or self._generated is None:
             return None
         return self._generated(value, old)
+
+    def count_interpreted_run(self, cost: int) -> None:
+        """Record the CEL cost of interpreting this node's rules once, which brings code generation closer."""
+        self._cost_until_codegen -= _INTERPRETER_OVERHEAD + cost
