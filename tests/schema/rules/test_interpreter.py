@@ -211,7 +211,7 @@ class TestBudgets:
     @pytest.mark.parametrize("rule", [LONG, {"rule": "self.size() < 20", "messageExpression": f"{LONG} ? 'a' : 'b'"}])
     def test_compilation_and_expensive_expressions_need_a_worker_thread(self, rule) -> None:
         rules = rules_of(spec_schema(v=with_rules({"type": "array", "items": NUMBER}, rule)))
-        small, large = {"spec": {"v": [1] * 10}}, {"spec": {"v": [1] * 300}}
+        small, large = {"spec": {"v": [1] * 3}}, {"spec": {"v": [1] * 300}}
         with pytest.raises(BudgetExceeded):
             rules.validate(small, inline_budget=50_000)
         assert rules.validate(small).errors == []
