@@ -206,9 +206,10 @@ def test_invalid_data_fails_on_access(string: str, raw: object, message: str) ->
     [
         ({"type": "object"}, {}, "map[string]interface {}"),
         ({"type": "array", "items": {"type": "integer"}}, [1], "[]interface {}"),
+        ({"type": "string", "format": "byte"}, "YQ==", "[]uint8"),
     ],
 )
-def test_set_operations_fail_on_non_scalar_items(expression: str, items: dict, item: object, go_type: str) -> None:
+def test_set_operations_fail_on_unhashable_items(expression: str, items: dict, item: object, go_type: str) -> None:
     rule = Rule({"type": "array", "x-kubernetes-list-type": "set", "items": items}, expression)
     assert rule.failure([item]) == f"internal error: runtime error: hash of unhashable type {go_type}"
     assert rule.value([]) is (expression == "self == self")
@@ -217,3 +218,19 @@ def test_set_operations_fail_on_non_scalar_items(expression: str, items: dict, i
 def test_null_properties_break_equality_in_1_33() -> None:
     assert Rule(ANY, "self == self", V1_36).value({"n": None}) is True
     assert Rule(ANY, "self == self", V1_33).value({"n": None}) is False
+
+
+@pytest.mark.parametrize(
+    ("items", "item"),
+    [
+        ({"type": "string", "format": "date-time"}, "2020-01-01T00:00:00Z"),
+        ({"type": "string", "format": "date"}, "2020-01-01"),
+        ({"type": "string", "format": "duration"}, "1h"),
+        ({"type": "number"}, 1),
+    ],
+)
+def test_set_of_converted_items_does_not_equal_itself(items: dict, item: object) -> None:
+    schema = {"type": "array", "x-kubernetes-list-type": "set", "items": items}
+    assert Rule(schema, "self == self").value([item]) is False
+    assert Rule(schema, "size(self + self)").value([item]) == 2
+    assert Rule(schema, "self[0] in self && [self[0]] == self").value([item]) is True

@@ -160,3 +160,9 @@ async def test_negative_zero_is_stored_as_zero(api: Api, kind: str | None) -> No
         entry = api.registry.cache.get(f"/registry/{GROUP}/kilns/default/{name}")
         assert entry is not None
         assert b'"heat":0' in entry.value
+
+
+async def test_dry_run_table_has_no_resource_version(api: Api) -> None:
+    await api.create_crd()
+    table = (await api.request("create", body=kiln(), query="dryRun=All", form=("Table", "v1"))).body
+    assert (table["kind"], table["metadata"]) == ("Table", {})

@@ -63,9 +63,16 @@ class UnstructuredList(ListValue, Unstructured):
 
 
 class SetList(UnstructuredList):
-    """A CEL list with ``x-kubernetes-list-type: set``. ``==`` ignores order, and ``+`` gives the union."""
+    """A CEL list with ``x-kubernetes-list-type: set``. ``==`` ignores order, and ``+`` gives the union.
+
+    kube-apiserver looks up the other operand's CEL values among this list's unconverted JSON items. Items that
+    conversion changes, such as ``date-time`` strings, are never found, so such a set does not even equal itself.
+    """
 
     __slots__ = ()
+
+    def _keys(self) -> set[tuple[type, Value]]:
+        return {_set_key(self.adapt(raw) if isinstance(raw, dict | list) else raw) for raw in self.raw}
 
     def equals(self, other: Value) -> bool:
         """Return whether the other list has the same length and only elements of this list."""
@@ -73,13 +80,13 @@ class SetList(UnstructuredList):
             raise no_such_overload()
         if len(self.raw) != len(other):
             return False
-        present = {_set_key(value) for value in self}
+        present = self._keys()
         return all(_set_key(value) in present for value in other)
 
     def plus(self, other: Value) -> Value:
         """Return the union: this list, followed by the elements of ``other`` that are not in this list."""
         result = list(self)
-        seen = {_set_key(value) for value in result}
+        seen = self._keys()
         for value in other:
             if (key := _set_key(value)) not in seen:
                 seen.add(key)
@@ -88,7 +95,9 @@ class SetList(UnstructuredList):
 
 
 def _set_key(value: Value) -> tuple[type, Value]:
-    """Return a hashable key for an item of a set. As in kube-apiserver, a JSON object or array raises `Panic`."""
+    """Return a hashable key for an item of a set. As in kube-apiserver, bytes, objects and arrays raise `Panic`."""
+    if isinstance(value, bytes):
+        raise Panic("runtime error: hash of unhashable type []uint8")
     if isinstance(value, Unstructured) and isinstance(value.raw, dict | list):
         raise Panic(f"runtime error: hash of unhashable type {fmt.type_of(value.raw)}")
     return _hash_key(value)

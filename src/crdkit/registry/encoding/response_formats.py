@@ -184,10 +184,11 @@ def object_table(endpoint: Endpoint, version: str, obj: JsonObject, policy: str)
 
     ``version`` is the Table's own API version, such as ``v1``. ``policy`` is the request's includeObject parameter.
     """
+    resource_version = obj["metadata"].get("resourceVersion")
     return {
         "kind": "Table",
         "apiVersion": f"{_META}/{version}",
-        "metadata": {"resourceVersion": obj["metadata"].get("resourceVersion", "")},
+        "metadata": {"resourceVersion": resource_version} if resource_version else {},
         "columnDefinitions": endpoint.table.definitions(),
         "rows": [_row(endpoint, version, obj, policy)],
     }
