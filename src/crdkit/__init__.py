@@ -9,7 +9,7 @@ import importlib
 from typing import TYPE_CHECKING, Any, Final
 
 if TYPE_CHECKING:
-    from crdkit.conversion.converter import ConversionFailed
+    from crdkit.meta.errors import ConversionFailed
     from crdkit.meta.version import KubeVersion
     from crdkit.offline.dry_run.crd import CRD, InvalidCRD, NeedsWebhook, load
     from crdkit.offline.dry_run.result import ValidationError, ValidationResult
@@ -26,7 +26,7 @@ __all__ = [
 ]
 
 _MODULES: Final = {
-    "ConversionFailed": "crdkit.conversion.converter",
+    "ConversionFailed": "crdkit.meta.errors",
     "CRD": "crdkit.offline.dry_run.crd",
     "InvalidCRD": "crdkit.offline.dry_run.crd",
     "KubeVersion": "crdkit.meta.version",

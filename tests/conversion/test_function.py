@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.conversion.converter import ConversionFailed
 from crdkit.conversion.function import FunctionConverter
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.version import V1_36
 from tests.conversion.doubles import V1, ferry, hostport
 

@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 
 from crdkit.conversion import review as review_module
-from crdkit.conversion.converter import ConversionFailed
 from crdkit.conversion.factory import ConverterFactory
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.offload import SMALL_JSON
 from crdkit.meta.version import V1_36
 from tests.conversion.doubles import V1, V1BETA1, FakeWebhook, conversion, converter, ferry

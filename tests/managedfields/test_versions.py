@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from crdkit.managedfields.versions import ConversionFailed
+from crdkit.meta.errors import ConversionFailed
 from tests.managedfields.scenarios import INTEGER, SIZES, STRING, Conflict, Scenario, obj, rejection
 
 TWO = {"v1": SIZES, "v2": SIZES}

@@ -9,12 +9,11 @@ from crdkit.scheme.kinds import (
     CONFIG_MAP,
     CUSTOM_RESOURCE_DEFINITION,
     EVENT,
-    EVENTS_V1_EVENT,
     LEASE,
     NAMESPACE,
-    TOKEN_REVIEW,
     BuiltinKind,
     all_kinds,
+    find_kind,
 )
 
 
@@ -24,10 +23,10 @@ from crdkit.scheme.kinds import (
         (NAMESPACE, "Q3oi5N2YM8M="),
         (CONFIG_MAP, "qFsyl6wFWjQ="),
         (EVENT, "r2yiGXH7wu8="),
-        (EVENTS_V1_EVENT, "r2yiGXH7wu8="),
+        (find_kind("events.k8s.io/v1", "Event"), "r2yiGXH7wu8="),
         (LEASE, "gqkMMb/YqFM="),
         (CUSTOM_RESOURCE_DEFINITION, "jfWCUB31mvA="),
-        (TOKEN_REVIEW, ""),
+        (find_kind("authentication.k8s.io/v1", "TokenReview"), ""),
     ],
 )
 def test_storage_version_hash(kind: BuiltinKind, expected: str) -> None:

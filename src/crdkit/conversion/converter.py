@@ -5,11 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Protocol
 
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.types import JsonObject
-
-
-class ConversionFailed(Exception):
-    """An object could not be converted to another version. The message matches kube-apiserver's."""
 
 
 class Converter(Protocol):

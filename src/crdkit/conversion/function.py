@@ -8,9 +8,9 @@ from __future__ import annotations
 import traceback
 from collections.abc import Callable, Sequence
 
-from crdkit.conversion.converter import ConversionFailed
 from crdkit.conversion.validation import validate_converted
 from crdkit.gocompat import json
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from crdkit.conversion.converter import ConversionFailed, webhook_error
+from crdkit.conversion.converter import webhook_error
 from crdkit.gocompat import fmt
-from crdkit.meta.errors import aggregate
+from crdkit.meta.errors import ConversionFailed, aggregate
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.validation import objectmeta

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from functools import cached_property, partial
 from typing import Final
 
-from crdkit.conversion.converter import ConversionFailed, webhook_error
+from crdkit.conversion.converter import webhook_error
 from crdkit.conversion.metrics import (
     CALL_FAILED,
     INVALID_OBJECT,
@@ -22,6 +22,7 @@ from crdkit.conversion.metrics import (
 )
 from crdkit.conversion.review import InvalidReview, ReviewResponse, encode_request
 from crdkit.conversion.validation import validate_converted
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.offload import run_in_thread_if
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.uids import new_uid

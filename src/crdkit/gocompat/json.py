@@ -60,7 +60,7 @@ def decode_strict(data: bytes) -> tuple[Any, list[str]]:
     try:
         value = _loads(data)
         encoded = orjson.dumps(value)
-        # Dropping a duplicate field loses a colon, unless an escaped colon makes up for it.
+        # If a duplicate field was dropped, the re-encoded JSON has fewer colons, unless the input has escaped ones.
         unique = data.startswith(encoded) or (
             encoded.count(b":") == data.count(b":") and not (ord("\\") in data and _ESCAPED_COLON.search(data))
         )

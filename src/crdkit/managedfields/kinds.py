@@ -12,7 +12,8 @@ from crdkit.managedfields.fieldpath import sets
 from crdkit.managedfields.fieldpath.sets import FieldSet
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
-from crdkit.managedfields.versions import ConversionFailed, Versions
+from crdkit.managedfields.versions import Versions
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion

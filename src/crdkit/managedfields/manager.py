@@ -21,7 +21,8 @@ from crdkit.managedfields.typed.list_items import InvalidListItem
 from crdkit.managedfields.typed.validate import ValidationErrors, find_errors, validate
 from crdkit.managedfields.updater import Updater
 from crdkit.managedfields.value import equals
-from crdkit.managedfields.versions import ConversionFailed, TypedObject, Versions
+from crdkit.managedfields.versions import TypedObject, Versions
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.status import bad_request, unknown
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion

@@ -37,7 +37,7 @@ class ScaleFieldManager(FieldManager):
     async def update(self, live: JsonObject, new: JsonObject, manager: str, now: str) -> None:
         if new.get("apiVersion"):
             await super().update(live, new, manager, now)
-        else:  # kube-apiserver cannot find the type of such a Scale
+        else:  # kube-apiserver cannot find the type of a Scale without an apiVersion
             new["metadata"].pop("managedFields", None)
 
     @override

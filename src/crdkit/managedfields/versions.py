@@ -10,12 +10,9 @@ from typing import Protocol
 
 from crdkit.managedfields.typed.schema import Type
 from crdkit.managedfields.typed.validate import ValidationErrors, validate
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-
-
-class ConversionFailed(Exception):
-    """An object could not be converted to another version. The message is returned to the client."""
 
 
 class Versions(Protocol):

@@ -1,6 +1,6 @@
-"""Validation errors for single fields, the equivalent of apimachinery's field.Error.
+"""Validation errors for single fields, the equivalent of apimachinery's field.Error, and `ConversionFailed`.
 
-An error is kept as data and formatted only when it is reported, because the wording depends on the release.
+A field error is kept as data and formatted only when it is reported, because the wording depends on the release.
 """
 
 from __future__ import annotations
@@ -153,3 +153,7 @@ def too_many(path: FieldPath | str, count: int, limit: int, kube: KubeVersion) -
     """Return an error for a list with more than ``limit`` items. A negative limit is left out of the message."""
     detail = f"must have at most {limit} {_plural(limit, 'item', kube)}" if limit >= 0 else "has too many items"
     return FieldError(ErrorKind.TOO_MANY, _format_path(path), count, detail)
+
+
+class ConversionFailed(Exception):
+    """An object could not be converted to another API version. The message matches kube-apiserver's."""

@@ -118,3 +118,9 @@ def invalid(resource: GroupResource, name: str, errors: Sequence[FieldError], ku
     causes = details["causes"] = [error.cause(kube) for error in errors]
     detail = join_messages(f"{cause['field']}: {cause['message']}" for cause in causes)
     return StatusError(failure(422, "Invalid", f"{resource} {fmt.quote(name)} is invalid: {detail}", details))
+
+
+def unsupported_media_type(accepted: Sequence[str]) -> StatusError:
+    """Return the 415 error for a request whose Content-Type is not one of the accepted media types."""
+    message = f"the body of the request was in an unknown format - accepted media types include: {', '.join(accepted)}"
+    return StatusError(failure(415, "UnsupportedMediaType", message))

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from crdkit.conversion.converter import ConversionFailed, Converter
+from crdkit.conversion.converter import Converter
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.conversion.function import ConversionFunction, FunctionConverter
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy

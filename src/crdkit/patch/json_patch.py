@@ -15,7 +15,8 @@ from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.scheme.decode_errors import TYPE_META, json_type_name
+from crdkit.scheme.decode_errors import json_type_name
+from crdkit.scheme.type_meta import not_an_object
 
 MAX_COPIED_BYTES: Final = 3 * 1024 * 1024
 """The limit on all copy operations of a patch together, each of which can double the document."""
@@ -58,8 +59,7 @@ def apply_patch(document: JsonObject, operations: list[JsonObject], kube: KubeVe
             raise PatchFailed(f"Unexpected kind: {name if isinstance(name, str) else 'unknown'}")
         getattr(patcher, name)(operation)
     if type(patcher.root) is not dict:
-        reason = f"json: cannot unmarshal array into Go value of type {TYPE_META}"
-        raise PatchFailed(f"couldn't get version/kind; json parse error: {reason}")
+        raise PatchFailed(not_an_object(patcher.root))
     return patcher.root
 
 

@@ -62,7 +62,7 @@ class WriteContext:
     committed: bool = False
     """Whether the new object has been stored. Stays false for dry runs and no-op updates."""
     applied: AppliedValues | None = None
-    """Set by server-side apply only."""
+    """The values of a server-side apply that normalization changed, or None for other verbs."""
     metadata_errors: Sequence[FieldError] = ()
     """The result of the metadata validation that all updates share."""
     has_generate_name: bool = False

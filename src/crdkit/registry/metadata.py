@@ -18,8 +18,6 @@ from crdkit.registry.request import Request
 from crdkit.registry.strategy import copy_field
 from crdkit.scheme.types import json_fields
 
-RESERVED_NAMES: Final = frozenset((".", ".."))
-"""Names that cannot be a URL path segment."""
 METADATA_PATH: Final = ROOT / "metadata"
 
 _BYTE_TO_SUFFIX: Final = (b"bcdfghjklmnpqrstvwxz2456789" * 10)[:256]

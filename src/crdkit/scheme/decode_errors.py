@@ -6,14 +6,7 @@ converter for the result of a strategic merge patch.
 
 from __future__ import annotations
 
-from typing import Final
-
 from crdkit.meta.types import Json
-
-TYPE_META: Final = (
-    'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }'
-)
-"""The anonymous Go struct that kube-apiserver first decodes a body into, to find its kind."""
 
 
 class DecodeError(ValueError):
@@ -71,3 +64,8 @@ def json_type_name(value: Json) -> str:
     if isinstance(value, int | float):
         return "number"
     return "array" if isinstance(value, list) else "object"
+
+
+def cannot_unmarshal(value: Json, target: str, go_type: str) -> str:
+    """Return Go's message for a JSON value of the wrong type. ``target`` is "value" or names a struct field."""
+    return f"json: cannot unmarshal {json_type_name(value)} into Go {target} of type {go_type}"

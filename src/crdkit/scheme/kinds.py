@@ -31,7 +31,7 @@ _UNPUBLISHED_CORE_KINDS: Final = ("PodStatusResult", "RangeAllocation", "Seriali
 
 
 class Subresource(NamedTuple):
-    """A subresource of a built-in kind, such as ``status`` or ``scale``.
+    """A subresource, such as ``status`` or ``scale``.
 
     ``kind`` and ``api_version`` are set only if they differ from those of the parent resource.
     """
@@ -40,6 +40,9 @@ class Subresource(NamedTuple):
     verbs: tuple[str, ...] = STATUS_VERBS
     kind: str = ""
     api_version: str = ""
+
+
+SCALE_SUBRESOURCE: Final = Subresource("scale", kind="Scale", api_version="autoscaling/v1")
 
 
 @record(kw_only=True)
@@ -152,13 +155,6 @@ EVENT: Final = find_kind("v1", "Event")
 NAMESPACE: Final = find_kind("v1", "Namespace")
 SECRET: Final = find_kind("v1", "Secret")
 SERVICE_ACCOUNT: Final = find_kind("v1", "ServiceAccount")
-EVENTS_V1_EVENT: Final = find_kind("events.k8s.io/v1", "Event")
-SELF_SUBJECT_REVIEW: Final = find_kind("authentication.k8s.io/v1", "SelfSubjectReview")
-TOKEN_REVIEW: Final = find_kind("authentication.k8s.io/v1", "TokenReview")
-LOCAL_SUBJECT_ACCESS_REVIEW: Final = find_kind("authorization.k8s.io/v1", "LocalSubjectAccessReview")
-SELF_SUBJECT_ACCESS_REVIEW: Final = find_kind("authorization.k8s.io/v1", "SelfSubjectAccessReview")
-SELF_SUBJECT_RULES_REVIEW: Final = find_kind("authorization.k8s.io/v1", "SelfSubjectRulesReview")
-SUBJECT_ACCESS_REVIEW: Final = find_kind("authorization.k8s.io/v1", "SubjectAccessReview")
 CLUSTER_ROLE_BINDING: Final = find_kind("rbac.authorization.k8s.io/v1", "ClusterRoleBinding")
 CLUSTER_ROLE: Final = find_kind("rbac.authorization.k8s.io/v1", "ClusterRole")
 ROLE_BINDING: Final = find_kind("rbac.authorization.k8s.io/v1", "RoleBinding")

@@ -10,12 +10,13 @@ from urllib.parse import urlencode
 from crdkit.gocompat import json
 from crdkit.meta.status import failure
 from crdkit.meta.types import JsonObject
+from crdkit.patch import three_way_merge
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.scheme.merge_keys import merge_keys
 from crdkit.scheme.types import type_name_for_kind
 from crdkit.server.endpoints.messages import JSON
 from crdkit.server.test_hooks.matching import RequestMatcher
-from crdkit.testing import kinds, manifests, three_way_merge, waiting
+from crdkit.testing import kinds, manifests, waiting
 from crdkit.testing.backend import Backend, Response
 from crdkit.testing.errors import Rejected, WaitTimeout
 from crdkit.testing.kinds import RESTMapping

@@ -10,9 +10,9 @@ from crdkit.gocompat.json import JsonError
 from crdkit.gocompat.yaml import YamlError
 from crdkit.meta.features import SCHEME_NAMES
 from crdkit.meta.offload import SMALL_JSON, SMALL_YAML
-from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.scheme.decode_errors import TYPE_META, json_type_name
+from crdkit.scheme.type_meta import NO_TYPE_META, read_type_meta
 
 REVIEW_VERSIONS: Final = ("v1", "v1beta1")
 _WHITESPACE: Final = b" \t\r\n"
@@ -53,28 +53,11 @@ def decode_document(data: bytes) -> Document:
             value = yaml.decode(data)[0]
             raw = json.encode(value, sort=True)
     except JsonError as error:
-        raise DocumentError(f"couldn't get version/kind; json parse error: {error}") from error
+        raise DocumentError(f"{NO_TYPE_META}{error}") from error
     except YamlError as error:
         raise DocumentError(str(error)) from error
-    if value is None:
-        value = {}
-    if type(value) is not dict:
-        raise DocumentError(_type_error(value, f"value of type {TYPE_META}"))
-    return Document(value, _string_field(value, "apiVersion"), _string_field(value, "kind"), raw)
-
-
-def _string_field(value: JsonObject, field: str) -> str:
-    member = value.get(field)
-    if member is None:
-        return ""
-    if not isinstance(member, str):
-        raise DocumentError(_type_error(member, f"struct field .{field} of type string"))
-    return member
-
-
-def _type_error(value: Json, go_target: str) -> str:
-    detail = f"cannot unmarshal {json_type_name(value)} into Go {go_target}"
-    return f"couldn't get version/kind; json parse error: json: {detail}"
+    kind, api_version = read_type_meta(value, DocumentError)
+    return Document(value or {}, api_version, kind, raw)
 
 
 def check_kind(
@@ -111,8 +94,6 @@ def check_kind(
 def _api_version(document: Document, expected: str) -> str:
     """Return a document's apiVersion, defaulting an omitted version to the expected one."""
     declared = document.api_version
-    if declared.count("/") > 1:
-        raise DocumentError(f"unexpected GroupVersion string: {declared}")
     group, slash, version = declared.rpartition("/")
     if version:
         return declared if group else version

@@ -48,7 +48,7 @@ def _status_message(body: bytes) -> str | None:
         document = decode_document(body)
     except DocumentError:
         return None
-    if document.kind != "Status" or document.api_version.count("/") > 1:
+    if document.kind != "Status":
         return None
     value: Json = document.value
     if value.get("status") != "Failure" or not isinstance(message := value.get("message", ""), str):

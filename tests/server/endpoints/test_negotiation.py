@@ -134,16 +134,6 @@ def test_unknown_content_type_returns_415(content_type: str) -> None:
     )
 
 
-def test_custom_resources_reject_strategic_merge_patch() -> None:
-    negotiation.check_patch_type("application/merge-patch+json; charset=utf-8")
-    with pytest.raises(StatusError) as error:
-        negotiation.check_patch_type("application/strategic-merge-patch+json")
-    assert str(error.value) == (
-        "the body of the request was in an unknown format - accepted media types include: "
-        "application/json-patch+json, application/merge-patch+json, application/apply-patch+yaml"
-    )
-
-
 @pytest.mark.parametrize(
     ("query", "accept", "agent", "expected"),
     [

@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.meta.types import Json
 from crdkit.meta.version import V1_33, V1_36
-from crdkit.scheme.kinds import NAMESPACE, TOKEN_REVIEW, find_kind
+from crdkit.scheme.kinds import NAMESPACE, find_kind
 from crdkit.server.openapi.routes import Route, build_routes, camel_case
 from tests.server.kites import kite, version
 
@@ -41,7 +41,9 @@ def test_cluster_scoped_resource_has_no_namespace_paths() -> None:
 
 
 def test_builtin_methods_follow_the_verbs() -> None:
-    assert methods(builtin_routes(TOKEN_REVIEW)) == {"/apis/authentication.k8s.io/v1/tokenreviews": ["post"]}
+    assert methods(builtin_routes(find_kind("authentication.k8s.io/v1", "TokenReview"))) == {
+        "/apis/authentication.k8s.io/v1/tokenreviews": ["post"]
+    }
     assert methods(builtin_routes(NAMESPACE))["/api/v1/namespaces/{name}/finalize"] == ["put"]
 
 

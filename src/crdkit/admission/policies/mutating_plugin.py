@@ -14,9 +14,9 @@ from crdkit.admission.policies.mutating_policy import MutatingPolicy, MutationFa
 from crdkit.admission.policies.policy import Binding, denial_error
 from crdkit.admission.reinvocation import Reinvocation
 from crdkit.admission.versioned import VersionedObjects
-from crdkit.conversion.converter import ConversionFailed
 from crdkit.gocompat.fmt import quote
 from crdkit.managedfields.typed.schema import Type
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.offload import run_in_thread
 from crdkit.meta.status import StatusError, failure, internal_error
 from crdkit.meta.time_slice import time_sliced

@@ -13,8 +13,8 @@ from crdkit.admission.params import ConfigurationError, ParamResource, collect_p
 from crdkit.admission.policies.policy import Binding, denial_error
 from crdkit.admission.policies.validating_policy import ValidatingPolicy, ValidationResult
 from crdkit.admission.versioned import VersionedObjects
-from crdkit.conversion.converter import ConversionFailed
 from crdkit.gocompat import json
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.status import StatusError
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject

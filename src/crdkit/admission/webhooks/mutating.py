@@ -13,10 +13,10 @@ from crdkit.admission.reinvocation import Reinvocation
 from crdkit.admission.versioned import WorkingCopy
 from crdkit.admission.webhooks.review import JSON_PATCH, AdmissionResponse
 from crdkit.admission.webhooks.webhook import Webhook, WebhookError
-from crdkit.conversion.converter import ConversionFailed
 from crdkit.gocompat import json
 from crdkit.gocompat.fmt import quote
 from crdkit.gocompat.json import JsonError
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import is_large, run_in_thread_if
 from crdkit.meta.status import internal_error, unknown

@@ -13,7 +13,7 @@ from crdkit.admission.context import PluginContext
 from crdkit.admission.matching import match_webhook
 from crdkit.admission.versioned import Objects, VersionedObjects
 from crdkit.admission.webhooks.webhook import Webhook, WebhookError
-from crdkit.conversion.converter import ConversionFailed
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.status import StatusError, internal_error
 from crdkit.meta.time_slice import time_sliced
 from crdkit.webhooks.caller import Caller

@@ -27,23 +27,21 @@ _FORMATS: Final = {"byte": adapt_bytes, "date": adapt_date, "date-time": adapt_d
 _STRING: Final[JsonObject] = {"type": "string"}
 
 
+def declares_resource_fields(properties: JsonObject) -> bool:
+    """Return whether a schema's properties already declare all the fields that `with_resource_fields` would add."""
+    metadata = properties.get("metadata") or {}
+    names = metadata.get("properties") or {}
+    fields = (properties.get("kind"), properties.get("apiVersion"), names.get("name"), names.get("generateName"))
+    return metadata.get("type") == "object" and all(field and field.get("type") == "string" for field in fields)
+
+
 def with_resource_fields(schema: JsonObject) -> JsonObject:
     """Return a resource's schema with the fields added that CEL can always read.
 
     These are ``apiVersion``, ``kind``, ``metadata.name`` and ``metadata.generateName``.
     """
     properties = schema.get("properties") or {}
-    metadata = (properties.get("metadata") or {}).get("properties") or {}
-    required = [
-        properties.get("kind"),
-        properties.get("apiVersion"),
-        metadata.get("name"),
-        metadata.get("generateName"),
-    ]
-    if (
-        all(part and part.get("type") == "string" for part in required)
-        and properties["metadata"].get("type") == "object"
-    ):
+    if declares_resource_fields(properties):
         return schema
     minimal_metadata = {"type": "object", "properties": {"name": _STRING, "generateName": _STRING}}
     return {

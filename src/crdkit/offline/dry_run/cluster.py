@@ -22,6 +22,7 @@ from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.result import ValidationResult, status_errors
 from crdkit.offline.manifests.identity import object_key, string_at
+from crdkit.patch import three_way_merge
 from crdkit.registry import metadata
 from crdkit.registry.cluster_options import ClusterOptions
 from crdkit.registry.encoding.codec import ObjectDecodeError
@@ -153,12 +154,13 @@ class Cluster:
         """Return the request body that updates the stored object ``entry`` to match a manifest.
 
         As with ``kubectl apply``, a built-in object keeps the fields that the server set, such as a cluster IP.
+        Unlike with kubectl, lists are replaced whole.
         """
         if resource.info.typed:
             applied = self._last_applied.get(entry.key, {})
             with suppress(ObjectDecodeError):  # Where possible, let old defaults count as applied, to recompute them.
-                applied = applied and _decoded(resource, applied)
-            manifest = _three_way_merge(await resource.main.read(entry), applied, manifest)
+                applied = applied and _without_empty_metadata(_decoded(resource, applied))
+            manifest = three_way_merge.merge(await resource.main.read(entry), applied, manifest, keys={})
         return manifest | {"metadata": manifest["metadata"] | {"resourceVersion": str(entry.revision)}}
 
     async def _ensure_namespace(self, name: str) -> None:
@@ -196,16 +198,10 @@ def _unknown_fields(request: Request) -> list[str]:
     return [warning[len(_UNKNOWN_FIELD) : -1] for warning in request.warnings if warning.startswith(_UNKNOWN_FIELD)]
 
 
-def _three_way_merge(live: JsonObject, applied: JsonObject, new: JsonObject) -> JsonObject:
-    """Merge a manifest into the live object as ``kubectl apply`` does, except that lists are replaced whole.
-
-    ``applied`` is the previous manifest. Fields that it set and ``new`` omits are removed; other live fields are
-    kept.
-    """
-    merged = {name: value for name, value in live.items() if name not in applied} | new
-    for name, value in live.items():
-        before = applied.get(name) or {}
-        after = new.get(name, {} if name == "metadata" else None)  # Templates get generated labels.
-        if isinstance(value, dict) and isinstance(before, dict) and isinstance(after, dict):
-            merged[name] = _three_way_merge(value, before, after)
-    return merged
+def _without_empty_metadata(obj: JsonObject) -> JsonObject:
+    """Remove the empty metadata that decoding adds to templates, so that a merge keeps their generated labels."""
+    return {
+        name: _without_empty_metadata(value) if isinstance(value, dict) else value
+        for name, value in obj.items()
+        if name != "metadata" or not isinstance(value, dict) or any(value.values())
+    }

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from crdkit.conversion.converter import ConversionFailed, Converter
+from crdkit.conversion.converter import Converter
 from crdkit.crd.model import CRD, CRDVersion
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.types import JsonObject
 from crdkit.registry.metadata import metadata_of
 

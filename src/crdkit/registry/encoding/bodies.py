@@ -12,13 +12,13 @@ from crdkit.meta.status import StatusError, bad_request
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.request import Request
-from crdkit.scheme.decode_errors import TYPE_META, json_type_name
+from crdkit.scheme.decode_errors import cannot_unmarshal
 from crdkit.scheme.protobuf import envelope
+from crdkit.scheme.type_meta import NO_TYPE_META, read_type_meta
 
 PROTOBUF: Final = "application/vnd.kubernetes.protobuf"
 YAML_ERRORS_HEADER: Final = "yaml: unmarshal errors:\n"
 """Starts the single strict decoding error that lists all duplicate keys of a YAML document."""
-_NO_TYPE_META: Final = "couldn't get version/kind; json parse error: "
 _SUMMARY_BYTES: Final = 30
 
 
@@ -68,25 +68,10 @@ def parse_object(
         value, duplicates = parse_value(request, strict=strict)
     except BodyError as error:
         if isinstance(error.__cause__, NumberError):
-            raise _TypedBodyError(str(error), *type_meta(error.__cause__.value)) from error
-        raise BodyError(str(error) if is_yaml(request) else f"{_NO_TYPE_META}{error}") from error
-    kind, api_version = type_meta(value)
+            raise _TypedBodyError(str(error), *read_type_meta(error.__cause__.value, BodyError)) from error
+        raise BodyError(str(error) if is_yaml(request) else f"{NO_TYPE_META}{error}") from error
+    kind, api_version = read_type_meta(value, BodyError)
     return Body(value or {}, duplicates, kind or default_type[0], api_version or default_type[1])
-
-
-def type_meta(value: Json) -> tuple[str, str]:
-    """Return an object's kind and apiVersion, each empty if absent. Raises `BodyError` if they are malformed."""
-    if value is None:
-        return "", ""
-    if type(value) is not dict:
-        raise BodyError(_NO_TYPE_META + cannot_unmarshal(value, "value", TYPE_META))
-    for field in ("apiVersion", "kind"):
-        if (member := value.get(field)) is not None and not isinstance(member, str):
-            raise BodyError(_NO_TYPE_META + cannot_unmarshal(member, f"struct field .{field}", "string"))
-    api_version = value.get("apiVersion") or ""
-    if api_version.count("/") > 1:
-        raise BodyError(f"unexpected GroupVersion string: {api_version}")
-    return value.get("kind") or "", "" if api_version == "/" else api_version
 
 
 def is_yaml(request: Request) -> bool:
@@ -158,11 +143,6 @@ def not_registered(kind: str, api_version: str, scheme: str) -> str:
     ``scheme`` is the name of the Go ``runtime.Scheme`` that the message quotes, which is a source file and line.
     """
     return f'no kind "{kind}" is registered for version "{api_version}" in scheme "{scheme}"'
-
-
-def cannot_unmarshal(value: Json, target: str, go_type: str) -> str:
-    """Return Go's message for a JSON value of the wrong type. ``target`` is "value" or names a struct field."""
-    return f"json: cannot unmarshal {json_type_name(value)} into Go {target} of type {go_type}"
 
 
 def not_a_map(value: Json) -> str:

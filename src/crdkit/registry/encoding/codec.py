@@ -18,6 +18,7 @@ from crdkit.registry.encoding.applied_values import NO_APPLIED_VALUES, AppliedVa
 from crdkit.registry.options import IGNORE, STRICT, WriteOptions
 from crdkit.registry.request import Request
 from crdkit.scheme.decode_errors import DecodeError, converter_message
+from crdkit.scheme.type_meta import read_type_meta
 
 
 class ObjectDecodeError(Exception):
@@ -102,7 +103,7 @@ class Codec(ABC):
 
     def prune_mutated(self, obj: JsonObject) -> None:
         """Remove the unknown fields that admission added, once validating admission has seen them."""
-        del obj  # Typed objects lose them in `default_mutated` already.
+        del obj  # For built-in kinds, `default_mutated` has already removed them.
 
     def report_strict_errors(
         self, strict_errors: Sequence[str], body: bodies.Body, request: Request, options: WriteOptions
@@ -134,7 +135,4 @@ def apply_field_validation(strict_errors: Sequence[str], request: Request, optio
 
 def type_of(obj: JsonObject) -> tuple[str, str]:
     """Return the kind and apiVersion of a parsed object, each empty if absent. Raises `ObjectDecodeError`."""
-    try:
-        return bodies.type_meta(obj)
-    except bodies.BodyError as error:
-        raise ObjectDecodeError(str(error)) from error
+    return read_type_meta(obj, ObjectDecodeError)

@@ -29,7 +29,7 @@ async def decode_new_object(ctx: WriteContext, endpoint: Endpoint) -> JsonObject
     """
     obj = await ctx.run(endpoint.codec.decode, ctx.request, ctx.options)
     meta = metadata.metadata_of(obj)
-    if not endpoint.subresource:  # In the body of an action, the UID is a precondition.
+    if not endpoint.subresource:  # In a POST to a subresource such as /binding, the UID is a precondition.
         metadata.wipe_system_fields(meta)
     metadata.ensure_namespace(meta, ctx.info, ctx.request.namespace)
     metadata.dedupe_owner_references(meta, ctx.request.warnings)

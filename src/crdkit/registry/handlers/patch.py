@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from crdkit.meta import errors
-from crdkit.meta.status import GroupResource, StatusError, failure, invalid, not_found
+from crdkit.meta.status import GroupResource, StatusError, invalid, not_found
 from crdkit.meta.types import JsonObject
 from crdkit.registry import field_management, metadata
 from crdkit.registry.context import WriteContext
 from crdkit.registry.encoding.codec import ObjectDecodeError, apply_field_validation
-from crdkit.registry.encoding.patch_types import APPLY_PATCH
+from crdkit.registry.encoding.patch_types import APPLY_PATCH, check_patch_type
 from crdkit.registry.handlers.apply import build_applied
 from crdkit.registry.handlers.create import check_create_on_update
 from crdkit.registry.handlers.patchers import PATCHERS, Patcher
@@ -20,11 +20,7 @@ from crdkit.registry.store import Store
 
 async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
     """Patch an object or subresource. Raises `StatusError`."""
-    patch_type = request.content_type.partition(";")[0]
-    if patch_type not in endpoint.resource.patch_types:
-        accepted = ", ".join(endpoint.resource.patch_types)
-        message = f"the body of the request was in an unknown format - accepted media types include: {accepted}"
-        raise StatusError(failure(415, "UnsupportedMediaType", message))
+    patch_type = check_patch_type(request.content_type, endpoint.resource.patch_types)
     options = write_options(request, store.kube, apply=patch_type == APPLY_PATCH)
     metadata.check_path_segment(request.name)
 

@@ -21,6 +21,7 @@ from crdkit.registry.encoding import bodies
 from crdkit.registry.encoding.codec import Codec
 from crdkit.registry.encoding.patch_types import JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from crdkit.registry.options import IGNORE
+from crdkit.scheme.decode_errors import cannot_unmarshal
 from crdkit.scheme.merge_keys import merge_keys
 
 _MAX_OPERATIONS: Final = 10_000
@@ -147,15 +148,15 @@ def _may_use_managed_fields(operation: JsonObject) -> bool:
 
 def _operation_type_errors(patch: Json) -> Iterator[str]:
     if not isinstance(patch, list | None):
-        yield bodies.cannot_unmarshal(patch, "value", "[]handlers.jsonPatchOp")
+        yield cannot_unmarshal(patch, "value", "[]handlers.jsonPatchOp")
         return
     for operation in patch or ():
         if isinstance(operation, dict):
             for name in _STRING_MEMBERS:
                 if not isinstance(operation.get(name), str | None):
-                    yield bodies.cannot_unmarshal(operation[name], f"struct field jsonPatchOp.{name}", "string")
+                    yield cannot_unmarshal(operation[name], f"struct field jsonPatchOp.{name}", "string")
         elif operation is not None:
-            yield bodies.cannot_unmarshal(operation, "value", "handlers.jsonPatchOp")
+            yield cannot_unmarshal(operation, "value", "handlers.jsonPatchOp")
 
 
 def _unknown_members(operations: list[JsonObject]) -> Iterator[str]:

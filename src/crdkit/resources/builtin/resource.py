@@ -11,7 +11,8 @@ from typing_extensions import override
 from crdkit.gocompat import json
 from crdkit.managedfields import type_converter
 from crdkit.managedfields.typed.schema import Type
-from crdkit.managedfields.versions import ConversionFailed, Versions
+from crdkit.managedfields.versions import Versions
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from typing_extensions import override
 
-from crdkit.conversion.converter import ConversionFailed, Converter
+from crdkit.conversion.converter import Converter
 from crdkit.conversion.none import NoneConverter
 from crdkit.crd.model import CRDVersion
 from crdkit.gocompat import fmt, json
-from crdkit.managedfields import versions
 from crdkit.managedfields.kinds import CRDVersions
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.offload import is_large, run_in_thread_if
 from crdkit.meta.status import unknown
 from crdkit.meta.time_slice import time_sliced
@@ -165,10 +165,7 @@ class CustomResource(Resource):
         return converted
 
     async def _convert_for_managed_fields(self, obj: JsonObject, api_version: str) -> JsonObject:
-        try:
-            (converted,) = await self._converter.convert([obj], api_version)
-        except ConversionFailed as error:
-            raise versions.ConversionFailed(str(error)) from error
+        (converted,) = await self._converter.convert([obj], api_version)
         return converted
 
     async def _serialize_batch(self, entries: Sequence[Entry]) -> list[Encoded]:

@@ -10,13 +10,13 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.conversion.converter import ConversionFailed
 from crdkit.crd.model import CRD, Scale
 from crdkit.gocompat import json
 from crdkit.managedfields import type_converter
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.scale import ScaleFieldManager
 from crdkit.managedfields.typed.schema import Type
+from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.features import SCHEME_NAMES
 from crdkit.meta.status import bad_request, internal_error, unknown
 from crdkit.meta.types import Json, JsonObject

@@ -8,10 +8,11 @@ from __future__ import annotations
 import dataclasses
 from typing import Final
 
+from crdkit.cel.openapi.adapters import declares_resource_fields
 from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.schema.structural import Structural
+from crdkit.schema.structural import RESOURCE_FIELDS, Structural
 
 NO_CEL_TYPE: Final = "failed to convert to declType for CEL validation rules"
 
@@ -52,11 +53,11 @@ def as_resource(node: Structural, kube: KubeVersion, *, is_root: bool = False) -
     if not is_root and not node.embedded_resource:
         return node
     properties = node.properties
+    declared = {name: to_cel_schema(properties[name]) for name in RESOURCE_FIELDS if name in properties}
+    if declares_resource_fields(declared):
+        return node
     metadata = properties.get("metadata")
     names = metadata.properties if metadata is not None and metadata.type == "object" else {}
-    implicit = (properties.get("kind"), properties.get("apiVersion"), names.get("name"), names.get("generateName"))
-    if all(field is not None and field.type == "string" for field in implicit):
-        return node
     metadata = Structural(
         type="object",
         properties={name: _name_schema(name, names.get(name, _STRING), kube) for name in _MAX_NAME_LENGTHS},

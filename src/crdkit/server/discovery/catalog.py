@@ -11,10 +11,9 @@ from typing import Final, NamedTuple, Protocol
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.crd.versions import sort_by_priority
 from crdkit.registry.info import ALL_VERBS
-from crdkit.scheme.kinds import BuiltinKind, Subresource, storage_version_hash
+from crdkit.scheme.kinds import SCALE_SUBRESOURCE, BuiltinKind, Subresource, storage_version_hash
 
 _TERMINATING_VERBS: Final = ("delete", "deletecollection", "get", "list", "watch")
-_SCALE: Final = Subresource("scale", kind="Scale", api_version="autoscaling/v1")
 
 
 class CRDLister(Protocol):
@@ -86,7 +85,7 @@ def _builtin_resource(kind: BuiltinKind) -> APIResource:
 
 def _custom_resource(version: CRDVersion) -> APIResource:
     crd, storage = version.crd, version.crd.storage_version
-    subresources = {Subresource("status"): version.has_status, _SCALE: version.scale is not None}
+    subresources = {Subresource("status"): version.has_status, SCALE_SUBRESOURCE: version.scale is not None}
     return APIResource(
         crd.names.plural,
         crd.names.singular,

@@ -9,8 +9,7 @@ from functools import lru_cache
 from typing import Final, NamedTuple
 
 from crdkit.gocompat.lru import cache_short_strings
-from crdkit.meta.status import StatusError, failure
-from crdkit.registry.encoding.patch_types import CUSTOM_PATCH_TYPES
+from crdkit.meta.status import StatusError, failure, unsupported_media_type
 from crdkit.registry.request import OBJECT_FORMAT, Query, ResponseFormat
 from crdkit.server.endpoints.messages import JSON, PROTOBUF, YAML
 
@@ -194,19 +193,8 @@ def check_body_type(content_type: str) -> str:
     """Return the media type of an object in a request body, by default JSON. Raises `StatusError` (415)."""
     media_type = _parse_media_type(content_type[:MAX_HEADER_LENGTH] or JSON)
     if media_type not in OBJECT_TYPES:
-        raise _unsupported_media_type(OBJECT_TYPES)
+        raise unsupported_media_type(OBJECT_TYPES)
     return media_type
-
-
-def check_patch_type(content_type: str, types: Sequence[str] = CUSTOM_PATCH_TYPES) -> None:
-    """Raise `StatusError` (415) unless Content-Type is one of the given patch types."""
-    if content_type.partition(";")[0] not in types:
-        raise _unsupported_media_type(types)
-
-
-def _unsupported_media_type(types: Sequence[str]) -> StatusError:
-    message = f"the body of the request was in an unknown format - accepted media types include: {', '.join(types)}"
-    return StatusError(failure(415, "UnsupportedMediaType", message))
 
 
 @cache_short_strings

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Final
 
 from crdkit.meta.status import PlainTextError, StatusError, bad_request, failure, not_found
-from crdkit.registry.encoding.patch_types import BUILTIN_PATCH_TYPES
+from crdkit.registry.encoding.patch_types import BUILTIN_PATCH_TYPES, check_patch_type
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import STREAMING_SUBRESOURCES, BuiltinKind
 from crdkit.server.endpoints import negotiation
@@ -86,7 +86,7 @@ class Router:
         produced = negotiation.BUILTIN_LIST_TYPES if info.verb in _LIST_VERBS else negotiation.OBJECT_TYPES
         negotiation.check_route_produces(request.headers.get(b"accept"), produced)
         if info.verb == "patch":
-            negotiation.check_patch_type(content_type, BUILTIN_PATCH_TYPES)
+            check_patch_type(content_type, BUILTIN_PATCH_TYPES)
 
     def _route_custom(self, request: HttpRequest) -> None:
         info = request.info
@@ -103,7 +103,7 @@ class Router:
             message = f'{info.verb} is not supported on resources of kind "{resource.info.group_resource}"'
             raise StatusError(failure(405, "MethodNotAllowed", message, {"group": info.group, "kind": info.resource}))
         if info.verb == "patch":
-            negotiation.check_patch_type(request.headers.get(b"content-type"))
+            check_patch_type(request.headers.get(b"content-type"), resource.patch_types)
         if info.verb in _OBJECT_VERBS and not info.name:
             raise bad_request("name must be provided")
 

@@ -10,7 +10,7 @@ from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding.patch_types import BUILTIN_PATCH_TYPES, CUSTOM_PATCH_TYPES
-from crdkit.scheme.kinds import ALL_VERBS, STREAMING_SUBRESOURCES, BuiltinKind, Subresource
+from crdkit.scheme.kinds import ALL_VERBS, SCALE_SUBRESOURCE, STREAMING_SUBRESOURCES, BuiltinKind, Subresource
 from crdkit.scheme.openapi import META, group_version_kind
 from crdkit.scheme.types import to_openapi_name, type_name_for_kind
 from crdkit.server.endpoints.negotiation import BUILTIN_LIST_TYPES, OBJECT_TYPES
@@ -18,7 +18,6 @@ from crdkit.server.openapi.crd_schemas import schema_name
 from crdkit.server.openapi.parameters import Parameter, parameters_for
 
 _MEDIA_TYPES: Final = ("application/json", "application/yaml")
-_SCALE: Final = Subresource("scale", kind="Scale", api_version="autoscaling/v1")
 
 
 class Action(NamedTuple):
@@ -212,7 +211,7 @@ def _builtin_resource(kind: BuiltinKind) -> _Resource:
 
 def _custom_resource(version: CRDVersion) -> _Resource:
     names = version.crd.spec_names  # kube-apiserver publishes the requested names, not the accepted ones
-    enabled = {_SCALE: version.scale is not None, Subresource("status"): version.has_status}
+    enabled = {SCALE_SUBRESOURCE: version.scale is not None, Subresource("status"): version.has_status}
     return _Resource(
         api_version=version.api_version,
         kind=names.kind,
