@@ -36,7 +36,10 @@ class _Instances(Generic[T]):
         self._built: dict[str, tuple[JsonObject, T]] = {}
 
     def refresh(self, configurations: Configurations, kube: KubeVersion) -> list[T]:
-        """Return what has been built from each stored object, in name order, rebuilding it if the object changed."""
+        """Return the current policies, bindings or webhook lists of this cache's kind, sorted by object name.
+
+        Only those whose stored object is new or has changed since the last call are built again.
+        """
         previous, self._built = self._built, {}
         for name, obj in sorted(configurations.objects(self._kind).items()):
             cached = previous.get(name)
@@ -60,7 +63,10 @@ class _Phase(Generic[P]):
         self.webhooks: Sequence[Webhook] = ()
 
     def refresh(self, configurations: Configurations, kube: KubeVersion) -> None:
-        """Rebuild the active policies and webhooks if their objects changed. Policies without a binding are omitted."""
+        """Reload this phase's policies and webhooks if the stored admission configuration has changed.
+
+        A policy without a binding has no effect, so it is left out.
+        """
         if self._generation == configurations.generation:
             return
         bindings: dict[str, list[Binding]] = {}

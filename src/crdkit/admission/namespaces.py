@@ -56,7 +56,7 @@ class Namespaces:
         return labels
 
     def namespace_object(self, attributes: Attributes) -> JsonObject | None:
-        """Return the request's Namespace as CEL sees it in ``namespaceObject``, or None if it is cluster-scoped.
+        """Return the request's Namespace for CEL's ``namespaceObject``, or None for a cluster-scoped request.
 
         Raises `StatusError` (404) if the namespace does not exist.
         """

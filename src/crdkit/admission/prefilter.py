@@ -1,7 +1,7 @@
-"""A quick check for writes that no admission webhook or policy can match, so that they need no admission request.
+"""Speeds up writes by skipping admission webhooks and policies when clearly none of them applies.
 
-It may report a match where there is none, because it ignores versions, scopes, names, exclusions and conditions.
-`crdkit.admission.matching` makes the exact decision.
+The check ignores API versions, scopes, object names, exclusions and match conditions, so it can only rule a match
+out. For the remaining writes, `crdkit.admission.matching` makes the exact decision.
 """
 
 from __future__ import annotations
@@ -28,7 +28,10 @@ _MATCH_ALL: Final = {"apiGroups": ["*"], "operations": ["*"], "resources": ["*/*
 
 
 class Candidate(NamedTuple):
-    """The non-empty label selectors of a webhook, or of a policy and one of its bindings. All of them must match."""
+    """A webhook or bound policy that may apply to a write, represented only by its label selectors.
+
+    It applies only if all selectors match. There can be two of each sort: the policy's and the binding's.
+    """
 
     namespace_selectors: Sequence[JsonObject] = ()
     object_selectors: Sequence[JsonObject] = ()
@@ -94,9 +97,9 @@ class Prefilter:
 def any_selects(
     candidates: Iterable[Candidate], namespaces: Namespaces, namespace: str, *objects: JsonObject | None
 ) -> bool:
-    """Return whether the selectors of any candidate could match a write, given its new and old object.
+    """Return whether a write could match the namespace and object selectors of at least one webhook or policy.
 
-    Namespace selectors are not evaluated if ``namespace`` is empty.
+    ``objects`` are the write's new and old object. Namespace selectors are ignored if ``namespace`` is empty.
     """
     try:
         labels = namespaces.stored_labels(namespace) if namespace else None

@@ -33,8 +33,8 @@ class VersionedObjects:
 class WorkingCopy:
     """Holds a request's new and old object while mutating webhooks take turns patching the new one.
 
-    They stay in the API version of the last webhook called, to avoid needless conversions. `write_back` hands the
-    result to the request.
+    Both objects stay in the API version of the last webhook called, to avoid needless conversions. Call `write_back`
+    at the end to replace the request's object with the patched one.
     """
 
     def __init__(self, attributes: Attributes) -> None:

@@ -157,8 +157,8 @@ def _authorize_constrained(
 def _prohibited_values(target: User, resource: str) -> Iterator[tuple[str, str]]:
     """Find the groups or extras of ``target`` that constrained impersonation never allows, such as system:masters.
 
-    ``resource`` selects what to check: ``groups`` or ``userextras``. Yields the object name (the group, or "" for an
-    extra) and the reason to put in the Forbidden error.
+    ``resource`` selects what to check: ``groups`` or ``userextras``. Yields ``(name, reason)`` pairs for the
+    Forbidden error. The name is the group's, or "" for an extra.
     """
     if resource == "groups":
         for group in ("", MASTERS):

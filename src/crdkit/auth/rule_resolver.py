@@ -49,9 +49,10 @@ class Grant(NamedTuple):
 
 
 class RuleResolver:
-    """Finds the RBAC rules that apply to a user, from an index of roles and bindings that follows storage.
+    """Finds the RBAC rules that apply to a user.
 
-    ``cache`` must already be started. Lookups never modify the index, so worker threads may make them too.
+    It keeps an index of roles and bindings up to date by watching ``cache``, which must already be started. Lookups
+    only read the index, so they are safe in worker threads.
     """
 
     def __init__(self, cache: Cache) -> None:

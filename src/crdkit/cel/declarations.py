@@ -6,7 +6,8 @@
 ...     return string.lower()
 
 An implementation is only called with arguments of the declared types, although only the first element of a list is
-checked. It raises `EvaluationError` to fail, and uses `crdkit.cel.limits` if its cost does not bound its work.
+checked. It raises `EvaluationError` to fail. If a call with a low CEL cost can still take a lot of time or memory, the
+implementation must guard against that with `crdkit.cel.limits`.
 """
 
 from __future__ import annotations

@@ -37,8 +37,9 @@ class Program:
     def evaluate(self, activation: Mapping[str, Value], limit: int = PER_CALL_LIMIT) -> tuple[Value, int]:
         """Evaluate the CEL expression and return its value and cost. ``activation`` maps variable names to values.
 
-        Raises `EvaluationError`, `Panic`, or `CostLimitExceeded` if the cost passes ``limit``. A ``limit`` below the
-        default also tightens the CPU time and memory limits, for a first attempt on the event loop.
+        Raises `EvaluationError` or `Panic` if evaluation fails, and `CostLimitExceeded` if the cost exceeds
+        ``limit``. Callers that must not block the event loop pass a ``limit`` below the default, which also lowers
+        the CPU time and memory allowed.
         """
         if self._cost_until_codegen <= 0 and (generate := self._generate) is not None:
             self._generated, self._generate = generate(), None

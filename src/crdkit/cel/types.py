@@ -110,7 +110,7 @@ def opaque(name: str, *parameters: Type) -> Type:
 
 
 def object_type(name: str) -> Type:
-    """Return the CEL type of objects with named fields. It holds only the type's name; fields are looked up by it."""
+    """Return the CEL object type called ``name``. Its fields are defined separately, by a `TypeProvider`."""
     return Type(Kind.OBJECT, name)
 
 
@@ -144,11 +144,11 @@ class MessageProvider(TypeProvider, Protocol):
     """Describes CEL object types, and also creates objects from literals such as ``Object{spec: ...}``."""
 
     def make(self, type_name: str, fields: Mapping[str, Any]) -> Any:
-        """Create an object with the given fields. Raises `EvaluationError`."""
+        """Build the value of a CEL object literal such as ``Object{spec: ...}``. Raises `EvaluationError`."""
 
 
 class NoTypes(TypeProvider):
-    """The default lookup of CEL object types, for expressions that use none. It finds nothing."""
+    """A type provider that defines no object types. It is the default for CEL expressions that need none."""
 
     @override
     def find_type(self, name: str) -> Type | None:

@@ -99,10 +99,10 @@ class Client:
         subresource: str = "status",
         manager: str = CONTROLLER_MANAGER,
     ) -> bool:
-        """Update a cluster-scoped object without admission, retrying on conflicts. Return False if it is missing.
+        """Update a cluster-scoped object, skipping admission and retrying on conflicts.
 
-        ``change`` returns a modified copy of the current object, or None to leave it alone. Removing the last
-        finalizer of a terminating object deletes it.
+        ``change`` receives the current object and returns a modified copy, or None to skip the update. A terminating
+        object that loses its last finalizer is deleted. Returns False if the object does not exist.
         """
         resource = self._registry.resource_of(kind)
         endpoint = resource.endpoint(subresource)

@@ -26,7 +26,7 @@ _NEXT_TOKEN: Final = re.compile(r"[^\s,:]")
 
 
 class InvalidReview(ValueError):
-    """A response is not a successful ConversionReview. The message matches kube-apiserver's."""
+    """Raised when a conversion webhook's response is malformed or reports a failure, with kube-apiserver's message."""
 
 
 def encode_request(version: str, uid: str, objects: Sequence[JsonObject], api_version: str) -> bytes:

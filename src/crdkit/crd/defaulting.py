@@ -10,7 +10,10 @@ _HTTPS_PORT: Final = 443
 
 
 def set_defaults(crd: JsonObject) -> None:
-    """Apply defaults to a decoded CRD in place. This follows every decode, so a cleared field is restored."""
+    """Fill in a CRD's default values, in place.
+
+    This runs whenever a CRD is decoded, so a field that an update clears gets its default again.
+    """
     spec = crd["spec"]
     _default_names(spec["names"])
     if spec.get("conversion") is None:

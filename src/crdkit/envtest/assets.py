@@ -81,10 +81,10 @@ class Assets:
 
 
 def _script(log: Path | None, module: str, *arguments: str) -> str:
-    """Return a shell script that runs a Python module with the given arguments, followed by its own.
+    """Return a shell script that runs ``python -m <module> <arguments> "$@"``.
 
-    It handles ``--help`` without starting Python, since envtest runs that at every start. ``log`` is the file to
-    which the module appends its messages for the user.
+    envtest passes ``--help`` at every start, so the script handles that flag without starting Python. ``log`` is the
+    file to which the module appends its messages for the user.
     """
     return f"""#!/bin/sh
 case "$1" in -h | --help)

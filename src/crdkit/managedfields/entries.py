@@ -56,7 +56,7 @@ class VersionedSet:
     time: str = ""
 
     def with_fields(self, fields: FieldSet) -> VersionedSet:
-        """Return a copy that has other fields and the same API version and time."""
+        """Return a copy with the owned fields replaced by ``fields``, keeping the API version and time."""
         return VersionedSet(fields, self.api_version, self.time)
 
 

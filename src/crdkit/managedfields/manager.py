@@ -31,10 +31,11 @@ from crdkit.meta.version import KubeVersion
 class FieldManager:
     """Performs server-side apply and updates managedFields for one API version of a resource or subresource.
 
-    ``reset`` maps each API version to the fields that requests cannot set here, such as ``status``. ``empty`` is how
-    Go serializes an object with nothing set; a create does not own those fields.
+    ``reset`` gives, per API version, the fields that this endpoint cannot write, such as ``status``.
 
-    Only built-in kinds have ``empty``. Decoding has checked their field types, so `create` and `update` do not.
+    ``empty`` is given only for built-in kinds. It is the JSON that Go produces for an object with nothing set; the
+    client that creates an object does not come to own the fields in it. For built-in kinds, `create` and `update`
+    also skip checking field types, because request decoding has done that.
     """
 
     def __init__(
@@ -198,10 +199,10 @@ def without_managed_fields(obj: JsonObject) -> JsonObject:
 
 
 def _content(obj: JsonObject, *, shared_with: JsonObject) -> JsonObject:
-    """Return the top-level fields of ``obj`` that came from the request and so still need a type check.
+    """Return the top-level fields of an updated object whose types still need checking against the schema.
 
-    A value that is the same Python object as in the stored object ``shared_with`` is left out. So is metadata, which
-    decoding has checked.
+    Fields carried over from the stored object ``shared_with`` (compared with ``is``) need no check. Neither does
+    metadata, which was checked when the request was decoded.
     """
     return {name: value for name, value in obj.items() if name != "metadata" and value is not shared_with.get(name, ())}
 

@@ -53,10 +53,10 @@ class Pruner(NamedTuple):
         return pruned
 
     async def _add_back_dangling(self, merged: TypedObject, pruned: TypedObject, last: FieldSet) -> TypedObject:
-        """Put back the fields that server-side apply removed although the client never applied them, such as defaults.
+        """Restore fields, such as defaults, that pruning removed although the client had never applied them.
 
-        ``merged`` and ``pruned`` are the object before and after the removal. Only fields in ``last``, those of the
-        client's previous apply, stay removed.
+        Server-side apply may only remove fields of the client's previous apply, which are given in ``last``.
+        ``merged`` is the object before pruning, and ``pruned`` is the object after it.
         """
         context = "failed add back dangling items: failed to convert pruned object to last applied version: "
         partial = await self._convert(pruned, merged.api_version, context)

@@ -19,10 +19,10 @@ _in_value = re.compile(r'duplicate field "\[(\d+)\]\.value(.+)"').fullmatch
 
 
 def find_duplicates(document: JsonObject, operations: Sequence[JsonObject], duplicates: Sequence[str]) -> list[str]:
-    """Translate "duplicate field" messages about a JSON Patch into messages about the patched ``document``.
+    """Rewrite the paths in a JSON Patch's "duplicate field" messages so that they point into the patched object.
 
-    If the first operation sets ``/spec``, the path ``[0].value.a`` becomes ``spec.a``. A value that a later
-    operation changed is skipped, because changing it removes its duplicates.
+    For example, if the first operation sets ``/spec`` to ``{"a": 1, "a": 2}``, then ``[0].value.a`` becomes
+    ``spec.a``. ``document`` is the patched object. A message is dropped if a later operation changed the value.
     """
     messages = []
     for message in duplicates:

@@ -158,7 +158,11 @@ class RequestAdmission:
             await dynamic.validate(attributes)
 
     def _dynamic_if_selected(self, candidates: Sequence[Candidate], new: JsonObject | None) -> Admission | None:
-        """Return the runner of webhooks and policies, or None if the selectors of all candidates exclude the write."""
+        """Return the server's dynamic admission (webhooks and policies), or None if this write can skip it.
+
+        ``candidates`` are the webhooks and policies whose rules cover the write. They can be skipped if their
+        namespace and object selectors do not match.
+        """
         if not candidates or self._dynamic is None:
             return None
         if self._endpoint.has_own_kind or self._raw_metadata:
@@ -209,10 +213,10 @@ class RequestAdmission:
         return view
 
     def _with_raw_metadata(self, view: JsonObject) -> JsonObject:
-        """Return a copy of an object in which the malformed metadata set by mutating admission is restored.
+        """Return a copy of an object with its metadata as mutating admission set it, including malformed values.
 
-        Our decoding has already removed such values. kube-apiserver drops them only when it stores the object, so
-        validating webhooks and policies must still see them.
+        kube-apiserver drops malformed metadata only when it stores the object, so validating webhooks and policies
+        see it. crdkit drops it earlier, and has to put it back for them.
         """
         meta = view["metadata"]
         raw = {name: value for name, (value, decoded) in self._raw_metadata.items() if meta.get(name) == decoded}

@@ -68,10 +68,10 @@ def find_crds(client: Client, names: Sequence[str]) -> list[JsonObject]:
 
 
 def predict_losses(crd: JsonObject) -> list[str]:
-    """Return a message for each field that stored objects may have and that a migration would prune.
+    """Return a warning for each field that a CRD's objects could lose when migrated to the storage version.
 
-    Only the schemas show this, because a server prunes to the storage version on every read. Nothing can be predicted
-    for a conversion webhook, which may move fields.
+    This compares the versions' schemas. Reading the objects would not help, because the server already prunes those
+    fields from its responses. A CRD with a conversion webhook gets no warnings, since the webhook may move fields.
     """
     spec = crd["spec"]
     if spec.get("preserveUnknownFields") or (spec.get("conversion") or {}).get("strategy") == "Webhook":
@@ -145,7 +145,10 @@ def _served_versions(crd: JsonObject) -> list[str]:
 
 
 def _write_version(crd: JsonObject) -> str | None:
-    """Return the served version to write through, preferring the storage version because others may prune fields."""
+    """Choose the API version for a migration's write requests, or return None if the CRD serves no version.
+
+    The storage version is preferred, because another version's schema might prune fields.
+    """
     served, target = _served_versions(crd), storage_version(crd)
     return target if target in served else next(iter(served), None)
 

@@ -1,6 +1,7 @@
-"""Reading the values that kube-apiserver writes to a shared etcd: built-in kinds as protobuf, and CRDs as v1beta1.
+"""Lets crdkit read objects from an etcd that it shares with kube-apiserver.
 
-crdkit itself writes JSON, and CRDs as v1. kube-apiserver can read both.
+kube-apiserver stores built-in kinds as protobuf and CRDs as v1beta1, so these need converting. The other direction
+needs no conversion: kube-apiserver can read the JSON and the v1 CRDs that crdkit stores.
 """
 
 from __future__ import annotations
@@ -41,9 +42,9 @@ class StoredValueDecoder:
         )
 
     def handles(self, key: str) -> bool:
-        """Return whether an etcd key holds server state, a built-in object or a custom resource.
+        """Return whether crdkit reads an etcd key: one for its own state, a served built-in kind or a custom resource.
 
-        The key of a custom resource is recognized by the dot in its API group.
+        A key belongs to a custom resource if the segment after ``/registry/`` has a dot, as ``example.com`` does.
         """
         group = key.removeprefix("/registry/").partition("/")[0]
         return key.startswith(self._prefixes) or "." in group

@@ -156,9 +156,9 @@ _DESCRIPTIVE: Final = frozenset(("type", "format", "description"))
 
 
 def is_unconstrained_scalar(schema: JsonObject) -> bool:
-    """Return whether a schema node has nothing but a scalar type, a format and a description.
+    """Return whether a schema node has a scalar ``type`` and at most a ``format`` and a ``description`` besides.
 
-    Most nodes are this simple, and are always valid as properties.
+    Most properties in a CRD are this simple. Such a property is always valid, so CRD validation can skip it.
     """
     return schema.get("type") in _SCALAR_TYPES and _DESCRIPTIVE.issuperset(schema)
 

@@ -1,4 +1,4 @@
-"""Finds the values in an object whose schema has some property, such as being a set, without visiting the rest."""
+"""Searches an object for fields with a certain sort of schema, such as all lists declared as sets."""
 
 from __future__ import annotations
 
@@ -10,9 +10,10 @@ from crdkit.schema.structural import Structural
 
 
 class NodeFilter:
-    """Finds the values in an object whose schema node satisfies ``predicate``.
+    """Finds the fields of an object whose schema satisfies ``predicate``, such as all lists declared as sets.
 
-    It visits only the branches of the schema for which ``may_contain`` is true.
+    ``may_contain(node)`` says whether there can be a match at or below a schema node. If not, that part of the
+    object is skipped.
     """
 
     __slots__ = ("_items", "_matches", "_properties", "_schema", "_values")

@@ -1,6 +1,7 @@
-"""Backup and restore between any two stores, and repair of a SQLite store.
+"""Backs up and restores the server's storage, and repairs a corrupt SQLite store.
 
-A backup is a SQLite store file. It holds one consistent state and can be taken while servers are writing.
+A backup is always a SQLite file, and can be restored into either SQLite or etcd. It is a consistent snapshot, even
+if servers are writing while it is taken.
 """
 
 from __future__ import annotations
@@ -63,9 +64,10 @@ def _write(entries: list[Entry], newest: Revision, file: Path) -> None:
 
 
 def _with_unique_revisions(entries: list[Entry]) -> Iterator[tuple[Revision, Entry]]:
-    """Yield ``(revision, entry)`` pairs in write order, raising revisions where needed to make them unique.
+    """Yield ``(revision, entry)`` pairs, oldest first, increasing revisions where needed to make them unique.
 
-    One etcd transaction can give several keys the same revision, but in a backup it is the table's primary key.
+    Keys written in one etcd transaction share a revision, but a backup uses the revision as its primary key. For
+    example, the revisions 5, 5, 6 become 5, 6, 7.
     """
     last = 0
     for entry in sorted(entries, key=lambda entry: entry.revision):

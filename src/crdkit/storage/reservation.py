@@ -17,11 +17,11 @@ BLOCK_SIZE: Final = 10_000
 
 
 class RevisionReservation:
-    """Records on disk how high an in-memory store's revisions may have gone, so that the next run starts above that.
+    """Keeps an in-memory store from reusing revision numbers after a restart.
 
-    Revisions are reserved in large blocks. The upper bound is the name of an empty file in ``directory``, which
-    makes updates atomic and lets servers share the directory without a lock: the highest name wins. The constructor
-    raises `OSError`.
+    An upper bound, well above the current revision, is saved as the name of an empty file in ``directory``. The next
+    run starts at the highest such number. Creating a file is atomic, so servers can share the directory without a
+    lock. The constructor raises `OSError` if the directory is not writable.
     """
 
     def __init__(self, directory: Path) -> None:

@@ -24,7 +24,7 @@ INTERVAL: Final = 10.0
 
 @record
 class Retention:
-    """History is compacted once it is ``age`` seconds or ``count`` revisions old."""
+    """How long a store keeps old versions of objects: ``age`` seconds or ``count`` revisions, whichever ends first."""
 
     age: float = 300.0
     count: int = 100_000
@@ -45,13 +45,13 @@ class CompactionSchedule:
 
     @property
     def due(self) -> bool:
-        """Whether it is time for another compaction: none was considered in the last `INTERVAL` seconds."""
+        """Whether it is time to compact again, because `mark` has not been called in the last `INTERVAL` seconds."""
         return not self._marks or self._clock() >= self._marks[-1][0] + INTERVAL
 
     def mark(self, newest: Revision) -> Revision:
-        """Note that the store is now at revision ``newest``, and return the revision before which to discard history.
+        """Record the store's current revision, ``newest``, and return the oldest revision that must be kept.
 
-        The result is 0 if nothing is old enough yet.
+        Earlier history may be compacted. The result is 0 if nothing is old enough yet.
         """
         now = self._clock()
         self._marks.append((now, newest))

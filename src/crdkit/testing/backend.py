@@ -44,9 +44,9 @@ class _Checkpoint(NamedTuple):
 
 
 class Backend:
-    """The API server behind `crdkit.testing.Server`, running in its own thread, and the state that a reset restores.
+    """Runs the API server of a `crdkit.testing.Server` in a background thread, and resets it between tests.
 
-    Its ``async`` methods belong to that thread, so call them through `run`.
+    The ``async`` methods must run in that thread, so call them through `run`.
     """
 
     def __init__(self, settings: Settings) -> None:

@@ -184,7 +184,8 @@ class Client:
     ) -> None:
         """Wait until an object no longer exists.
 
-        Raises `WaitTimeout`, showing the object and its Events, after ``timeout`` seconds (by default the server's).
+        Raises `WaitTimeout`, showing the object and its Events, after ``timeout`` seconds. The default is the test
+        server's ``timeout`` attribute.
         """
         path = self._object_path(kind, namespace, name)
         for _ in waiting.attempts(self.timeout if timeout is None else timeout):
@@ -219,9 +220,10 @@ class Client:
         return None if response.code == 404 else _checked(response)
 
     def _describe(self, obj: JsonObject | None, name: str) -> str:
-        """Format an object and related Events for a timeout message.
+        """Format an object and related Events for the message of a `WaitTimeout`.
 
-        Related Events are those of its owners, and of objects named ``name`` or ``name-*``.
+        An Event is related if it is about one of the object's owners, or about anything called ``<name>`` or
+        ``<name>-...``, such as a Deployment's pods.
         """
         owners = [owner["uid"] for owner in obj["metadata"].get("ownerReferences", ())] if obj else []
         events = [

@@ -12,7 +12,7 @@ from crdkit.testing.errors import Rejected
 
 
 class RESTMapping(NamedTuple):
-    """A served resource in one API version."""
+    """The API group, version and resource under which a kind is served, such as ``apps``, ``v1`` and deployments."""
 
     group: str
     version: str

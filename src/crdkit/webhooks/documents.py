@@ -69,10 +69,10 @@ def check_kind(
     known_kinds: frozenset[tuple[str, str]],
     kube: KubeVersion,
 ) -> None:
-    """Raise `DocumentError` if a webhook's response has another group, version or kind than the given ones.
+    """Raise `DocumentError` if a webhook's response states an unexpected apiVersion or kind. It may omit both.
 
-    An omitted apiVersion or kind is accepted. ``known_kinds`` lists the ``(apiVersion, kind)`` pairs of the API
-    group; kube-apiserver reports those as unconvertible instead of unknown.
+    ``known_kinds`` lists the ``(apiVersion, kind)`` pairs of the API group and only affects the message. As in
+    kube-apiserver, those get "unknown conversion" instead of "no kind ... is registered".
     """
     expected = f"{group}/{version}"
     actual_version, actual_kind = _api_version(document, expected), document.kind or kind
@@ -92,7 +92,10 @@ def check_kind(
 
 
 def _api_version(document: Document, expected: str) -> str:
-    """Return a document's apiVersion, defaulting an omitted version to the expected one."""
+    """Return the apiVersion of a webhook's response, or ``expected`` if it has none.
+
+    Raises `DocumentError` if the apiVersion is malformed.
+    """
     declared = document.api_version
     group, slash, version = declared.rpartition("/")
     if version:
@@ -113,7 +116,7 @@ def select_review_version(accepted: Sequence[str]) -> str | None:
 
 
 def type_meta_error(document: Document, api_version: str, kind: str) -> str:
-    """Return an error message if a webhook's response lacks exactly this apiVersion and kind, or else "".
+    """Return "" if a webhook's response states exactly this apiVersion and kind, and otherwise an error message.
 
     A v1 AdmissionReview or ConversionReview must state both, whereas v1beta1 may omit them.
     """

@@ -100,9 +100,10 @@ class CompiledExpression:
 class Compiler:
     """Compiles the CEL expressions of one admission policy or webhook.
 
-    ``has_params`` and ``has_variables`` make ``params`` and ``variables`` available to them. ``stored`` holds the
-    expressions that are already persisted; None means all of them. Only those may use the CEL libraries added in the
-    current release, so that a cluster can be rolled back.
+    ``has_params`` and ``has_variables`` declare the CEL variables ``params`` and ``variables``.
+
+    So that a cluster can be rolled back, new expressions may not use CEL libraries added in the current release.
+    Expressions already saved in the cluster may. Pass their source in ``stored``, or None to treat all as saved.
     """
 
     def __init__(

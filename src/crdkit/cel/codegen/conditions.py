@@ -28,7 +28,11 @@ Bind: TypeAlias = Callable[[Json, Json], Mapping[str, Value]]
 
 @record
 class Condition:
-    """A named boolean CEL expression. With ``is_transition``, it is skipped if there is no old value (``oldSelf``)."""
+    """A boolean CEL expression, such as a validation rule, to be translated into Python.
+
+    ``name`` identifies it in the list of failures. ``is_transition`` marks a rule that needs ``oldSelf`` and is
+    skipped if there is no old value.
+    """
 
     name: object
     checked: Checked
@@ -41,10 +45,11 @@ class Condition:
 
 @record
 class Variables:
-    """Describes the two variables that validation rules read, usually named ``self`` and ``oldSelf``.
+    """Tells generated code how validation rules receive a field's new and old value.
 
-    ``bind`` converts a new and an old JSON value into those variables, for code that falls back to the interpreter.
-    ``bind_optional`` does the same but wraps the old value in a CEL optional.
+    ``new`` and ``old`` are the CEL variable names, usually ``self`` and ``oldSelf``. When generated code has to call
+    the interpreter, ``bind`` builds these variables from the two JSON values. ``bind_optional`` does the same but
+    wraps the old value in a CEL optional.
     """
 
     new: str
@@ -64,9 +69,9 @@ def generate_conditions(conditions: Sequence[Condition], variables: Variables, *
 
 
 def _record_failure(failed: list[Any], result: object, name: object) -> None:
-    """Handle a CEL condition that did not evaluate to true in generated code.
+    """Append a CEL condition's ``name`` to ``failed``. Generated code calls this when ``result`` is not True.
 
-    If the result is False, ``name`` is appended to ``failed``. Otherwise `Fallback` hands over to the interpreter.
+    If the result is not a boolean at all, raise `Fallback` instead, so that the interpreter handles the condition.
     """
     if result is not False:
         raise Fallback

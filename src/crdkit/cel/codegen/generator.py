@@ -35,16 +35,20 @@ class Layout(Protocol):
         """Return the type of an object type's field, or None if there is no such field."""
 
     def json_name(self, type_name: str, field: str) -> str | None:
-        """Return the JSON property that holds a field, or None if the type is not backed by JSON."""
+        """Return the JSON key for a field of a CEL object type, such as ``a-b`` for ``a__dash__b``.
+
+        Returns None if values of that type are not JSON objects.
+        """
 
     def json_of(self, value: Value) -> Any:
         """Return the JSON dict or list that a CEL value wraps. Any other value is returned unchanged."""
 
 
 def layout_of(provider: TypeProvider | None) -> Layout | None:
-    """Return ``provider`` if it can map CEL fields to JSON properties, as code generation requires, or else None.
+    """Return ``provider`` if it implements the `Layout` protocol, and otherwise None.
 
-    This uses ``issubclass`` because ``isinstance`` is slow for protocols.
+    Translating CEL into Python requires that protocol, to find the JSON key of each field. The check uses
+    ``issubclass`` because ``isinstance`` is slow for protocols.
     """
     return cast("Layout", provider) if issubclass(type(provider), Layout) else None
 
@@ -122,8 +126,8 @@ class Generator:
     def node(self, node: Node) -> Operand:
         """Generate Python code for a CEL subexpression, and return the variable that holds its value.
 
-        If it cannot be translated, the code calls the interpreter for it. That requires a scalar result and no use
-        of loop variables; otherwise `Unsupported` is raised.
+        A subexpression that cannot be translated becomes a call to the interpreter. Raises `Unsupported` if even
+        that is impossible, because the subexpression uses a loop variable or has a non-scalar result.
         """
         checkpoint, names = self.writer.checkpoint(), {name: len(operands) for name, operands in self._locals.items()}
         try:
@@ -190,16 +194,20 @@ class Generator:
         return var
 
     def _selects_from_conditional(self, node: Node) -> bool:
-        """Return whether a node has the form ``(c ? a : b).x[0]``, which costs 1 less than other field accesses."""
+        """Return whether a chain of field and index accesses starts at a conditional, as in ``(c ? a : b).x[0]``.
+
+        Such a chain is not charged the usual CEL cost of 1 for reading its starting value.
+        """
         while isinstance(node, Select) or (isinstance(node, Call) and self._is_index(node)):
             node = node.operand if isinstance(node, Select) else node.arguments[0]
         overloads = self._checked.overloads.get(node.id, ())
         return len(overloads) == 1 and overloads[0].id == "conditional"
 
     def resolve(self, node: Node) -> Operand:
-        """Generate code for an access such as ``a.b[0]``, without the CEL cost of 1 for reading the variable ``a``.
+        """Generate code for an access such as ``a.b[0]``, and return the Python variable that holds the result.
 
-        cel-go omits that cost in a branch of ``? :`` and inside an index. Returns the variable that holds the value.
+        The steps ``.b`` and ``[0]`` each add 1 to the CEL cost. Charging for ``a`` is left to the caller, because
+        cel-go does not charge for it in a branch of ``? :`` or inside an index.
         """
         if isinstance(node, Ident):
             stack = self._locals.get(node.name)
@@ -303,7 +311,10 @@ class Generator:
         return Operand(result, self.type(node), raw=raws[0])
 
     def _membership(self, element: Node, container: Node) -> Operand:
-        """Generate code for CEL's ``x in y`` with a string ``x``. It has no CEL cost if ``y`` is a constant list."""
+        """Generate code for CEL's ``element in container``. Raises `Unsupported` unless the element is a string.
+
+        Searching a list of literals, such as ``['a', 'b']``, adds nothing to the CEL cost.
+        """
         writer, var = self.writer, self.node(element)
         if var.type != STRING:
             raise Unsupported

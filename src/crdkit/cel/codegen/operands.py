@@ -21,7 +21,10 @@ _JSON_CLASSES: Final = {
 
 @record
 class Operand:
-    """A Python variable in generated code and its CEL type. A ``raw`` operand holds unconverted JSON."""
+    """The name and CEL type of a variable in the Python code generated for a CEL expression.
+
+    ``raw`` means that the variable holds plain JSON data, which has not been converted to a CEL value.
+    """
 
     name: str
     type: Type
@@ -29,7 +32,7 @@ class Operand:
 
     @property
     def is_value(self) -> bool:
-        """Whether the variable holds a ready CEL value, as opposed to a JSON list or object that needs converting."""
+        """Whether the variable can be used as a CEL value without conversion. Plain JSON lists and objects cannot."""
         return not self.raw or self.type in SCALARS
 
 

@@ -32,7 +32,10 @@ def _list_cost(factor: float, size: Interval) -> Interval:
 
 
 def _literal_size(literal: Value, default: int) -> int:
-    """Return an int literal as a non-negative size, or ``default`` if the argument is not one."""
+    """Return the value of a CEL call's argument for cost estimation, such as the 3 in ``lists.range(3)``.
+
+    A negative number counts as 0. If the argument is not an integer literal, return ``default``.
+    """
     return max(int(literal), 0) if literal.__class__ is int else default
 
 
@@ -81,7 +84,10 @@ def _flatten_cost(arguments: Sequence[Value], _result: Value) -> int:
 
 
 def _panic(string: str) -> Panic:
-    """Return the "internal error" that cel-go reports if a list function's cost is computed from a wrong type."""
+    """Build the error for a list function that was called with an argument of the wrong type.
+
+    cel-go panics while computing the cost of such a call. ``string`` is the end of its panic message.
+    """
     return Panic(f"interface conversion: {string}")
 
 
@@ -134,10 +140,11 @@ def _squared(position: int) -> Callable[[CallSite], Interval]:
 
 
 def _quadratic_cost(position: int, element: Type | None = None, *, dynamic: bool = True) -> Cost:
-    """Return the cost formula for ``sort`` or ``distinct``: about twice the squared length of argument ``position``.
+    """Return the cost formula for ``sort`` or ``distinct``: about ``2 * n * n`` for a list of ``n`` elements.
 
-    ``element`` is the list's element type; strings and bytes cost a little more. Without ``dynamic``, a call whose
-    overload is chosen only at run time costs 1.
+    ``position`` says which argument is the list. ``element`` is its element type; strings and bytes cost a little
+    more. If ``dynamic`` is false, the formula applies only to calls whose overload is known at compile time, and
+    other calls cost 1.
     """
     size, factor = _squared(position), 2.1 if element in (STRING, BYTES) else 2.0
 

@@ -66,7 +66,10 @@ def is_cidr(string: str) -> bool:
 
 @LIBRARY.member("containsIP", (CIDR, STRING), BOOL, cost=_contains_cost(_comparison, parsed=True))
 def contains_ip_string(network: Network, string: str) -> bool:
-    """Return whether a network contains an IP address. As in kube-apiserver, an invalid one is "no such overload"."""
+    """Implement CEL's ``containsIP`` for an address given as a string.
+
+    As in kube-apiserver, a malformed address raises a "no such overload" error.
+    """
     try:
         return network.contains(parse_address(string))
     except AddressError as error:

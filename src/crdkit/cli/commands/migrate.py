@@ -35,8 +35,8 @@ def migrate(
     Name each CRD in full (crontabs.stable.example.com). By default, every CRD with an old version in
     status.storedVersions is migrated. The old versions can then be removed. Works with any Kubernetes cluster.
 
-    Nothing is written without --force if a CRD with objects and no conversion webhook has fields that its storage
-    version lacks.
+    If objects could lose fields that the storage version lacks, nothing is written unless you pass --force. CRDs
+    with a conversion webhook are not checked for this.
 
     Exits with 0 on success, 1 if objects remain to be migrated, and 2 if the cluster could not be accessed.
     """

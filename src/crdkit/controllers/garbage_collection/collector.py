@@ -118,7 +118,10 @@ class GarbageCollector(Controller):
             self._waitlist.add(group, key)
 
     async def _classify_owners(self, key: str, obj: JsonObject) -> list[Owner]:
-        """Look up whether each of an object's owners still exists. One in another namespace causes a Warning Event."""
+        """Return the UID and state, such as present or absent, of each owner in an object's ownerReferences.
+
+        A reference to an owner in another namespace is invalid, and is reported in a Warning Event.
+        """
         namespace, owners = obj["metadata"].get("namespace", ""), []
         async for reference in time_sliced(obj["metadata"].get("ownerReferences") or ()):
             state = self._owners.state(reference, namespace)

@@ -70,9 +70,10 @@ class Type:
         self.scalar_classes = self.scalar.value if self.scalar else ()
 
     def atom(self, value: Json) -> Atom:
-        """Return this type's map, list or scalar definition, whichever matches the JSON type of the value.
+        """Choose whether to treat ``value`` as a map, a list or a scalar, and return this type's schema for that form.
 
-        For null or a mismatch, return the first that is defined of map, scalar and list.
+        Normally the value's JSON type decides. If the value is null or has a form that this type does not allow, the
+        first allowed form is chosen, in the order map, scalar, list.
         """
         kind = type(value)
         fitting = self.map if kind is dict or value is None else self.list if kind is list else self.scalar

@@ -71,12 +71,13 @@ class Change:
 
 @dataclass(frozen=True)
 class Probe:
-    """Instructions for searching for a value of the field at ``path`` that proves a schema change breaking.
+    """The settings of a search for an example which shows that a schema change breaks the field at ``path``.
 
-    ``violates(value, old_value)`` says whether this particular change rejects a value. If it is None, the search is
-    for a value that is now pruned. The given ``values`` and a value of length ``size`` are tried first, then values
-    generated with the help of ``hints``, up to ``attempts`` in all. ``transition`` also tries updates, for rules
-    that use ``oldSelf``.
+    The search looks for a value that the change rejects, as decided by ``violates(value, old_value)``. If
+    ``violates`` is None, it looks for a value that the new schema prunes.
+
+    It tries ``values`` and a value of length ``size`` first, then values generated from ``hints``, and gives up
+    after ``attempts`` tries. With ``transition`` it also tries updates, for rules that use ``oldSelf``.
     """
 
     path: SchemaPath
@@ -90,9 +91,10 @@ class Probe:
 
 @dataclass(frozen=True)
 class Difference:
-    """A difference between two schemas.
+    """A change to one field's schema, before it has been tested with example objects.
 
-    It is classified as ``verdict`` unless ``probe`` produces an example object that proves it breaking.
+    ``probe`` says how to search for an object that the change breaks. If one is found, the change is reported as
+    breaking. Otherwise it is reported with ``verdict``.
     """
 
     path: SchemaPath
@@ -102,5 +104,5 @@ class Difference:
 
 
 def compatible_if(safe: object) -> Verdict:
-    """Return the verdict for a change that is not proven breaking: compatible if ``safe``, and otherwise review."""
+    """Return `COMPATIBLE` if a CRD change is known to be ``safe``, or else `REVIEW`, so that a person checks it."""
     return Verdict.COMPATIBLE if safe else Verdict.REVIEW

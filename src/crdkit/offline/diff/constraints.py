@@ -61,10 +61,10 @@ class Constraints:
     def _difference(
         self, message: str, *attributes: str, safe: bool, values: Sequence[Json] = (), size: int | None = None
     ) -> Difference:
-        """Record that the schema keywords in ``attributes`` changed, with instructions for finding a value they break.
+        """Build the `Difference` for a change to the schema keywords named in ``attributes``, such as ``max_length``.
 
-        ``safe`` means that the new keywords are known to allow every old value. ``values``, and a value of length
-        ``size``, are the first candidates to try.
+        Set ``safe`` if the change is known to allow every value that was valid before. A later search for a newly
+        rejected value starts by trying ``values`` and a value of length ``size``.
         """
         old, new = self._old, self._new
         keywords = {name: getattr(new.schema, name) for name in attributes}
@@ -98,9 +98,10 @@ class Constraints:
             yield self._difference(describe(keyword, before, after), attribute, safe=safe, size=size)
 
     def _size_is_implied(self, attribute: str, limit: int) -> bool:
-        """Return whether a new size limit is harmless because other keywords of the old schema already enforced it.
+        """Return whether a new size limit is harmless because the old schema already enforced it in another way.
 
-        For example, the pattern ``^[a-z]{1,5}$`` implies a ``max_length`` (the ``attribute``) of 5.
+        ``attribute`` names the limit. For example, a ``max_length`` of 5 adds nothing to the pattern
+        ``^[a-z]{1,5}$``.
         """
         old = self._old
         match attribute:
@@ -197,10 +198,10 @@ class Constraints:
         return only_requires and branch.type in ("", old.type) and set(branch.required) <= set(old.required)
 
     def _possible(self, branches: tuple[Structural, ...]) -> tuple[Structural, ...]:
-        """Filter the alternatives of a ``oneOf`` or ``not`` down to those that an existing object could match.
+        """Return the branches of a ``oneOf`` or ``not`` that an object stored under the old schema could match.
 
-        One that requires a field which the old schema prunes cannot match. Alternatives nested in ``not: {anyOf:
-        ...}`` are filtered in the same way.
+        Such an object never has a field that the old schema prunes, so branches that require one are dropped. This
+        also applies to the branches of an ``anyOf`` inside a ``not``.
         """
         if self._old.schema.type != "object":
             return branches

@@ -17,9 +17,10 @@ from crdkit.offline.manifests.documents import Document, NoInput, parse
 
 @dataclass(frozen=True)
 class AffectedObject:
-    """An object with ``errors`` or ``pruned`` fields that it did not have under the old CRD.
+    """An existing custom resource that a CRD change makes invalid or causes to lose fields.
 
-    It is ``updatable`` if ratcheting (KEP-4008) allows updates that leave the invalid values unchanged.
+    ``errors`` are its new validation errors, and ``pruned`` are the fields it would lose. ``updatable`` means that
+    ratcheting (KEP-4008) still allows updates that leave the invalid values unchanged.
     """
 
     source: str

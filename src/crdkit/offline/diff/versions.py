@@ -94,10 +94,10 @@ class VersionComparison:
                 yield from self._scale_field(json_path, is_selector=json_path == new.label_selector_path)
 
     def _scale_field(self, json_path: str, *, is_selector: bool) -> Iterator[Change]:
-        """Report a change if the scale subresource now points at a field whose old values it would reject.
+        """Yield a change if existing objects may become invalid because the scale subresource starts using a field.
 
-        The server validates the replica and selector fields on every write, so such objects could no longer be
-        updated. ``json_path`` is the field's path, such as ``.spec.replicas``.
+        On every write, the server requires a replica count to be a non-negative int32 and a selector to be a string.
+        The old schema may have allowed other values at ``json_path``, such as -1 at ``.spec.replicas``.
         """
         path = tuple(json_path.removeprefix(".").split("."))
         node = self._old.root.find(path)

@@ -29,10 +29,10 @@ def find(root: Any, path: str) -> int:
 
 
 def _item(node: Any, rest: str) -> tuple[int, Any, str] | None:
-    """Follow the first step of the field path ``rest``, such as ``[1]`` or ``[name="a"]``, into a YAML list.
+    """Find the item of a YAML list that the start of the path ``rest`` selects, such as ``[1]`` or ``[name="a"]``.
 
-    Returns the item's line, its node and the remaining path, or None if no single item matches. A path that lacks
-    the index, as those in decoding errors do, is followed only if the list has one item.
+    Returns the item's line, its node and the remaining path, or None unless exactly one item matches. Paths in
+    decoding errors have no list indexes, so they match only if the list has a single item.
     """
     items = node.value
     if match := _INDEX.match(rest):
@@ -63,7 +63,10 @@ def _field(node: Any, rest: str) -> tuple[int, Any, str] | None:
 
 
 def _after(name: str, rest: str) -> str | None:
-    """Return the path without its leading field ``name``, or None if it starts with another field."""
+    """Remove the field ``name`` from the start of the path ``rest``, or return None if the path starts differently.
+
+    For the name ``spec``, both ``spec.a`` and ``[spec].a`` give ``.a``.
+    """
     if rest.startswith(f"[{name}]"):
         return rest[len(name) + 2 :]
     if rest.startswith(name) and (len(rest) == len(name) or rest[len(name)] in ".["):

@@ -104,7 +104,10 @@ class Node:
 
     @cached_property
     def children(self) -> dict[Step, Node]:
-        """The schemas of the declared properties, by name, and of any list items or map values, by wildcard."""
+        """The schemas directly below this one.
+
+        The keys are property names, `Element.ITEM` for a list's items, and `Element.VALUE` for a map's values.
+        """
         steps: list[Step] = [*self.properties, Element.VALUE if self.schema.values else Element.ITEM]
         return {step: child for step in steps if (child := self.child(step))}
 
@@ -123,7 +126,10 @@ class Node:
 
     @cached_property
     def hints(self) -> Hints:
-        """The field names, constants and patterns that this node's schema mentions, excluding its child nodes."""
+        """Clues for generating sample values: the field names, constants and patterns that this schema node mentions.
+
+        The schemas of nested fields are not searched.
+        """
         return Hints.of(self.schema)
 
     @cached_property

@@ -91,7 +91,10 @@ class Sampler:
         return self.embed(path, self.generator.minimal(node))
 
     def write(self, obj: JsonObject, old: JsonObject | None = None, subresource: str = "") -> ValidationResult:
-        """Simulate creating ``obj``, or updating ``old`` to it, with their apiVersion replaced by this sampler's."""
+        """Return how the API server would respond to creating ``obj``, or to an update from ``old`` to ``obj``.
+
+        Both objects are treated as being in this sampler's CRD version, whatever their apiVersion says.
+        """
         version = {"apiVersion": self.version.api_version}
         return self.crd.admit(
             obj | version, old and old | version, subresource=subresource, field_validation=FieldValidation.WARN

@@ -16,9 +16,10 @@ KnownKinds: TypeAlias = Mapping[GroupKind, Sequence[str]]
 
 
 def may_have_crd(obj: JsonObject, known: KnownKinds) -> bool:
-    """Return whether an object may be a custom resource whose CRD was not supplied, rather than a typo.
+    """Return whether an object's kind is probably unknown because its CRD was not supplied, not because of a typo.
 
-    That is assumed if its API group has a dot and contains no ``known`` kind.
+    This is assumed if its API group has a dot, as every CRD's does, and none of the ``known`` kinds is in that
+    group.
     """
     group, kind = group_kind(obj)
     return bool(kind) and "." in group and all(other.group != group for other in known)

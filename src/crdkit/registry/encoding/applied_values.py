@@ -1,8 +1,8 @@
-"""Preserves values such as ``labels: {}`` that server-side apply stores although every read drops them.
+"""Reproduces a quirk of kube-apiserver: server-side apply stores empty metadata values such as ``labels: {}``.
 
-kube-apiserver stores an applied custom resource without cleaning up its metadata or that of embedded resources.
-Clients can observe this: applying such a value changes the stored object every time, and so does the next update
-that omits it. This module reproduces that behaviour.
+This affects custom resources and the resources embedded in them. Reads drop such values, but clients can still
+notice them. Repeating the same apply counts as a change every time, and so does the next update that omits the
+value.
 """
 
 from __future__ import annotations
@@ -28,10 +28,10 @@ _Differences: TypeAlias = dict[str, tuple[Json, object]]
 
 
 class AppliedValues:
-    """Remembers the values of a server-side apply that decoding dropped or changed, such as ``labels: {}``.
+    """Remembers values such as ``labels: {}`` that a server-side apply set but decoding dropped or changed.
 
-    kube-apiserver stores them as they were applied, so `restore` puts them back before the object is stored.
-    ``applied`` holds the fields before decoding and ``normalized`` is the object after it.
+    kube-apiserver stores such values as the client sent them, so `restore` puts them back before storing.
+    ``applied`` holds the fields before decoding, and ``normalized`` is the decoded object.
     """
 
     def __init__(self, applied: JsonObject, normalized: JsonObject) -> None:
@@ -59,10 +59,9 @@ class AppliedValues:
         return self._has_self_link or self.restore(obj) is not obj
 
     def changes_content(self, obj: JsonObject) -> bool:
-        """Return whether `restore` would change ``obj`` anywhere outside its top-level ``metadata``.
+        """Return whether ``obj`` lost a server-side applied value outside its top-level ``metadata`` in decoding.
 
-        This happens if decoding dropped an applied value elsewhere, such as the empty labels of an embedded
-        resource.
+        An example is ``labels: {}`` in an embedded resource. Only values that `restore` would put back count.
         """
         return _restore(obj, self._content) is not obj
 

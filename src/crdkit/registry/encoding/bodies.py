@@ -133,7 +133,7 @@ def wrong_version(sent: str, expected: str) -> StatusError:
 
 
 def missing_kind(data: bytes) -> str:
-    """Return the message for a document without a kind."""
+    """Return kube-apiserver's error message for a request body, ``data``, that has no ``kind`` field."""
     return f"Object 'Kind' is missing in '{data.decode(errors='replace')}'"
 
 

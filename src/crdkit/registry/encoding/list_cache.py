@@ -40,7 +40,10 @@ class _EncodedChunk:
 
 
 class ListCache:
-    """Encodes the items of lists that have no selector, and caches up to `MAX_BYTES` of that JSON for later lists."""
+    """Encodes the ``items`` of list responses as JSON, and caches up to `MAX_BYTES` of it for later requests.
+
+    It is used only for requests without a label or field selector.
+    """
 
     def __init__(self) -> None:
         self._sizes: dict[weakref.ref[_EncodedChunk], int] = {}

@@ -46,7 +46,10 @@ class ListMeta:
 
 
 def include_object_policy(request: Request, kube: KubeVersion) -> str:
-    """Return the includeObject parameter of a Table request, or "" otherwise. Raises `StatusError` (400)."""
+    """Return the ``includeObject`` query parameter, which says how much of each object a Table's rows contain.
+
+    Returns "" if it is unset or the client did not ask for a Table. Raises `StatusError` (400) if it is invalid.
+    """
     if request.response_format.kind != "Table":
         return ""
     policy = request.query.first("includeObject") or ""
@@ -114,7 +117,10 @@ async def render_list(
 async def _encode_items(
     endpoint: Endpoint, entries: Sequence[Entry], encode: Callable[[JsonObject], bytes]
 ) -> ChunkedBody:
-    """Return ``encode(object)`` for each entry, preceded by a comma. Only one decoded object is held at a time."""
+    """Convert stored objects with ``encode`` into the items of a list response, in the form ``,{...},{...}``.
+
+    The objects are decoded one at a time, to save memory.
+    """
     await endpoint.resource.prefetch(entries)
     items = []
     async for entry in time_sliced(entries):
@@ -126,10 +132,9 @@ async def _encode_items(
 
 
 def wrap_items(resource: Resource, meta: ListMeta, items: ChunkedBody) -> bytes | ChunkedBody:
-    """Return a complete list response, such as a PodList, around items that are already encoded.
+    """Build a complete list response, such as a PodList, from ``items`` already encoded as ``,{...},{...}``.
 
-    In ``items``, each object's JSON is preceded by a comma. As in kube-apiserver, a list of custom resources has
-    ``metadata.continue`` even if it is empty.
+    As in kube-apiserver, a list of custom resources always has ``metadata.continue``, which is "" on the last page.
     """
     encode = json.encode_without_floats
     version, kind = encode(resource.info.api_version), encode(resource.info.list_kind)

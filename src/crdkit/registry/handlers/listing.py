@@ -145,8 +145,8 @@ def _continue_meta(snapshot: _Snapshot, prefix: str, last: str, remaining: int |
 class _Snapshot:
     """A consistent view of the objects being listed, fixed at one storage revision and read page by page.
 
-    It covers the storage keys that start with ``prefix`` and sort after ``after``. ``continued`` says that the
-    revision came from a continue token, which changes the error if the revision has been compacted.
+    It covers the storage keys under ``prefix`` that are greater than the key ``after``. Set ``continued`` if the
+    request has a continue token: such a request gets a different error when its revision has been compacted.
     """
 
     def __init__(

@@ -47,7 +47,8 @@ class Patcher(ABC):
     def apply(self, original: JsonObject) -> JsonObject:
         """Return a patched copy of ``original``.
 
-        The copy may omit managedFields that the patch leaves alone, because the update then keeps the stored ones.
+        If the patch does not touch ``metadata.managedFields``, the copy may lack that field. Nothing is lost,
+        because an update without managedFields keeps the stored ones.
         """
 
     @abstractmethod

@@ -17,6 +17,9 @@ def labels_cell(labels: Mapping[str, str] | None) -> str:
 
 
 def abbreviate(items: Iterable[str], count: int) -> str:
-    """Shorten a list for a table cell, as in ``a,b,c + 2 more...``. ``count`` is the total number of items."""
+    """Join the first few items for a table cell and say how many are left out, as in ``a,b,c + 2 more...``.
+
+    ``count`` is the length of the whole list, which is 5 in this example.
+    """
     shown = ",".join(itertools.islice(items, _MAX_ITEMS))
     return f"{shown} + {count - _MAX_ITEMS} more..." if count > _MAX_ITEMS else shown

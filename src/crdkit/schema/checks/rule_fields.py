@@ -1,4 +1,4 @@
-"""Checks on the fields of validation rules that do not require compiling CEL."""
+"""Checks the ``x-kubernetes-validations`` entries of a CRD as far as possible without compiling their CEL."""
 
 from __future__ import annotations
 

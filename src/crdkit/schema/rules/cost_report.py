@@ -32,9 +32,9 @@ _FIXED_SIZE_FORMATS: Final = frozenset(("date", "date-time", "duration"))
 
 @record
 class Suggestion:
-    """Size keywords to set, such as maxItems, so that a CEL expression stays within its cost limit.
+    """Advice on which size keywords, such as maxItems, to set so that a CEL expression stays within its cost limit.
 
-    ``max_value`` is the largest value that all of the ``bounds`` can have at the same time.
+    The expression is cheap enough if every keyword in ``bounds`` is set to ``max_value`` or less.
     """
 
     bounds: tuple[Bound, ...]
@@ -117,10 +117,10 @@ def _estimate_site(site: RuleSite, view: Structural, kube: KubeVersion) -> Itera
 
 @record
 class _Candidate:
-    """Size keywords, such as maxItems, that might lower the cost of a CEL rule if they were set or reduced.
+    """One possible way to make a CEL rule cheaper: setting or lowering the size keywords in ``bounds``.
 
-    ``path`` leads from the rule's ``self`` to the field that they limit. If it is None, they limit the lists and
-    maps that contain ``self``, and so how often the rule runs.
+    If the keywords limit a field that the rule reads, ``path`` is that field's path from ``self``. If they limit the
+    enclosing lists and maps, and so how often the rule runs, ``path`` is None.
     """
 
     bounds: tuple[Bound, ...]
@@ -128,10 +128,10 @@ class _Candidate:
 
 
 class _UnitSizes:
-    """Tells the CEL cost estimator that every string, list and map in a schema has a size of at most 1.
+    """Gives the CEL cost estimator the best case, in which every string, list and map has a size of at most 1.
 
-    If the estimate is still huge, no size limit can help. ``paths`` records the fields whose size the estimator
-    needed.
+    If a rule is too expensive even then, no maxItems or maxLength can fix it. ``paths`` collects the fields whose
+    size the estimator asked for.
     """
 
     def __init__(self, types: RuleTypes) -> None:
@@ -220,9 +220,10 @@ def _with_limit(node: Structural, path: tuple[str, ...], limit: int) -> Structur
 
 
 def _container_candidates(containers: Sequence[Bound]) -> list[_Candidate]:
-    """Return the maxItems and maxProperties keywords worth changing on the lists and maps that enclose a CEL rule.
+    """Return the ways to make a CEL rule run less often, by limiting the size of the lists and maps around it.
 
-    If some are unset, they are returned as one group, because the cost estimate improves only once all are set.
+    All missing maxItems and maxProperties form a single candidate, because the estimate improves only once all are
+    set. If none is missing, lowering each existing limit is a candidate of its own.
     """
     missing = tuple(bound for bound in containers if bound.current is None)
     return [_Candidate(missing)] if missing else [_Candidate((bound,)) for bound in containers]
@@ -245,10 +246,11 @@ def _value_candidates(site: RuleSite, view: Structural, paths: Iterable[tuple[st
 def _resolve(
     at: FieldPath, node: Structural, view: Structural, path: tuple[str, ...]
 ) -> tuple[FieldPath, Structural] | None:
-    """Find the schema node at a path such as ``("ports", "@items")``, and return its location in the CRD and the node.
+    """Find where a CRD declares a field that a CEL rule reads, and return that location and the field's schema.
 
-    ``view`` is ``node`` as CEL rules see it. Returns None for fields that CEL adds implicitly, such as
-    metadata.name.
+    ``path``, such as ``("ports", "@items")``, starts at the schema ``node``, whose own location is ``at``. ``view``
+    is ``node`` with the fields that Kubernetes defines for CEL, such as metadata.name. For those, the result is
+    None.
     """
     if not path:
         return at, node

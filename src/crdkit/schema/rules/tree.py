@@ -40,8 +40,9 @@ class Rule(NamedTuple):
 class RuleNode:
     """A schema node with its CEL rules, and links to those children that contain further rules.
 
-    ``view`` is the schema as CEL sees it, which determines the type of ``self``, or None if the node is untyped. It
-    differs from ``schema`` inside a resource's metadata, for example.
+    ``schema`` is the node as the CRD declares it. ``view`` is the schema that gives ``self`` its CEL type, or None
+    if the node is untyped. The two can differ, for example because Kubernetes decides which metadata fields rules
+    see.
     """
 
     def __init__(

@@ -53,19 +53,20 @@ class Report:
         self._budget: ErrorBudget | None = None
 
     def count_visits(self, count: int) -> None:
-        """Add to the number of values validated so far.
+        """Record that ``count`` more JSON values were validated.
 
-        On the event loop, too many raise `BudgetExceeded`, so that validation can be retried in a worker thread.
+        Raises `BudgetExceeded` if validation runs on the event loop and the total gets too high. The caller then
+        retries in a worker thread.
         """
         self.visits += count
         if self.inline and self.visits > _MAX_INLINE_VISITS:
             raise BudgetExceeded
 
     def add(self, location: Location, build: BuildError, *, at_root: bool = False) -> None:
-        """Record a schema violation. ``build`` creates the error later, and only if it is reported.
+        """Record a schema violation at ``location``. ``build`` creates its field error later, if that is needed.
 
-        With ``at_root``, the error gets the path of the whole validated value instead of ``location``. Too many
-        violations raise `ReportFull`, or `BudgetExceeded` on the event loop.
+        With ``at_root``, the error's field path is the one where validation started, not ``location``. Once there
+        are too many violations, this raises `ReportFull`, or `BudgetExceeded` if running on the event loop.
         """
         self.violations.append(_Violation(location, build, at_root))
         self._budget = self._budget or ErrorBudget(inline=self.inline)
@@ -86,9 +87,10 @@ class Report:
         )
 
     def add_at_root(self, location: Location, detail: Callable[[str], str]) -> None:
-        """Record an error under the path of the whole validated value, as kube-apiserver does for a failed anyOf.
+        """Record an error that names the offending field only in its message, as kube-apiserver does for anyOf.
 
-        Only the message names the offending field. ``detail`` builds it from that name, such as ``spec.ports[0]``.
+        The error's field path is the one where validation started. ``detail`` receives the offending field's name,
+        such as ``spec.ports[0]``, and returns the message.
         """
         self.add(location, lambda at, name: errors.invalid(at, "", detail(name)), at_root=True)
 

@@ -39,9 +39,10 @@ class Router:
         self._builtin_groups = frozenset(kind.group for kind in registry.kinds() if kind.group)
 
     def route(self, request: HttpRequest) -> Payload:
-        """Check the path, method and patch type, and return whether the resource is built in or custom.
+        """Check a request's path, method and patch type, and return `Payload.BUILTIN` or `Payload.CUSTOM`.
 
-        Raises `StatusError` or `PlainTextError`.
+        The result says whether the request is for a built-in kind or a custom resource. Raises `StatusError` or
+        `PlainTextError` if a check fails.
         """
         info = request.info
         if (not info.group or info.group in self._builtin_groups) and self._is_builtin(info.path):

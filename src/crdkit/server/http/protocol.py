@@ -149,10 +149,10 @@ class HttpProtocol(HttpToolsProtocol):
             self._reject(HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE)
 
     def _parse(self, data: bytes) -> bytes:
-        """Feed received bytes to the HTTP parser, and return any that the caller must feed again.
+        """Feed received bytes to the HTTP parser, and return the bytes that still need parsing, usually none.
 
-        The parser gives up at an Upgrade request or an unknown method. It is then replaced with a new one, and the
-        result is the input for that. Otherwise the result is empty.
+        An Upgrade request or an unknown HTTP method stops the parser. In that case a new parser is installed, and
+        the caller must call this method again with the returned bytes.
         """
         at_request_start = not self._in_headers and not self._in_body
         previous_request = self.cycle

@@ -32,7 +32,7 @@ def bind(host: str, port: int) -> socket.socket:
 
 
 def max_connections() -> int:
-    """Raise the soft limit on file descriptors if possible, and return how many connections fit within it."""
+    """Return how many connections the server can keep open, after trying to increase its file descriptor limit."""
     if sys.platform == "win32":
         return WINDOWS_SELECT_LIMIT - RESERVED_DESCRIPTORS
     import resource  # noqa: PLC0415 (Unix only)

@@ -126,8 +126,8 @@ def _describe(schema: JsonObject, key: str) -> JsonObject:
 def _standard_properties(api_version_key: str, kind_key: str) -> JsonObject:
     """Return the OpenAPI schemas of the apiVersion, kind and metadata fields, by field name.
 
-    The arguments choose the description texts for apiVersion and kind, which differ for embedded resources. They are
-    keys in the ``common`` section of `descriptions`.
+    Top-level and embedded resources have different descriptions of apiVersion and kind. The two arguments are the
+    keys under which to look up the right ones.
     """
     return {
         "apiVersion": _describe({"type": "string"}, api_version_key),

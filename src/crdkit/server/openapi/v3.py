@@ -16,7 +16,10 @@ from crdkit.server.openapi.routes import Operation, Route, build_routes, referen
 
 
 def build_document(kinds: Sequence[BuiltinKind], versions: Sequence[CRDVersion], kube: KubeVersion) -> JsonObject:
-    """Build the document of a group version, which consists of either built-in kinds or CRD versions."""
+    """Build the OpenAPI v3 document of one API group version, such as ``apps/v1``.
+
+    Pass ``kinds`` for a built-in group, or ``versions`` for a group that CRDs define.
+    """
     routes = build_routes(kinds, versions, kube)
     schemas = crd_schemas.collect(versions, crd_schemas.object_schema_v3)
     schemas |= builtin_schemas.collect(referenced_schemas(routes) - schemas.keys(), kube)
@@ -29,7 +32,7 @@ def build_document(kinds: Sequence[BuiltinKind], versions: Sequence[CRDVersion],
 
 
 def server_info(kube: KubeVersion) -> JsonObject:
-    """Return the ``info`` section of a document that includes built-in kinds."""
+    """Return the ``info`` section (title and server version) for an OpenAPI document that covers built-in kinds."""
     return {"title": "Kubernetes", "version": f"v{kube}.0+crdkit"}
 
 

@@ -18,9 +18,10 @@ class ValueDecoder(Protocol):
     """
 
     def handles(self, key: str) -> bool:
-        """Return whether a key can belong to a served resource.
+        """Return whether a key can belong to a resource that this server serves.
 
-        The result must be the same for all keys that differ only after their last slash.
+        The result must not depend on the part after the last slash, because a scan may skip the siblings of a
+        rejected key.
         """
 
     def decode(self, key: str, value: bytes) -> bytes:
@@ -28,10 +29,10 @@ class ValueDecoder(Protocol):
 
 
 class Keyspace:
-    """Translates between etcd's keys and values and the server's.
+    """Converts etcd's keys and values to the form that the rest of the server uses.
 
-    Keys start with ``etcd_root`` in etcd and with ``key_root``, normally ``/registry``, in the server. ``decoder``,
-    if given, hides the keys of unserved resources and converts values to JSON.
+    The key prefix ``etcd_root`` is replaced with ``key_root``, normally ``/registry``. ``decoder``, if given,
+    converts values to JSON and hides the keys of resources that are not served.
     """
 
     def __init__(self, etcd_root: str, key_root: str, decoder: ValueDecoder | None) -> None:
@@ -49,8 +50,8 @@ class Keyspace:
     def skip(self, last: bytes) -> bytes:
         """Return the etcd key after which a paged scan continues, given the ``last`` key of the previous page.
 
-        This is usually ``last`` itself. If that belongs to a resource that is not served, the scan may jump over the
-        other keys that differ only after the last slash.
+        This is usually ``last`` itself, but resources that are not served are skipped where possible. For example,
+        after ``/registry/unserved/default/a`` the scan skips the rest of ``/registry/unserved/default/``.
         """
         if self._key(last) is not None:
             return last
@@ -79,8 +80,9 @@ class Keyspace:
     def change(self, event: WatchEvent, *, is_current: bool = False) -> Change | None:
         """Convert an etcd watch event to the write or deletion that the watch cache must apply.
 
-        Returns None if the resource is not served or the value cannot be decoded. Pass ``is_current`` for a live
-        event, as opposed to replayed history, to update `unreadable`, the record of keys that fail to decode.
+        Returns None if the resource is not served or the value cannot be decoded. Set ``is_current`` unless the
+        event is replayed from history. The key is then added to `unreadable` if decoding fails, and removed from it
+        otherwise.
         """
         key = self._key(event.entry.key)
         if key is None:

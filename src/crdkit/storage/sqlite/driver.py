@@ -313,7 +313,10 @@ class SqliteDriver(LocalDriver):
             queries.checkpoint(self._checkpoint_connection, mode)
 
     async def _verify(self) -> None:
-        """Check the file's integrity once. A corrupt file accepts no more writes, since they might be lost."""
+        """Check the database file for corruption, `CHECK_AFTER` seconds after start-up.
+
+        If the file is corrupt, the driver rejects all further writes, since they might be lost.
+        """
         await asyncio.sleep(CHECK_AFTER)
         self._check_started = True
         try:

@@ -32,7 +32,7 @@ class Policy(NamedTuple):
     def minor(self, kube: KubeVersion) -> int:
         """Return which version of the Pod Security Standards to apply, as a minor number: 30 for ``v1.30``.
 
-        ``latest``, and any version newer than the server's release ``kube``, mean the server's own.
+        The server's release, ``kube``, is used if the policy asks for ``latest`` or for a newer version than that.
         """
         return kube.minor if self.version == "latest" else min(kube.minor, int(self.version.removeprefix("v1.")))
 

@@ -1,4 +1,4 @@
-"""Drops the fields of pods whose feature gates are off by default."""
+"""Removes fields from a pod if they need a feature gate that is off by default in the emulated Kubernetes version."""
 
 from __future__ import annotations
 
@@ -86,7 +86,10 @@ def drop_disabled_status_fields(status: JsonObject, old: JsonObject, kube: KubeV
 
 @cache
 def _disabled_fields(struct: str, kube: KubeVersion) -> _Tree:
-    """Return the fields of a pod's ``spec``, ``container`` or ``status`` that a release does not enable."""
+    """Return the pod fields whose feature gates are off in a Kubernetes version, as a tree of field names.
+
+    ``struct`` selects the part of the pod: ``spec``, ``container`` or ``status``.
+    """
     tree: _Tree = {}
     for path, feature in _FIELDS[struct].items():
         if not (feature and kube.has(feature)):
@@ -97,7 +100,11 @@ def _disabled_fields(struct: str, kube: KubeVersion) -> _Tree:
 
 
 def _drop(disabled: _Tree, new: list[JsonObject], old: list[JsonObject]) -> None:
-    """Remove each disabled field from the ``new`` structs, unless one of the ``old`` structs has it."""
+    """Recursively remove the fields whose feature gates are off, unless the stored pod already uses them.
+
+    ``new`` and ``old`` are corresponding parts of the incoming and the stored pod, such as their containers. A field
+    is kept in all of ``new`` if any item of ``old`` has it.
+    """
     used: set[str] = set()
     for obj in new:
         used |= obj.keys() & disabled.keys()
@@ -110,7 +117,7 @@ def _drop(disabled: _Tree, new: list[JsonObject], old: list[JsonObject]) -> None
 
 
 def _children(objects: list[JsonObject], name: str) -> list[JsonObject]:
-    """Return the structs that the objects have in one field, directly or as list items."""
+    """Collect the dicts under the key ``name`` of each object into one flat list, such as all containers' ports."""
     children = []
     for obj in objects:
         child = obj.get(name)

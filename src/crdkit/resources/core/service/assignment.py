@@ -72,10 +72,10 @@ class Assignment:
         self._scans: dict[str, Iterator[int]] = {}
 
     async def run(self) -> None:
-        """Fill in the Service's cluster IPs and node ports, and reserve them until the write ends.
+        """Fill in the Service's cluster IPs and node ports, and reserve them so that no concurrent write takes them.
 
-        Raises `StatusError` if a value is invalid or unavailable, or `ResourceChanged` if another server got there
-        first and the request must be retried.
+        Raises `StatusError` if a requested IP or port is invalid or unavailable. Raises `ResourceChanged` if another
+        API server sharing the storage reserved one first; the request must then be retried.
         """
         await self._ctx.run(self._prepare)
         # Nothing is awaited between choosing and reserving, so no other write can choose the same values.
