@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 
+from crdkit.storage.gathering import call_when_gathered
 from crdkit.storage.types import Revision
 
 
@@ -14,29 +15,46 @@ class RevisionPoller:
     A query that has already been sent might miss a newer write, so callers that arrive later share the next one.
     """
 
-    def __init__(self, revision: Callable[[], Awaitable[Revision]]) -> None:
-        self._revision = revision
-        self._running: asyncio.Task[Revision] | None = None
-        self._next: asyncio.Task[Revision] | None = None
+    def __init__(self, read_revision: Callable[[], Awaitable[Revision]]) -> None:
+        self._read_revision = read_revision
+        self._waiting: list[asyncio.Future[Revision]] = []
+        """The callers for which no query has been sent yet."""
+        self._busy = False
+        self._reading: asyncio.Task[None] | None = None
 
-    async def poll(self) -> Revision:
+    def poll(self) -> Awaitable[Revision]:
         """Return etcd's current revision, which covers every write completed before this call.
 
         Raises `StorageError` if the query fails.
         """
-        if self._next is None:
-            self._next = asyncio.create_task(self._send(self._running), name="storage revision")
-            self._next.add_done_callback(_retrieve_exception)  # every caller may have been cancelled
-        return await asyncio.shield(self._next)
+        future: asyncio.Future[Revision] = asyncio.Future()
+        self._waiting.append(future)
+        self._schedule_read()
+        return future
 
-    async def _send(self, previous: asyncio.Task[Revision] | None) -> Revision:
-        if previous is not None:
-            await asyncio.wait((previous,))
-        self._running, self._next = self._next, None
-        return await self._revision()
+    def _schedule_read(self) -> None:
+        if self._waiting and not self._busy:
+            self._busy = True
+            call_when_gathered(self._waiting, self._start_read)
+
+    def _start_read(self) -> None:
+        self._reading = asyncio.create_task(self._read(), name="storage revision")
+
+    async def _read(self) -> None:
+        callers, self._waiting = self._waiting, []
+        try:
+            revision = await self._read_revision()
+            for caller in _pending(callers):
+                caller.set_result(revision)
+        except Exception as error:  # noqa: BLE001 (raised in the callers)
+            for caller in _pending(callers):
+                caller.set_exception(error)
+        finally:
+            for caller in callers:
+                caller.cancel()  # has an effect only if the read was cancelled
+            self._busy = False
+            self._schedule_read()
 
 
-def _retrieve_exception(task: asyncio.Task[Revision]) -> None:
-    """Mark a task's exception as retrieved, so that asyncio does not log it."""
-    if not task.cancelled():
-        task.exception()
+def _pending(futures: list[asyncio.Future[Revision]]) -> list[asyncio.Future[Revision]]:
+    return [future for future in futures if not future.done()]

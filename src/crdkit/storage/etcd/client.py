@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import AsyncGenerator, Coroutine, Sequence
+from functools import cache
 from pathlib import Path
 from typing import Any, Final, NamedTuple, TypeVar
 
@@ -51,6 +52,8 @@ _CHANNEL_OPTIONS: Final = (
     ("grpc.min_reconnect_backoff_ms", 1_000),  # also the connect timeout; a busy member is slow to accept
     ("grpc.max_reconnect_backoff_ms", 1_000),
     ("grpc.use_local_subchannel_pool", 1),
+    ("grpc.enable_retries", 0),  # `Client.call` retries
+    ("grpc.enable_channelz", 0),
 )
 
 _RETRYABLE: Final = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED, grpc.StatusCode.CANCELLED)
@@ -83,6 +86,7 @@ class Client:
         self._settings = settings
         credentials = _credentials(settings)
         self._channels = [_channel(endpoint, credentials) for endpoint in settings.endpoints]
+        self._unary_method = cache(lambda channel, method: channel.unary_unary(method))
         self._member = 0
         # Wait for the only member to recover; if there are several, fail over instead.
         self._wait_for_ready = len(self._channels) == 1
@@ -114,7 +118,7 @@ class Client:
     async def _attempt(self, method: str, request: bytes, seconds: float) -> bytes:
         if self._closed:
             raise StorageClosed
-        response: bytes = await self._channel.unary_unary(method)(
+        response: bytes = await self._unary_method(self._channel, method)(
             request, timeout=seconds, metadata=await self._metadata(), wait_for_ready=self._wait_for_ready
         )
         return response
@@ -150,8 +154,14 @@ class Client:
             )
             self._streams.add(call)
             await self._unless_closed(call.write(request))
-            while (response := await self._unless_closed(call.read())) is not grpc.aio.EOF:
+            response = await self._unless_closed(call.read())
+            while response is not grpc.aio.EOF:
                 yield response
+                response = await call.read()
+        except asyncio.CancelledError:
+            task = asyncio.current_task()
+            if not self._closed or (task and task.cancelling()):  # otherwise `close` has cancelled the call
+                raise
         except grpc.aio.AioRpcError as error:
             self._prepare_retry(error, member)
             raise self._convert_error(error) from error

@@ -126,7 +126,7 @@ def txn(compared: Sequence[tuple[bytes, int]], operation: bytes) -> bytes:
         _message(1, _number(2, _MOD_REVISION) + _bytes(3, key) + _explicit_number(6, revision))
         for key, revision in compared
     )
-    reads = (_message(3, _message(1, range_(Range(key)))) for key, _ in compared)
+    reads = (_message(3, _message(1, _bytes(1, key))) for key, _ in compared)
     return b"".join((*conditions, _message(2, operation), *reads))
 
 
@@ -179,7 +179,7 @@ def read_txn(data: bytes) -> TxnResponse:
             response.revision = _revision(content)
         elif number == 2:
             response.succeeded = content != 0
-        elif number == 3:
+        elif number == 3 and not response.succeeded:
             response.current += _range_results(content)
     return response
 
@@ -273,12 +273,15 @@ def _key_value(data: memoryview) -> KeyValue:
     return pair
 
 
+# All field numbers are below 16, so a tag is one byte.
+
+
 def _number(number: int, value: int) -> bytes:
     return _explicit_number(number, value) if value else b""
 
 
 def _explicit_number(number: int, value: int) -> bytes:
-    return encode_varint(number << 3 | VARINT) + encode_varint(value)
+    return b"%c%b" % (number << 3 | VARINT, encode_varint(value))
 
 
 def _bytes(number: int, content: bytes) -> bytes:
@@ -286,4 +289,4 @@ def _bytes(number: int, content: bytes) -> bytes:
 
 
 def _message(number: int, content: bytes) -> bytes:
-    return encode_varint(number << 3 | LENGTH) + encode_varint(len(content)) + content
+    return b"%c%b%b" % (number << 3 | LENGTH, encode_varint(len(content)), content)

@@ -17,6 +17,7 @@ from typing_extensions import override
 
 from crdkit.storage.errors import Corrupted, StorageClosed, StorageError
 from crdkit.storage.expiry import Expirer, TimeToLive
+from crdkit.storage.gathering import call_when_gathered
 from crdkit.storage.lock import DirectoryLock
 from crdkit.storage.retention import DEFAULT_RETENTION, CompactionSchedule, Retention, compact_periodically
 from crdkit.storage.sqlite import connections, queries
@@ -46,10 +47,6 @@ CHECKPOINT_SIZE: Final = 4 * 1024 * 1024
 
 ROW_OVERHEAD: Final = 8 * 1024
 """Approximate log bytes per row besides its value; the log holds whole pages."""
-
-GATHER_ITERATIONS: Final = 4
-GATHER_SECONDS: Final = 0.01
-"""A batch is committed after this many event loop iterations without a new write, or after this long."""
 
 COMPACTION_STEP: Final = 500
 """Revisions compacted per transaction, which bounds how long writes wait."""
@@ -83,7 +80,6 @@ class SqliteDriver(LocalDriver):
         self._revisions = {entry.key: entry.revision for entry in state.entries}
         self._committer = Committer(connection, path, self._on_done)
         self._committing = False
-        self._quiet_iterations = 0
         self._waiting: deque[Write | Job] = deque()
         self._revision = queries.newest(connection)
         self._readers = Readers(path)
@@ -225,25 +221,12 @@ class SqliteDriver(LocalDriver):
 
     def _enqueue(self, item: Write | Job) -> None:
         self._waiting.append(item)
-        self._quiet_iterations = 0
         self._schedule_next()
 
     def _schedule_next(self) -> None:
         if self._waiting and not self._committing:
-            self._committing, self._quiet_iterations = True, 0
-            self._loop.call_soon(self._gather, time.monotonic() + GATHER_SECONDS)
-
-    def _gather(self, deadline: float) -> None:
-        """Delay a commit until no new write has arrived for a few event loop iterations, or until ``deadline``.
-
-        This lets concurrent requests share a transaction, which matters because a commit costs as much CPU as a
-        request.
-        """
-        self._quiet_iterations += 1
-        if self._quiet_iterations < GATHER_ITERATIONS and time.monotonic() < deadline:
-            self._loop.call_soon(self._gather, deadline)
-        else:
-            self._submit_next()
+            self._committing = True
+            call_when_gathered(self._waiting, self._submit_next)  # A commit costs as much CPU time as a request.
 
     def _submit_next(self) -> None:
         """Hand the commit thread its next task: a maintenance job, or as many waiting writes as fit in a transaction.
