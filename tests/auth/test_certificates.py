@@ -17,4 +17,4 @@ def test_the_common_name_is_the_user_and_organizations_are_groups() -> None:
 
 
 def test_certificate_without_common_name_has_no_user() -> None:
-    assert user_from_certificate({"subject": ((("organizationName", "dev"),),)}, b"") is None
+    assert user_from_certificate({"subject": ((("organizationName", "dev"),),)}, b"other") is None

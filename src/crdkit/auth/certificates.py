@@ -7,8 +7,11 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from crdkit.auth.user import AUTHENTICATED, User
+from crdkit.gocompat.lru import LRUCache
 
 _CREDENTIAL_ID: Final = "authentication.kubernetes.io/credential-id"
+_users: Final[LRUCache[bytes, User]] = LRUCache(1 << 20)
+"""The users of recently seen certificates, by their binary form."""
 
 
 def user_from_certificate(certificate: Mapping[str, Any], der: bytes) -> User | None:
@@ -16,6 +19,8 @@ def user_from_certificate(certificate: Mapping[str, Any], der: bytes) -> User | 
 
     ``certificate`` is the result of `ssl.SSLSocket.getpeercert`, and ``der`` is its binary form.
     """
+    if user := _users.get(der):
+        return user
     name = ""
     groups: list[str] = []
     for part in certificate.get("subject", ()):
@@ -27,4 +32,6 @@ def user_from_certificate(certificate: Mapping[str, Any], der: bytes) -> User | 
     if not name:
         return None
     extra = {_CREDENTIAL_ID: (f"X509SHA256={hashlib.sha256(der).hexdigest()}",)}
-    return User(name, tuple(groups), extra=extra).with_group(AUTHENTICATED)
+    user = User(name, tuple(groups), extra=extra).with_group(AUTHENTICATED)
+    _users.put(der, user, 2 * len(der))
+    return user

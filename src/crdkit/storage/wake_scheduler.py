@@ -6,7 +6,7 @@ import asyncio
 from time import perf_counter
 from typing import Final, Protocol
 
-PAUSE_FACTOR: Final = 2.0
+PAUSE_FACTOR: Final = 5.0
 """After waking watchers, pause for this multiple of the time they took, so that other requests can run."""
 MAX_PAUSE: Final = 0.01
 """Upper limit on that pause, in seconds."""

@@ -52,7 +52,6 @@ _CHANNEL_OPTIONS: Final = (
     ("grpc.min_reconnect_backoff_ms", 1_000),  # also the connect timeout; a busy member is slow to accept
     ("grpc.max_reconnect_backoff_ms", 1_000),
     ("grpc.use_local_subchannel_pool", 1),
-    ("grpc.enable_retries", 0),  # `Client.call` retries
     ("grpc.enable_channelz", 0),
 )
 
