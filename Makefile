@@ -8,11 +8,11 @@ PYTEST := pytest -n auto --maxprocesses 4 --dist worksteal
 SHARED ?= ../shared
 
 # Tests that start server processes or third-party clients.
-INTEGRATION := tests/clients tests/compat tests/e2e tests/soak tests/test_benchmarks.py
+INTEGRATION := tests/clients tests/compat tests/docs tests/e2e tests/soak tests/test_benchmarks.py
 # The core packages, whose tests need no server process.
 QUICK := tests/registry tests/resources tests/crd tests/auth tests/patch tests/meta
 
-.PHONY: help run test check lint types coverage test-lowest fuzz soak compat compat-accept compat-sync bench bench-parts lock clean
+.PHONY: help run test check lint types docs quick-starts coverage test-lowest fuzz soak compat compat-accept compat-sync bench bench-parts lock clean
 
 run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 	$(BIN)/crdkit serve
@@ -33,6 +33,14 @@ lint: $(STAMP) ## Check style, formatting and import contracts
 
 types: $(STAMP) ## Run mypy in strict mode
 	$(BIN)/mypy
+
+docs: $(VENV)/.docs ## Build the documentation site in build/site; a broken link is an error
+	rm -rf build/site
+	$(BIN)/python -m sphinx --quiet --fail-on-warning --fresh-env --conf-dir docs --doctree-dir build/doctrees . build/site
+	@echo "Open build/site/index.html"
+
+quick-starts: $(STAMP) ## Follow each quick start in a fresh copy of the repository, including installation
+	CRDKIT_DOCS_INSTALL=1 $(BIN)/$(PYTEST) tests/docs -k quick-starts
 
 coverage: $(STAMP) ## Run the tests and write a coverage report to htmlcov/
 	$(BIN)/$(PYTEST) --ignore=tests/soak --timeout 900 --cov --cov-report=term --cov-report=html
@@ -67,7 +75,7 @@ bench-parts: $(STAMP) ## Time start-up, single requests, pipeline stages and the
 
 lock: ## Update the lock file after changing dependencies in pyproject.toml
 	$(BIN)/uv pip compile --quiet --universal --python-version 3.11 --no-annotate --custom-compile-command 'make lock' \
-		pyproject.toml --all-extras --group dev --group clients --output-file $(LOCK)
+		pyproject.toml --all-extras --group dev --group clients --group docs --output-file $(LOCK)
 
 clean: ## Remove virtual environments and caches
 	rm -rf $(VENV) .venv-lowest .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov
@@ -77,6 +85,11 @@ $(BIN)/python:
 
 $(VENV)/.served: $(BIN)/python pyproject.toml
 	$(PIP) --editable .
+	touch $@
+
+$(VENV)/.docs: $(BIN)/python pyproject.toml $(LOCK)
+	$(PIP) --upgrade 'pip>=25.1'
+	$(PIP) --constraint $(LOCK) --editable . --group docs
 	touch $@
 
 $(STAMP): $(BIN)/python pyproject.toml $(LOCK)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 import shutil
 from pathlib import Path
 from xml.etree import ElementTree as ET
@@ -42,12 +41,9 @@ def test_validate_skips_test_files() -> None:
     assert "1 skipped (cases for crdkit test: 1)" in result.stderr
 
 
-def test_the_documented_output() -> None:
-    content, console = re.findall(
-        r"```(?:yaml|console)\n(.*?)```", (ROOT / "docs/guides/crd-tests.md").read_text(), re.DOTALL
-    )
-    result = run(content)
-    assert (result.exit_code, f"$ crdkit test\n{result.output}") == (0, console)
+def test_uncovered_rules_fail_only_with_min_coverage() -> None:
+    content = HEADER + "- {name: defaults, object: {}}"
+    assert run(content).exit_code == 0
     assert run(content, "--min-coverage", "1").exit_code == 1
 
 

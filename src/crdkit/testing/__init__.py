@@ -12,12 +12,17 @@ from typing import TYPE_CHECKING, Any, Final
 from crdkit.testing.errors import Cause, Denied, ManifestError, Rejected, WaitTimeout
 
 if TYPE_CHECKING:
+    from crdkit.auth.user import User
     from crdkit.testing.server import Server
     from crdkit.testing.webhooks import AdmissionRequest
 
-__all__ = ["AdmissionRequest", "Cause", "Denied", "ManifestError", "Rejected", "Server", "WaitTimeout"]
+__all__ = ["AdmissionRequest", "Cause", "Denied", "ManifestError", "Rejected", "Server", "User", "WaitTimeout"]
 
-_MODULES: Final = {"AdmissionRequest": "crdkit.testing.webhooks", "Server": "crdkit.testing.server"}
+_MODULES: Final = {
+    "AdmissionRequest": "crdkit.testing.webhooks",
+    "Server": "crdkit.testing.server",
+    "User": "crdkit.auth.user",
+}
 
 
 def __getattr__(name: str) -> Any:

@@ -44,7 +44,7 @@ class Server(RecordingClient):
     ``tls=False`` serves plain HTTP, over which kubectl and client-go send no token. ``kube_version`` is the Kubernetes
     version to emulate, and ``controllers`` enables controllers such as the garbage collector. With ``simulate``,
     workloads get pods and become ready. ``tokens`` maps additional bearer tokens to users, each a
-    ``crdkit.auth.user.User(name, groups)``. ``port`` is the loopback port to listen on, and 0 selects a free one.
+    `User` with a name and groups. ``port`` is the loopback port to listen on, and 0 selects a free one.
     ``timeout`` is the default for waits, in seconds. Raises `ValueError` for an unsupported version, or for
     ``simulate`` without ``controllers``.
 

@@ -1,9 +1,8 @@
-"""Runs the examples in docs/guides/ci.md, and the commands of the GitHub Action and the pre-commit hook."""
+"""Runs the commands of the GitHub Action and the pre-commit hook."""
 
 from __future__ import annotations
 
 import os
-import re
 import shlex
 import shutil
 import subprocess
@@ -23,18 +22,6 @@ ROOT = Path(__file__).parents[2]
 def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     write({"examples/shirts.yaml": (ROOT / "examples/shirts.yaml").read_text()})
-
-
-def test_quick_start() -> None:
-    page, commands = (ROOT / "docs/guides/ci.md").read_text(), 0
-    for language, file, content in re.findall(r"(?ms)^```(\w+) ?(\S*)\n(.*?)^```$", page):
-        if file:
-            write({file: content})
-        elif language == "console":
-            command, _, expected = content.removeprefix("$ crdkit ").partition("\n")
-            assert crdkit(*shlex.split(command)).output == expected
-            commands += 1
-    assert commands == page.count("$ crdkit") > 0
 
 
 def test_pre_commit_hook_uses_the_configuration_file() -> None:

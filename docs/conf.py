@@ -1,0 +1,55 @@
+"""Sphinx configuration. The source directory is the repository's root, so that links work on and off the site."""
+
+from importlib import metadata
+
+from sphinx.application import Sphinx
+
+project = "crdkit"
+release = metadata.version("crdkit")
+
+extensions = ["myst_parser", "sphinx.ext.autodoc", "sphinx_click", "sphinx_copybutton", "sphinx_external_toc"]
+include_patterns = ["docs/**", "benchmarks/README.md", "README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"]
+exclude_patterns = [".*", "build", "**/node_modules"]
+external_toc_path = "docs/navigation.yaml"
+myst_heading_anchors = 4
+smartquotes = False  # They would turn --option into a dash.
+
+default_role = "py:obj"
+autodoc_member_order = "bysource"
+autodoc_default_options = {"members": True}
+python_maximum_signature_line_length = 90
+toc_object_entries_show_parents = "hide"
+
+html_theme = "furo"
+html_title = f"crdkit {release}"
+html_static_path = ["_static"]
+html_css_files = ["site.css"]
+html_copy_source = False
+html_show_copyright = False
+copybutton_prompt_text = r"\$ |>>> |\.\.\. "
+copybutton_prompt_is_regexp = True
+copybutton_line_continuation_character = "\\"
+
+
+def _format_examples(_app: Sphinx, _context: object, lines: list[str]) -> None:
+    """Show the examples of a command's help as a code block."""
+    commands = [f"   {line.lstrip('| ')}" for line in lines if "crdkit" in line]
+    lines[:] = [".. rubric:: Examples", "", ".. code-block:: sh", "", *commands, ""]
+
+
+def _escape_asterisks(_app: Sphinx, _context: object, lines: list[str]) -> None:
+    """Keep the glob patterns in a command's help from being read as emphasis."""
+    lines[:] = [line.replace("*", r"\*") for line in lines]
+
+
+def _hide_readme(_app: Sphinx, name: str, source: list[str]) -> None:
+    """Keep the README out of navigation and search. It is built only to check its links."""
+    if name == "README":
+        source[0] = f"---\norphan: true\nnosearch: true\n---\n{source[0]}"
+
+
+def setup(app: Sphinx) -> None:
+    """Register the hooks of this file."""
+    app.connect("sphinx-click-process-epilog", _format_examples)
+    app.connect("sphinx-click-process-description", _escape_asterisks)
+    app.connect("source-read", _hide_readme)

@@ -1,0 +1,32 @@
+"""Checks that the pages agree with the code and the example projects."""
+
+from __future__ import annotations
+
+import re
+
+from crdkit.offline.lint.linter import RULES
+from tests.docs.pages import PAGES, ROOT, code_blocks
+
+
+def test_tutorial_shows_the_whole_kopf_example() -> None:
+    files = {block.filename: block.source for block in code_blocks(ROOT / "docs/guides/pytest.md")}
+    paths = [path for path in (ROOT / "examples/kopf-operator").iterdir() if path.suffix in (".py", ".yaml", ".ini")]
+    assert {path.name: files.get(path.name) for path in paths} == {path.name: path.read_text() for path in paths}
+
+
+def test_every_lint_rule_is_documented() -> None:
+    page = (ROOT / "docs/guides/lint.md").read_text()
+    assert set(re.findall(r"`([a-z-]+)`(?=[^\n|]* \|)", page)) >= {rule.id for rule in RULES}
+
+
+def test_readers_are_told_the_name_of_each_file() -> None:
+    for page in PAGES:
+        for block in code_blocks(ROOT / page):
+            if block.filename:
+                assert f"`{block.filename}`" in (ROOT / page).read_text(encoding="utf-8"), block.location
+
+
+def test_every_block_of_the_quick_starts_runs() -> None:
+    blocks = [block for page in ROOT.glob("docs/quick-starts/*.md") for block in code_blocks(page)]
+    assert blocks
+    assert [block.location for block in blocks if block.excluded] == []
