@@ -42,6 +42,12 @@ def _escape_asterisks(_app: Sphinx, _context: object, lines: list[str]) -> None:
     lines[:] = [line.replace("*", r"\*") for line in lines]
 
 
+def _drop_tuple_placeholder(*arguments: list[str]) -> None:
+    """Remove the docstring that Python generates for a field of a named tuple."""
+    lines = arguments[-1]
+    lines[:] = [line for line in lines if not line.startswith("Alias for field number")]
+
+
 def _hide_readme(_app: Sphinx, name: str, source: list[str]) -> None:
     """Keep the README out of navigation and search. It is built only to check its links."""
     if name == "README":
@@ -52,4 +58,5 @@ def setup(app: Sphinx) -> None:
     """Register the hooks of this file."""
     app.connect("sphinx-click-process-epilog", _format_examples)
     app.connect("sphinx-click-process-description", _escape_asterisks)
+    app.connect("autodoc-process-docstring", _drop_tuple_placeholder)
     app.connect("source-read", _hide_readme)

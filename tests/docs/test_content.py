@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+import crdkit.testing
 from crdkit.offline.lint.linter import RULES
 from tests.docs.pages import PAGES, ROOT, code_blocks
 
@@ -30,3 +31,8 @@ def test_every_block_of_the_quick_starts_runs() -> None:
     blocks = [block for page in ROOT.glob("docs/quick-starts/*.md") for block in code_blocks(page)]
     assert blocks
     assert [block.location for block in blocks if block.excluded] == []
+
+
+def test_lazily_imported_names_are_visible_to_the_reference_generator() -> None:
+    for module in (crdkit, crdkit.testing):
+        assert set(module.__all__) <= set(dir(module))

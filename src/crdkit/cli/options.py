@@ -12,6 +12,7 @@ from click.shell_completion import CompletionItem
 from crdkit.meta.version import DEFAULT, SUPPORTED, KubeVersion
 from crdkit.server.directories import STORE, default_data_directory
 
+_DATA_DIR_HELP: Final = "Directory for persistent state."
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 _Parsed = TypeVar("_Parsed")
 
@@ -60,13 +61,15 @@ class _DataDirOption(click.Option):
     """The ``--data-dir`` option. To keep start-up fast, the default in its help text is looked up only on demand."""
 
     def get_help_record(self, ctx: click.Context) -> tuple[str, str] | None:
-        self.help = f"Directory for persistent state.  [default: {default_data_directory()}]"
+        self.help = f"{_DATA_DIR_HELP}  [default: {default_data_directory()}]"
         return super().get_help_record(ctx)
 
 
 def data_dir(command: _Command) -> _Command:
     """Add ``--data-dir`` to a command."""
-    return click.option("--data-dir", cls=_DataDirOption, type=click.Path(file_okay=False, path_type=Path))(command)
+    return click.option(
+        "--data-dir", cls=_DataDirOption, help=_DATA_DIR_HELP, type=click.Path(file_okay=False, path_type=Path)
+    )(command)
 
 
 def store_directory(data_dir: Path | None) -> Path:
