@@ -76,7 +76,7 @@ def unwrap(data: bytes) -> Envelope:
 def decode(envelope: Envelope, kube: KubeVersion) -> JsonObject | None:
     """Decode the object in a protobuf body to JSON, or return None if its kind is not built in.
 
-    Unset fields appear with zero values such as ``""``, which `crdkit.scheme.decoding.decode` removes. Raises
+    Fields may have zero values such as ``""``, which `crdkit.scheme.decoding.decode` removes. Raises
     `ProtobufError`.
     """
     type_name = find_type_name(envelope.api_version, envelope.kind, kube)

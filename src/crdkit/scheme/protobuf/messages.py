@@ -30,7 +30,7 @@ _PRIMITIVE_CODECS: Final[Mapping[str, Codec]] = {
 def codec_for(name: str, kube: KubeVersion) -> Codec:
     """Return the codec of a primitive or a named type such as ``core.v1.Pod``.
 
-    Decoded objects contain the zero values that were on the wire; `crdkit.scheme.decoding` removes them.
+    Decoded objects may contain zero values that were on the wire; `crdkit.scheme.decoding` removes them.
     """
     if name in _PRIMITIVE_CODECS:
         return _PRIMITIVE_CODECS[name]
