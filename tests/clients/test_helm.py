@@ -12,13 +12,11 @@ from typing import Any, Final
 import pytest
 
 from crdkit.testing import Server
-from tests.clients.binaries import INSTALL_HINT, Layer, layers
+from tests.support.programs import HELM_3, HELM_4
 
 CHART: Final = str(Path(__file__).with_name("chart"))
 KITE: Final = "/apis/example.com/v1/namespaces/default/kites/red"
 MERGE: Final = "application/merge-patch+json"
-
-pytestmark = pytest.mark.skipif(not layers(), reason=f"needs {INSTALL_HINT}")
 
 
 @dataclass(frozen=True)
@@ -47,13 +45,9 @@ class Helm:
         return result.stderr
 
 
-def oldest_and_newest() -> list[Layer]:
-    return [layers()[0], layers()[-1]] if layers() else []
-
-
-@pytest.fixture(params=oldest_and_newest(), ids=lambda layer: f"layer-{layer.minor}")
+@pytest.fixture(params=[HELM_3, HELM_4])
 def helm(apiserver: Server, tmp_path: Path, request: pytest.FixtureRequest) -> Helm:
-    return Helm(request.param.helm, apiserver.kubeconfig, tmp_path)
+    return Helm(request.param, apiserver.kubeconfig, tmp_path)
 
 
 def spec(server: Server) -> Any:
@@ -124,8 +118,8 @@ def test_dry_run_changes_nothing(helm: Helm, apiserver: Server) -> None:
     assert spec(apiserver)["lines"] == 1
 
 
-def test_helm_4_needs_force_to_resolve_a_conflict(apiserver: Server, tmp_path: Path) -> None:
-    helm = Helm(layers()[-1].helm, apiserver.kubeconfig, tmp_path)
+@pytest.mark.parametrize("helm", [HELM_4], indirect=True)
+def test_helm_4_needs_force_to_resolve_a_conflict(helm: Helm, apiserver: Server) -> None:
     helm("install", "red", CHART)
     apiserver.request("PATCH", f"{KITE}?fieldManager=ann", {"spec": {"lines": 7}}, content_type=MERGE)
     assert 'conflict with "ann" using example.com/v1: .spec.lines' in helm.fails(
@@ -135,8 +129,8 @@ def test_helm_4_needs_force_to_resolve_a_conflict(apiserver: Server, tmp_path: P
     assert spec(apiserver) == {"lines": 2, "color": "red"}
 
 
-def test_helm_4_client_side_merge(apiserver: Server, tmp_path: Path) -> None:
-    helm = Helm(layers()[-1].helm, apiserver.kubeconfig, tmp_path)
+@pytest.mark.parametrize("helm", [HELM_4], indirect=True)
+def test_helm_4_client_side_merge(helm: Helm, apiserver: Server) -> None:
     helm("install", "red", CHART, "--server-side=false")
     apiserver.request("PATCH", KITE, {"spec": {"owner": "ann"}}, content_type=MERGE)
     helm("upgrade", "red", CHART, "--set", "lines=2,color=")

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.testing import Server
-from tests.clients.binaries import layers
+from tests.support.programs import KUBECTL, needs_kubectl
 from tests.support.pytest_process import run_pytest
 
 for package in ("kopf", "kr8s", "kubernetes"):
@@ -61,11 +61,11 @@ def test_login(apiserver):
 """
 
 
-@pytest.mark.skipif(not layers(), reason="needs kubectl")
+@needs_kubectl
 @pytest.mark.parametrize("source", [IMPORTED_EARLIER, IMPORTED_LATER], ids=["earlier", "later"])
 def test_only_other_tests_reach_the_other_cluster(apiserver: Server, tmp_path: Path, source: str) -> None:
     (tmp_path / "test_it.py").write_text(source)
-    process = run_pytest(tmp_path, KUBECTL=str(layers()[-1].kubectl), KUBERNETES_SERVICE_HOST="192.0.2.1")
+    process = run_pytest(tmp_path, KUBECTL=str(KUBECTL), KUBERNETES_SERVICE_HOST="192.0.2.1")
     assert process.returncode == 0, process.stdout
     assert [request.info.resource for request in apiserver.requests()] == ["nodes"]
 

@@ -7,24 +7,24 @@ from pathlib import Path
 
 import pytest
 
-from tests.clients.binaries import INSTALL_HINT, Layer, layers
-from tests.clients.test_helm import Helm, oldest_and_newest
+from tests.clients.test_helm import Helm
+from tests.support.programs import HELM_3, HELM_4, KUBECTL, needs_kubectl
 from tests.support.server_process import server_process
 from tests.support.waiting import TIMEOUT, wait_until
 
 CHART = str(Path(__file__).with_name("workload_chart"))
 
 
-@pytest.mark.skipif(not layers(), reason=f"needs {INSTALL_HINT}")
-@pytest.mark.parametrize("layer", oldest_and_newest(), ids=lambda layer: f"layer-{layer.minor}")
-def test_helm_and_kubectl_wait_for_a_release(layer: Layer, tmp_path: Path) -> None:
+@needs_kubectl
+@pytest.mark.parametrize("program", [HELM_3, HELM_4])
+def test_helm_and_kubectl_wait_for_a_release(program: Path, tmp_path: Path) -> None:
     def kubectl(arguments: str) -> str:
-        command = [layer.kubectl, "--kubeconfig", server.kubeconfig, "--cache-dir", tmp_path, *arguments.split()]
+        command = [KUBECTL, "--kubeconfig", server.kubeconfig, "--cache-dir", tmp_path, *arguments.split()]
         result = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False)
         return result.stdout + result.stderr
 
     with server_process(tmp_path, "--memory", "--simulate") as server:
-        helm = Helm(layer.helm, Path(server.kubeconfig), tmp_path)
+        helm = Helm(program, Path(server.kubeconfig), tmp_path)
         assert "STATUS: deployed" in helm("install", "web", CHART, "--wait")
         assert "Succeeded" in helm("test", "web")
         helm("upgrade", "web", CHART, "--wait", "--set", "image=web:2,replicas=3")

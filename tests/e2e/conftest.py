@@ -7,18 +7,18 @@ from pathlib import Path
 import pytest
 
 from crdkit.testing import Server
-from tests.clients.binaries import INSTALL_HINT
-from tests.e2e.kubectl import PROGRAMS, Kubectl
+from tests.e2e.kubectl import Kubectl
 from tests.e2e.server_pair import ServerPair, etcd_prefix
 from tests.storage.etcd import Etcd
+from tests.support.programs import KUBECTL_VERSIONS, needs_kubectl
 
 
-@pytest.fixture(params=PROGRAMS or [None])
+@pytest.fixture(params=KUBECTL_VERSIONS or [None])
 def kubectl(apiserver: Server, tmp_path: Path, request: pytest.FixtureRequest) -> Kubectl:
     """Provide each installed version of kubectl."""
     if request.param is None:
-        pytest.skip(f"needs kubectl on the PATH, or {INSTALL_HINT}")
-    return Kubectl(PROGRAMS[request.param](), apiserver.kubeconfig, tmp_path / "cache")
+        pytest.skip(needs_kubectl.kwargs["reason"])
+    return Kubectl(KUBECTL_VERSIONS[request.param], apiserver.kubeconfig, tmp_path / "cache")
 
 
 @pytest.fixture

@@ -2,35 +2,16 @@
 
 from __future__ import annotations
 
-import shutil
 import subprocess
-from collections.abc import Callable
 from dataclasses import dataclass
-from functools import partial
 from pathlib import Path
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 import yaml
 
-from tests.clients.binaries import Layer, layers
+from tests.support.programs import KUBECTL_VERSIONS
 
-Finder: TypeAlias = Callable[[], Path]
-"""Returns the path of an executable, unpacking it if necessary."""
-
-
-def _programs() -> dict[str, Finder]:
-    on_path = shutil.which("kubectl")
-    packaged: dict[str, Finder] = {f"1.{layer.minor}": partial(_kubectl_path, layer) for layer in layers()}
-    return packaged or ({"installed": partial(Path, on_path)} if on_path else {})
-
-
-def _kubectl_path(layer: Layer) -> Path:
-    return layer.kubectl
-
-
-PROGRAMS: Final = _programs()
-"""The installed kubectl versions, newest last. Falls back to the one on PATH."""
-NEWEST: Final[tuple[str | None, ...]] = tuple(PROGRAMS)[-1:] or (None,)
+NEWEST: Final[tuple[str | None, ...]] = tuple(KUBECTL_VERSIONS)[-1:] or (None,)
 """Parameters of the `kubectl` fixture for tests that need only one version."""
 
 
