@@ -6,6 +6,8 @@ LOCK   := requirements-dev.lock
 PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check
 PYTEST := pytest -n auto --maxprocesses 4 --dist worksteal
 SHARED ?= ../shared
+TOOLS  ?= $(CURDIR)/.tools
+export PATH := $(TOOLS)/bin:$(PATH)
 
 # Tests that start server processes or third-party clients.
 INTEGRATION := tests/clients tests/compat tests/docs tests/e2e tests/soak tests/test_benchmarks.py
@@ -73,12 +75,29 @@ bench-parts: $(STAMP) ## Time start-up, single requests, pipeline stages and the
 	-$(PIP) --group bench
 	$(BIN)/python -m benchmarks
 
+.PHONY: tools lint-workflows dist smoke
+
+tools: ## Install kubectl, Helm, actionlint and shellcheck from conda-forge; needs micromamba
+	scripts/install-tools '$(TOOLS)'
+
+lint-workflows: ## Check the GitHub workflows and the shell scripts; needs actionlint and shellcheck
+	shellcheck .ci/run scripts/install-tools scripts/make-venv && actionlint
+
+dist: $(STAMP) ## Build the sdist, build the wheel from it, and check both
+	rm -rf dist
+	$(BIN)/uv build --quiet
+	$(BIN)/uv tool run --quiet --from 'twine>=6.1' twine check --strict dist/*
+	$(BIN)/python scripts/check_dist.py
+
+smoke: dist ## Test the wheel in a clean environment; choose interpreters with PYTHONS="python3.11 python3.14"
+	for python in $(or $(PYTHONS),$(BIN)/python); do "$$python" scripts/smoke_test.py || exit; done
+
 lock: ## Update the lock file after changing dependencies in pyproject.toml
 	$(BIN)/uv pip compile --quiet --universal --python-version 3.11 --no-annotate --custom-compile-command 'make lock' \
 		pyproject.toml --all-extras --group dev --group clients --group docs --output-file $(LOCK)
 
 clean: ## Remove virtual environments and caches
-	rm -rf $(VENV) .venv-lowest .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov
+	rm -rf $(VENV) .venv-lowest .tools dist .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov
 
 $(BIN)/python:
 	scripts/make-venv $(VENV)
@@ -95,5 +114,4 @@ $(VENV)/.docs: $(BIN)/python pyproject.toml $(LOCK)
 $(STAMP): $(BIN)/python pyproject.toml $(LOCK)
 	$(PIP) --upgrade 'pip>=25.1'
 	$(PIP) --constraint $(LOCK) --editable '.[etcd]' --group dev --group clients
-	$(PIP) --no-deps --group binaries
 	touch $@ $(VENV)/.served

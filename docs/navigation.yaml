@@ -39,6 +39,7 @@ subtrees:
   - file: docs/reference/python
   - file: docs/reference/pytest
   - file: docs/reference/compatibility
+  - file: docs/reference/platforms
   - file: docs/reference/schemas
   - file: docs/reference/controllers
   - file: docs/reference/admission-plugins

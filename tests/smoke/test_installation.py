@@ -1,0 +1,159 @@
+"""Use each main feature once, on any platform.
+
+``scripts/smoke_test.py`` copies this file out of the checkout, so it may import only crdkit and pytest.
+"""
+
+from __future__ import annotations
+
+import base64
+import json
+import re
+import shutil
+import signal
+import ssl
+import subprocess
+import sys
+import sysconfig
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from http.client import HTTPSConnection
+from importlib.metadata import version
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from crdkit.cli.main import COMMANDS
+from crdkit.testing import Rejected, Server
+
+PROGRAM = shutil.which("crdkit", path=sysconfig.get_path("scripts"))
+WINDOWS = sys.platform == "win32"
+MESSAGE = "lines must be ≤ 4"
+CRD = f"""
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: kites.example.com
+spec:
+  group: example.com
+  scope: Cluster
+  names: {{kind: Kite, plural: kites}}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    schema:
+      openAPIV3Schema:
+        type: object
+        properties:
+          spec:
+            type: object
+            x-kubernetes-validations:
+            - rule: self.lines <= 4
+              message: {MESSAGE}
+            properties:
+              lines: {{type: integer, default: 1}}
+              color: {{type: string, pattern: '^[a-z]+$'}}
+"""
+KITE = "apiVersion: example.com/v1\nkind: Kite\nmetadata: {name: red}\nspec: {}\n"
+INVALID_KITE = KITE.replace("{}", "{lines: 5}")
+SERVICE = "apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {ports: [{port: 80}]}\n"
+KITES = "/apis/example.com/v1/kites"
+CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+
+
+@pytest.fixture(autouse=True)
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Work in a directory with an awkward name, on files with Windows line endings."""
+    directory = tmp_path / "my 凧 #1"
+    directory.mkdir()
+    monkeypatch.chdir(directory)
+    files = {"crd": CRD, "new": CRD.replace("a-z", "a-f"), "kite": KITE, "invalid": INVALID_KITE, "service": SERVICE}
+    for name, content in files.items():
+        Path(f"{name}.yaml").write_text(content, encoding="utf-8", newline="\r\n")
+
+
+def crdkit(arguments: str, status: int = 0) -> str:
+    result = subprocess.run([PROGRAM, *arguments.split()], capture_output=True, encoding="utf-8", check=False)
+    assert result.returncode == status, result.stdout + result.stderr
+    assert "Traceback" not in result.stderr, result.stderr
+    return result.stdout + result.stderr
+
+
+@contextmanager
+def running(arguments: str) -> Iterator[dict[str, str]]:
+    """Run ``crdkit serve``, yield the details that it prints, and check that it stops gracefully."""
+    command = [PROGRAM, "serve", "--port=0", "--json", *arguments.split()]
+    flags = subprocess.CREATE_NEW_PROCESS_GROUP if WINDOWS else 0
+    with subprocess.Popen(command, stdout=subprocess.PIPE, creationflags=flags) as process:
+        try:
+            yield json.loads(process.stdout.readline())
+            process.send_signal(signal.CTRL_BREAK_EVENT if WINDOWS else signal.SIGTERM)
+            assert process.wait(30) == 0
+        finally:
+            process.kill()
+
+
+def request(server: dict[str, str], path: str, body: str = "") -> tuple[int, Any]:
+    """Send a GET, or a POST if there is a body. Return the status code and the first JSON document of the response."""
+    kubeconfig = Path(server["kubeconfig"]).read_text(encoding="utf-8")
+    ca_bundle = re.search(r"certificate-authority-data\W+([\w+/=]+)", kubeconfig)[1]
+    context = ssl.create_default_context(cadata=base64.b64decode(ca_bundle).decode())
+    headers = {"Authorization": f"Bearer {server['token']}", "Content-Type": "application/yaml"}
+    with closing(HTTPSConnection(server["url"].removeprefix("https://"), context=context)) as connection:
+        connection.request("POST" if body else "GET", path, body.encode(), headers)
+        response = connection.getresponse()
+        return response.status, json.loads(response.readline())
+
+
+def test_version() -> None:
+    assert version("crdkit") in crdkit("--version")
+
+
+@pytest.mark.parametrize("command", COMMANDS)
+def test_command_loads_without_optional_dependencies(command: str) -> None:
+    assert "Usage:" in crdkit(f"{command} --help")
+
+
+def test_serve_back_up_and_restore() -> None:
+    with running("--data-dir=first") as server:
+        assert request(server, CRDS, CRD)[0] == 201
+        while request(server, KITES)[0] == 404:  # until the CRD is established
+            pass
+        assert MESSAGE in request(server, KITES, INVALID_KITE)[1]["message"]
+        assert request(server, KITES, KITE)[0] == 201
+        assert request(server, f"{KITES}?watch=true")[1]["type"] == "ADDED"
+        assert request(server, "/api/v1/namespaces/default/services", SERVICE)[1]["spec"]["type"] == "ClusterIP"
+        assert "io.k8s.api.core.v1.Pod" in request(server, "/openapi/v3/api/v1")[1]["components"]["schemas"]
+        assert "in use by another process" in crdkit("serve --port=0 --data-dir=first", 1)
+        assert "address is in use" in crdkit(f"serve --port={server['url'].split(':')[-1]} --data-dir=other", 1)
+        crdkit("backup backup.db --data-dir=first")
+    crdkit("restore backup.db --data-dir=second")
+    with running("--data-dir=second") as server:
+        assert request(server, f"{KITES}/red")[1]["spec"] == {"lines": 1}
+
+
+@pytest.mark.parametrize(
+    ("arguments", "status", "expected"),
+    [
+        ("validate crd.yaml kite.yaml service.yaml", 0, "3 objects checked"),
+        ("validate crd.yaml invalid.yaml", 1, MESSAGE),
+        ("lint crd.yaml", 0, "0 errors"),
+        ("cost crd.yaml --all", 0, "self.lines <= 4"),
+        ("diff crd.yaml new.yaml", 1, "spec.color"),
+        ("sample crd.yaml --full", 0, "color:"),
+        ("convert crd.yaml kite.yaml --to v1", 0, "kind: Kite"),
+        ("upgrade crd.yaml", 0, MESSAGE),
+        ("cel timestamp('1960-01-01T03:00:00Z').getHours('Asia/Tokyo')", 0, "12"),
+    ],
+)
+def test_offline_command(arguments: str, status: int, expected: str) -> None:
+    assert expected in crdkit(arguments, status)
+
+
+def test_pytest_fixture(apiserver: Server) -> None:
+    apiserver.apply(["crd.yaml", "kite.yaml", "service.yaml"])
+    assert apiserver.get("Kite", "red")["spec"] == {"lines": 1}
+    assert apiserver.get("Service", "web")["spec"]["ports"][0]["protocol"] == "TCP"
+    with pytest.raises(Rejected, match=MESSAGE):
+        apiserver.apply(INVALID_KITE)
