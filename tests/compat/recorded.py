@@ -11,10 +11,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
+from tests.compat.case_files import CASES
 from tests.support.server_process import server_process
 
 HERE: Final = Path(__file__).parent
-CASES: Final = HERE / "cases"
 PASSING: Final = HERE / "passing.txt"
 KUBE_VERSIONS: Final = ("1.36", "1.33", "1.34")
 RETRIES: Final = 3

@@ -11,7 +11,7 @@ from typing import Any
 
 import yaml
 
-from tests.compat.replay import dig, subst
+from tests.compat.case_files import substitute, value_at
 from tests.fuzz.mutations import MEDIA_TYPES, PATCH_TYPES, Request, mutate, mutate_json
 from tests.fuzz.target import Target
 
@@ -50,7 +50,7 @@ class Fuzzer:
         """Play one random conversation with mutants of each request, then delete the objects it created."""
         variables = {"ID": f"c{self._random.getrandbits(28):07x}"}
         for template in self._random.choice(conversations):
-            step = subst(template, variables)
+            step = substitute(template, variables)
             method, target = step["do"].split(" ", 1)
             headers = {"Content-Type": step.get("type", "application/json"), **step.get("headers", {})}
             request = Request(method, target, headers, step["raw"].encode() if "raw" in step else step.get("body", b""))
@@ -59,7 +59,7 @@ class Fuzzer:
                 self._send_mutant(mutate(self._random, request))
             response = self._send(request)[1]
             for name, path in step.get("save", {}).items():
-                variables[name] = dig(response, path)
+                variables[name] = value_at(response, path)
         for path in self._created[-2:]:
             self._mutate_stored(path)
         while self._created:
@@ -96,6 +96,6 @@ class Fuzzer:
         response = json.loads(body) if body.startswith(b"{") else {}
         if code == 201 and "dryRun" not in request.target:
             path = request.target.partition("?")[0]
-            name = dig(response, "metadata.name") or dig(request.body, "metadata.name")
+            name = value_at(response, "metadata.name") or value_at(request.body, "metadata.name")
             self._created.append(f"{path}/{name}" if request.method == "POST" else path)
         return code, response

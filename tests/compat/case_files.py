@@ -1,0 +1,113 @@
+"""Reads cases from ``AREA/TOPIC.yaml``, and reads and writes their recordings in ``AREA/TOPIC.expect.json``."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from tests.compat.comparison import Result, first_mismatch
+
+CASES = Path(__file__).resolve().with_name("cases")
+BASE_VERSION = "1.36"
+"""The results of other Kubernetes versions are stored only where they differ from this one's."""
+
+Recordings = dict[str, dict[str, list[Result]]]
+"""The recorded results of one topic, by case name and Kubernetes version."""
+
+
+@dataclass(eq=False)
+class Case:
+    """A sequence of steps from a topic file, with its recorded results by Kubernetes version."""
+
+    topic: Path
+    spec: dict[str, Any]
+    recorded: dict[str, list[Result]]
+
+    @property
+    def area(self) -> str:
+        return self.topic.parent.name
+
+    @property
+    def key(self) -> str:
+        return f"{self.area}/{self.topic.stem}/{self.spec['name']}"
+
+    @property
+    def uses_webhooks(self) -> bool:
+        return bool(re.search(r"\$\{(WEBHOOK|CA_BUNDLE|OTHER_CA)\}", json.dumps(self.spec)))
+
+    def expected(self, kube: str) -> list[Result]:
+        """Return the recorded results for a Kubernetes version."""
+        return self.recorded[kube if kube in self.recorded else BASE_VERSION]
+
+
+def load_cases(directory: Path, areas: str = "", only: str = "") -> Iterator[Case]:
+    """Yield the cases whose key contains ``only``, from the comma-separated areas or else from all."""
+    for topic in sorted(directory.glob("*/*.yaml")):
+        if areas and topic.parent.name not in areas.split(","):
+            continue
+        recordings = _read_recordings(topic)
+        for spec in yaml.load(topic.read_bytes(), yaml.CSafeLoader)["cases"]:
+            case = Case(topic, spec, recordings.get(spec["name"], {}))
+            if only in case.key:
+                yield case
+
+
+def _read_recordings(topic: Path) -> Recordings:
+    path = topic.with_suffix(".expect.json")
+    return json.loads(path.read_bytes()) if path.exists() else {}
+
+
+def save_recordings(results: Mapping[Case, list[Result]], kube: str) -> None:
+    """Store results as the recordings of a Kubernetes version, keeping those of other cases and versions."""
+    topics = {topic: _read_recordings(topic) for topic in {case.topic for case in results}}
+    for case, steps in results.items():
+        topics[case.topic].setdefault(case.spec["name"], {})[kube] = steps
+    for topic, recordings in topics.items():
+        for by_version in recordings.values():
+            for version in by_version.keys() - {BASE_VERSION}:
+                if BASE_VERSION in by_version and not first_mismatch(by_version[BASE_VERSION], by_version[version]):
+                    del by_version[version]
+        topic.with_suffix(".expect.json").write_bytes(encode_recordings(recordings))
+
+
+def encode_recordings(recordings: Recordings) -> bytes:
+    """Return a topic's recordings as JSON with one step on each line, which keeps diffs readable."""
+    cases = []
+    for name, by_version in sorted(recordings.items()):
+        versions = [
+            f"  {_dump(version)}: [\n" + ",\n".join(f"   {_dump(step)}" for step in steps) + "\n  ]"
+            for version, steps in sorted(by_version.items())
+        ]
+        cases.append(f" {_dump(name)}: {{\n" + ",\n".join(versions) + "\n }")
+    return ("{\n" + ",\n".join(cases) + "\n}\n").encode()
+
+
+def _dump(value: Any) -> str:
+    return json.dumps(value, sort_keys=True, ensure_ascii=False)
+
+
+def substitute(value: Any, variables: Mapping[str, Any]) -> Any:
+    """Return a copy of a JSON value with ``${name}`` replaced in its strings and keys. Unknown names are kept."""
+    if isinstance(value, str):
+        return re.sub(r"\$\{([\w.-]+)\}", lambda match: str(variables.get(match[1], match[0])), value)
+    if isinstance(value, list):
+        return [substitute(item, variables) for item in value]
+    if isinstance(value, dict):
+        return {substitute(key, variables): substitute(item, variables) for key, item in value.items()}
+    return value
+
+
+def value_at(value: Any, path: str) -> Any:
+    """Return the value at a path such as ``items.0.kind``, or None. The paths "" and "-" select the whole value."""
+    for key in path.split(".") if path not in ("", "-") else ():
+        if isinstance(value, list):
+            value = value[int(key)] if key.removeprefix("-").isdigit() and int(key) < len(value) else None
+        else:
+            value = value.get(key) if isinstance(value, dict) else None
+    return value

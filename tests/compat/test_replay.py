@@ -1,0 +1,88 @@
+"""The replayer accepts a matching server and reports every kind of mismatch."""
+
+from __future__ import annotations
+
+import json
+import shutil
+
+import pytest
+
+from crdkit.testing import Server
+from tests.compat import replay
+from tests.compat.comparison import first_mismatch
+
+TOPIC = """
+cases:
+- name: case
+  managedFields: true
+  steps:
+  - do: POST /api/v1/namespaces/default/configmaps
+    body: {metadata: {name: "${ID}"}, data: {color: red}, extra: 1}
+    headersShown: [Content-Type]
+  - watch: /api/v1/namespaces/default/configmaps?watch=1&fieldSelector=metadata.name=${ID}
+    events: 1
+  - do: GET /api/v1/namespaces/${ID}
+"""
+
+
+@pytest.fixture(scope="module")
+def run():
+    with Server() as server:
+        yield lambda *options: replay.main(["--server", server.url, f"--token={server.token}", *map(str, options)])
+
+
+@pytest.fixture(scope="module")
+def cases(run, tmp_path_factory):
+    directory = tmp_path_factory.mktemp("cases")
+    (directory / "area").mkdir()
+    (directory / "area/topic.yaml").write_text(TOPIC)
+    assert run("--cases", directory, "--record") == 0
+    return directory
+
+
+def test_server_matches_its_own_recording(run, cases, capsys):
+    assert run("--cases", cases) == 0
+    assert "1 of 1 " in capsys.readouterr().out
+
+
+def test_version_with_the_same_results_is_not_stored(run, cases):
+    assert run("--cases", cases, "--record", "--kube", "1.34") == 0
+    assert list(json.loads((cases / "area/topic.expect.json").read_text())["case"]) == ["1.36"]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "step"),
+    [
+        ("201", "200", 1),
+        ('"red"', '"blue"', 1),
+        ("f:color", "f:size", 1),
+        ("unknown field", "duplicate field", 1),
+        ("application/json", "application/yaml", 1),
+        ("ADDED", "MODIFIED", 2),
+        ("not found", "is missing", 3),
+        ("\n  ]", ", {}]", 4),
+    ],
+)
+def test_altered_recording_is_a_mismatch(run, cases, tmp_path, capsys, old, new, step):
+    shutil.copytree(cases, tmp_path, dirs_exist_ok=True)
+    recording = tmp_path / "area/topic.expect.json"
+    recording.write_text(recording.read_text().replace(old, new))
+    assert run("--cases", tmp_path, "-v", "--json", tmp_path / "matches") == 1
+    assert f"area/topic/case: step {step} " in capsys.readouterr().out
+    assert json.loads((tmp_path / "matches").read_text()) == {"area/topic/case": False}
+
+
+def test_unreachable_server_is_a_mismatch(cases):
+    assert replay.main(["--server", "http://127.0.0.1:1", "--cases", str(cases)]) == 1
+
+
+def status_result(*errors):
+    details = {"causes": [{"message": error} for error in errors]}
+    return {"body": {"kind": "Status", "message": f"invalid: [{', '.join(errors)}]", "details": details}}
+
+
+@pytest.mark.parametrize("result", [status_result, lambda *errors: {"stderr": "\n".join(errors)}])
+def test_only_the_order_of_errors_is_ignored(result):
+    assert not first_mismatch([result("a", "b")], [result("b", "a")])
+    assert first_mismatch([result("a", "b")], [result("a", "c")])
+    assert first_mismatch([result("a", "b")], [result("a", "b", "b")])
