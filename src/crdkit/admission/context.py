@@ -1,4 +1,4 @@
-"""The server services that admission plugins depend on."""
+"""Defines `PluginContext`, which gives admission plugins the authorizer, the webhook client and other dependencies."""
 
 from __future__ import annotations
 

@@ -92,7 +92,10 @@ def _lists(values: Sequence[str] | None, value: str) -> bool:
 
 
 def _selectors_match(criteria: JsonObject, attributes: Attributes, namespaces: Namespaces) -> bool:
-    """Return whether objectSelector matches the new or the old object, and namespaceSelector its namespace."""
+    """Return whether a request matches both the objectSelector and the namespaceSelector in ``criteria``.
+
+    For the objectSelector, it is enough that either the new or the old object matches.
+    """
     selector = criteria["objectSelector"]
     if not _is_empty(selector) and not object_selector_matches(selector, attributes.obj, attributes.old):
         return False

@@ -27,9 +27,9 @@ class RbacAuthorizer:
         return Decision(allowed=False, reason=f"RBAC: {error}") if error else NO_OPINION
 
     def permissions(self, user: User, namespace: str) -> Permissions:
-        """Return the RBAC rules that apply to a user in a namespace.
+        """Return the RBAC rules that RoleBindings and ClusterRoleBindings grant a user in a namespace.
 
-        Only rules from bindings are listed, although members of ``system:masters`` may do anything without one.
+        The group ``system:masters`` may do anything even without a binding, but no rule is added to show that.
         """
         grants, error = self._resolver.grants(user, namespace)
         return Permissions([rule for grant in grants for rule in grant.rules], error)

@@ -49,7 +49,8 @@ class FunctionConverter:
     def convert_one(self, obj: JsonObject, api_version: str) -> JsonObject:
         """Call the user's conversion function on a copy of ``obj``, and return the object in ``api_version``.
 
-        Raises `ConversionFailed` if the function raises an exception or returns an object that a webhook could not.
+        Raises `ConversionFailed` if the function raises an exception, or if its result fails the checks that apply
+        to a conversion webhook's result.
         """
         subject = f"conversion function for {obj['apiVersion']}, Kind={obj['kind']}"
         try:

@@ -1,4 +1,4 @@
-"""Decoding of CRDs with the semantics of kube-apiserver's Go types."""
+"""Decodes the JSON of a CRD as kube-apiserver does: checks field types, and drops unknown and empty fields."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ _EMPTY: Final[tuple[Json, ...]] = ([], {})
 
 
 def decode(data: Json, *, kube: KubeVersion, duplicates: Iterable[str] = ()) -> Decoded:
-    """Check the field types of a CRD's JSON, and return a cleaned copy with any unknown or duplicate field errors.
+    """Decode the JSON of a CRD. Return a copy without unknown fields, and errors for unknown and duplicate fields.
 
-    Unknown fields are dropped; those under ``items`` and ``additionalProperties`` are not reported. Empty lists and
-    maps are kept for validation. ``duplicates`` holds the JSON parser's "duplicate field" messages. Raises
+    Unknown fields under ``items`` and ``additionalProperties`` are dropped without an error. Empty lists and maps
+    are kept, so that validation sees them. ``duplicates`` holds the JSON parser's "duplicate field" messages. Raises
     `DecodeError` if a field has the wrong type.
     """
     return decoding.decode(_TYPE, data, kube=kube, duplicates=duplicates, keep_empty=True)
@@ -52,7 +52,10 @@ def _without_schema(version: JsonObject) -> JsonObject:
 
 
 def _is_normalized(schemas: list[JsonObject | None]) -> bool:
-    """Return whether decoded schemas are free of empty lists and maps, scalar ``items`` and numbers such as ``1.0``."""
+    """Return whether a CRD's schemas are already in the form to be stored, so that they need not be copied.
+
+    Examples of what would need rewriting are ``required: []``, ``items: true`` and ``default: 1.0``.
+    """
     for node in nodes(schemas):
         for keyword, value in node.items():
             if type(value) is str:

@@ -41,10 +41,10 @@ def accept_names(crd: JsonObject, stored: Iterable[JsonObject], now: str) -> Jso
 def _resolve_conflicts(
     requested: JsonObject, current: JsonObject, in_group: list[JsonObject]
 ) -> tuple[JsonObject, Condition]:
-    """Return the new ``status.acceptedNames`` and the NamesAccepted condition.
+    """Return a CRD's new ``status.acceptedNames`` and its NamesAccepted condition.
 
-    A field keeps its current value if another CRD of the group uses a requested name. The condition reports only the
-    last conflict.
+    If a requested name, such as the plural, is taken by another CRD in the API group, the previously accepted value
+    from ``current`` is kept. The condition reports only the last such conflict.
     """
     accepted, condition = dict(requested), _ACCEPTED
     for reasons in _NAMESPACES:

@@ -1,7 +1,7 @@
 """A fake ``etcd`` program for envtest, which only responds to health checks.
 
-The response names its data directory, and crdkit keeps its own database there. Objects thus last as long as they
-would in etcd, and the test framework removes them afterwards.
+The health response includes the data directory that envtest chose for etcd, and crdkit keeps its own database there.
+Objects therefore survive a restart of the API server, and envtest deletes them when it cleans up after etcd.
 """
 
 from __future__ import annotations

@@ -46,7 +46,10 @@ class Updater:
     kube: KubeVersion
 
     def create(self, empty: TypedObject, new: JsonObject, manager: ManagerId, now: str) -> ManagedFields:
-        """Return the managedFields of a new object: ``manager`` owns every field in which it differs from ``empty``."""
+        """Return the managedFields for the newly created object ``new``, with ``manager`` as the only owner.
+
+        ``empty`` is a blank object of the same kind. Fields that have the same value in both get no owner.
+        """
         written = self._without_reset(compare(empty.type, empty.value, new).written, empty.api_version)
         owned = sets.difference(written, _NEVER_OWNED)
         return {manager: VersionedSet(owned, empty.api_version, now)} if owned else {}
@@ -95,11 +98,13 @@ class Updater:
         return new.value, _drop_empty(managed), conflicts
 
     async def _reconcile(self, live: TypedObject, managed: ManagedFields, current: FieldSet = EMPTY) -> ManagedFields:
-        """Return an object's managedFields adjusted for schema changes since they were recorded.
+        """Return an object's managedFields, adjusted for any changes to its schema since they were recorded.
 
-        Entries for API versions that no longer exist are dropped. A manager that owned part of a map or list that
-        has become atomic now owns all of it.
-        An entry whose fields equal ``current``, a set just derived from the schema of ``live``, needs no adjustment.
+        Entries for API versions that no longer exist are dropped. If a map or list has become atomic, a manager that
+        owned part of it now owns all of it.
+
+        ``current`` only saves time. It is a field set known to fit the present schema, so an entry with exactly
+        those fields is not checked.
         """
         result: ManagedFields = {}
         by_version: dict[str, TypedObject | None] = {live.api_version: live}

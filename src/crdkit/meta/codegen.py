@@ -25,8 +25,9 @@ def mode() -> str:
 
 
 def threshold(auto: int) -> float:
-    """Return the number of runs, or the CEL cost, after which an interpreted schema or rule is compiled to Python.
+    """Return how much a schema or CEL rule must be used before it is compiled to Python instead of interpreted.
 
-    That is normally the number passed as ``auto``. ``CRDKIT_CODEGEN=always`` makes it 0, and ``never`` infinite.
+    ``auto`` is the caller's normal threshold, as a number of runs or a CEL cost. ``CRDKIT_CODEGEN=always`` overrides
+    it with 0, and ``CRDKIT_CODEGEN=never`` with infinity.
     """
     return {"auto": auto, "always": 0, "never": math.inf}[mode()]

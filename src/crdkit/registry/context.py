@@ -94,9 +94,9 @@ class WriteContext:
         return await run_by_size(len(self.request.body), function, *args, **kwargs)
 
     def run_coroutine(self, stage: Coroutine[Any, Any, T], *, calls_webhook: bool) -> Awaitable[T]:
-        """Return an awaitable that runs the CPU-bound coroutine ``stage``, in a worker thread if the write is large.
+        """Return an awaitable that runs the CPU-bound coroutine ``stage``, in a worker thread if the object is large.
 
-        Pass ``calls_webhook`` if the coroutine may call a conversion webhook. It then stays on the event loop, which
-        network calls need. It must not wait for anything else.
+        The only I/O that ``stage`` may wait for is a call to a conversion webhook. Pass ``calls_webhook=True`` in
+        that case, which keeps ``stage`` on the event loop because network calls only work there.
         """
         return run_coroutine_in_thread(stage) if self.use_thread and not calls_webhook else stage

@@ -23,7 +23,10 @@ _EXEC_GROUP: Final = "client.authentication.k8s.io"
 
 
 def default_paths() -> list[Path]:
-    """Return the files in ``KUBECONFIG`` that exist (the first if none does), or else ``~/.kube/config``."""
+    """Return the kubeconfig files to read: those listed in ``KUBECONFIG``, or ``~/.kube/config`` if it is unset.
+
+    Listed files that do not exist are left out. If none of them exists, the first is returned anyway.
+    """
     paths = [Path(part) for part in os.environ.get("KUBECONFIG", "").split(os.pathsep) if part]
     return [path for path in paths if path.exists()] or paths[:1] or [Path.home() / ".kube" / "config"]
 
@@ -64,7 +67,11 @@ def _read(path: Path) -> JsonObject:
 
 
 def _find(files: Mapping[Path, JsonObject], kind: str, name: str) -> JsonObject:
-    """Return the non-empty fields of the first cluster, user or context with this name."""
+    """Look up a kubeconfig entry by name, and return its non-empty settings. The first file that has it wins.
+
+    ``kind`` is ``cluster``, ``user`` or ``context``. Raises `ConfigError` if the entry is missing or has unsupported
+    settings.
+    """
     for path, file in files.items():
         for entry in file.get(f"{kind}s") or ():
             if entry.get("name") == name:

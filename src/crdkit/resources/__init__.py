@@ -1,1 +1,4 @@
-"""The served resources: one package per API group, `custom` for custom resources, and the `registry` of them all."""
+"""Implements the resources that the server serves, with one package for each built-in API group.
+
+`custom` implements custom resources, and `registry` keeps track of all served resources.
+"""

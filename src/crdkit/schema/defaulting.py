@@ -18,7 +18,7 @@ MAX_ADDED_BYTES: Final = 3 << 20
 
 
 class Defaulter:
-    """Applies the defaults of a schema node and its descendants, skipping the parts of an object that have none."""
+    """Fills in the ``default`` values of a schema. It visits only the fields whose schemas contain a default."""
 
     __slots__ = ("_defaulted", "_has_nested", "_items", "_properties", "_schema", "_size", "_values", "growth")
 

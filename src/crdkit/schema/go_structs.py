@@ -88,9 +88,10 @@ def _composite(name: str, entries: Mapping[str, Rendered], format_key: Callable[
 
 
 def _union(name: str, fields: Mapping[str, GoType], list_field: str = "") -> GoType:
-    """Return a formatter for the Go struct behind a keyword with several forms, such as ``items`` (schema or list).
+    """Return an error message formatter for a schema keyword that accepts several JSON types.
 
-    ``list_field`` names the struct field that holds the list form, if there is one.
+    For example, ``items`` is a schema or a list. Go represents such a keyword as a struct with a field for each
+    alternative. ``list_field`` names the field for the list, if there is one.
     """
     type_ = struct(name, fields)
 

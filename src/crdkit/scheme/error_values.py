@@ -1,7 +1,7 @@
-"""Formats values of built-in types for field errors: as Go syntax before Kubernetes 1.34, and as JSON since.
+"""Formats values of built-in types for field errors: in Go syntax before Kubernetes 1.34, and as JSON from 1.34 on.
 
-kube-apiserver validates its internal types, which are named ``apps.Deployment`` and have no JSON tags. They are
-approximated here by the versioned types, so a large struct can differ from the original in the order of its fields.
+kube-apiserver prints its internal Go types, such as ``apps.Deployment``, which have no JSON tags. crdkit only knows
+the public types, such as ``apps.v1.Deployment``, so it may print the fields of a large struct in a different order.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The lists of a built-in kind that a strategic merge patch merges, and their merge keys."""
+"""Finds which lists of a built-in kind a strategic merge patch merges item by item, and the key that matches items."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from crdkit.scheme.types import json_fields
 
 @cache
 def merge_keys(type_name: str, kube: KubeVersion) -> Mapping[str, str]:
-    """Return the strategic merge patch keys of a built-in type, such as ``{"spec.containers": "name"}``.
+    """Return the merge key of each list that a strategic merge patch merges, such as ``{"spec.containers": "name"}``.
 
-    There is an entry for each list that a patch merges; the key is empty for a list of scalars. An object that a
-    patch replaces as a whole also has an entry with an empty key.
+    ``type_name`` is a built-in type. A path maps to "" in two cases: a merged list of scalars, and an object that a
+    patch replaces as a whole.
     """
     return dict(_merged_lists(type_name, kube, "", ()))
 

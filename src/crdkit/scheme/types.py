@@ -58,7 +58,7 @@ class Field:
 
     @property
     def element_type(self) -> str:
-        """The type of the items of ``[]T`` or the values of ``map[K]T``, and otherwise the type itself."""
+        """The Go type ``T`` for a field whose type is ``[]T``, ``map[K]T`` or just ``T``."""
         return split_container(self.type)[1]
 
     @property

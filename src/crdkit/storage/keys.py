@@ -19,10 +19,10 @@ def prefix_end(prefix: str) -> str:
 
 
 class PrefixMap(Generic[V]):
-    """Finds the values, such as watches, that are registered under any prefix of a storage key.
+    """Maps storage key prefixes to values, for example to find the watches that cover a changed object.
 
-    Prefixes are grouped by directory (the part up to the last slash), so a lookup only visits the key's parent
-    directories.
+    A watch added under ``/registry/pods/`` is found for the key ``/registry/pods/default/web``. A lookup visits only
+    the key's parent directories instead of testing every prefix.
     """
 
     def __init__(self) -> None:
@@ -35,12 +35,12 @@ class PrefixMap(Generic[V]):
             yield from registered
 
     def add(self, prefix: str, value: V) -> None:
-        """Register a value under a prefix."""
+        """Register ``value``, such as a watch, to be found for every storage key that starts with ``prefix``."""
         self._lookups.clear()
         self._values.setdefault(_directory(prefix), {})[value] = prefix
 
     def discard(self, prefix: str, value: V) -> None:
-        """Unregister a value, if it is registered."""
+        """Remove ``value``, such as a watch, that was added under ``prefix``. Do nothing if it is not there."""
         self._lookups.clear()
         directory = _directory(prefix)
         registered = self._values.get(directory, {})
@@ -48,7 +48,10 @@ class PrefixMap(Generic[V]):
             del self._values[directory]
 
     def matching(self, key: str) -> Sequence[V]:
-        """Return the values registered under any prefix of ``key``. Later registrations do not change the result."""
+        """Return the registered values, such as watches, whose prefix matches a storage key.
+
+        The result is a snapshot, so it is safe to add or discard values while iterating over it.
+        """
         directory = key[: key.rfind("/") + 1]
         always, sometimes = self._lookups.get(directory) or self._look_up(directory)
         if not sometimes:
@@ -56,10 +59,10 @@ class PrefixMap(Generic[V]):
         return [*always, *[value for value, prefix in sometimes if key.startswith(prefix)]]
 
     def _look_up(self, directory: str) -> tuple[list[V], list[tuple[V, str]]]:
-        """Find and cache the values that may match keys in ``directory``, such as ``/registry/pods/default/``.
+        """Find and cache the registered values, such as watches, whose prefix may match the keys in a directory.
 
-        Returns the values whose prefix covers the whole directory, and the other candidates as ``(value, prefix)``
-        pairs that must be checked against each key.
+        ``directory`` looks like ``/registry/pods/default/``. The first list returned has the values that match every
+        key in it. The second has ``(value, prefix)`` pairs whose prefix the caller must still compare with each key.
         """
         candidates: list[tuple[V, str]] = []
         end = 0

@@ -23,7 +23,10 @@ _key_of: Final = attrgetter("key")
 
 
 class Chunk:
-    """A few dozen stored objects with consecutive keys, and data cached for them, such as their JSON for lists."""
+    """A segment of the watch cache's sorted index: a few dozen stored objects with consecutive keys.
+
+    It also caches data computed from those objects, such as their part of a list response.
+    """
 
     __slots__ = ("derived", "entries")
 
@@ -33,9 +36,10 @@ class Chunk:
         """A cache for values computed from these entries. It is replaced whenever an entry changes."""
 
     def invalidate(self) -> str:
-        """Discard the data cached for this chunk because one of its entries changed, and return its last key.
+        """Discard the data cached for this chunk after one of its objects changed, and return the chunk's last key.
 
-        The cache dictionary is replaced, not cleared, since a list of the old entries may still be adding to it.
+        The cache dictionary is replaced, not cleared, because a list request in progress may still write stale data
+        to it.
         """
         self.derived = {}
         return self.entries[-1].key
@@ -50,7 +54,7 @@ class ChunkSlice(NamedTuple):
 
     @property
     def entries(self) -> list[Entry]:
-        """A copy of the entries in the range."""
+        """A new list of the stored objects that this slice covers."""
         return self.chunk.entries[self.begin : self.end]
 
 

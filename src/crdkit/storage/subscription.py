@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 @record
 class BufferLimit:
-    """Limits on a watcher's buffered events, in events and bytes."""
+    """How far a watcher may fall behind: at most ``count`` unread events, of at most ``size`` bytes in total."""
 
     count: int = 10_000
     size: int = 32 * 1024 * 1024
@@ -66,7 +66,7 @@ class Subscription:
 
     @property
     def idle(self) -> bool:
-        """Whether the watcher has read every event up to the cache's revision, so that a bookmark is accurate."""
+        """Whether the watcher has read all its events. Only then can a bookmark carry the latest resourceVersion."""
         return not self._pending and not self._overflowed
 
     async def next(self, *, deadline: float | None = None) -> list[Event] | None:
@@ -106,7 +106,10 @@ class Subscription:
         return batch
 
     def _set_deadline(self, deadline: float | None) -> None:
-        """Replace the timer that ends a wait. It outlives the wait, as the next one often has the same deadline."""
+        """Set the time at which `next` stops waiting for events, or None to wait indefinitely.
+
+        The timer keeps running after `next` returns, because the following call often has the same deadline.
+        """
         if self._timer is not None:
             self._timer.cancel()
         self._deadline = deadline

@@ -93,9 +93,10 @@ def _refresh_kopf_login() -> None:
 
 @contextmanager
 def _replace(owner: str, attribute: str, value: object, *, initial: object) -> Iterator[None]:
-    """Temporarily set an attribute of ``owner`` (``module`` or ``module:Class``), if that is already imported.
+    """Patch an attribute of a module or class during a ``with`` block, but only if the module is already imported.
 
-    If it is first imported inside the ``with`` block, there is no old value to restore, so ``initial`` is used.
+    ``owner`` has the form ``module`` or ``module:Class``. If the module is first imported inside the block, there is
+    no old value to restore, so the attribute is set to ``initial`` on exit.
     """
     if target := _imported(owner):
         initial = getattr(target, attribute, initial)

@@ -28,7 +28,7 @@ class InvalidToken(Exception):
 
 
 class Authenticated(NamedTuple):
-    """The user of a valid token, and those of the requested audiences that the token is meant for."""
+    """The result of verifying a ServiceAccount token: its user, and the requested audiences that it is valid for."""
 
     user: User
     audiences: Sequence[str]

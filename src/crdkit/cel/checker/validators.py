@@ -31,7 +31,10 @@ def _check_arguments(checked: Checked, functions: Mapping[str, Function]) -> Ite
 
 
 class _HomogeneityValidator:
-    """Finds list and map literals that mix types, except in calls of functions that allow it."""
+    """Finds CEL list and map literals that mix types, such as ``[1, 'a']``.
+
+    The arguments of some functions, such as ``format``, may mix types and are skipped.
+    """
 
     def __init__(self, checked: Checked, functions: Mapping[str, Function]) -> None:
         self.checked = checked

@@ -30,10 +30,10 @@ class Emitter(Protocol):
 
 @record
 class _Quantifier:
-    """The details of a CEL ``all`` or ``exists`` loop.
+    """The parts of a CEL ``all`` or ``exists`` loop that are needed to generate Python for it.
 
-    The loop ends once ``predicate`` evaluates to ``short_circuit_on``. Testing for that has the CEL cost
-    ``condition``.
+    ``predicate`` is the test for each element. ``short_circuit_on`` is the outcome that ends the loop early: False
+    for ``all``, True for ``exists``. ``condition`` is the CEL cost of checking, in each iteration, whether to stop.
     """
 
     short_circuit_on: bool
@@ -104,7 +104,8 @@ class _Loop:
     def quantify(self, quantifier: _Quantifier) -> Operand:
         """Generate the Python loop for CEL's ``all`` or ``exists``, and return the variable with its result.
 
-        To match cel-go's cost, the loop ends only at the start of the iteration after the result is known.
+        Once the result is known, the loop starts one more iteration before it breaks. cel-go does the same, and the
+        CEL costs must match.
         """
         writer, generator = self.generator.writer, self.generator
         result, element = writer.let(str(not quantifier.short_circuit_on)), self.element()

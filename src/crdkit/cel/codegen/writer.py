@@ -83,9 +83,11 @@ class CodeWriter:
         return name
 
     def call_interpreter(self, evaluate: object, activation: str) -> str:
-        """Generate a call of ``evaluate``, the interpreter for a CEL subexpression, and add its cost to the total.
+        """Generate Python code that has the interpreter evaluate part of a CEL expression, and counts its cost.
 
-        ``activation`` names the Python variable with the CEL variables. Returns the name of the result variable.
+        ``evaluate`` is the interpreter's function for that part. ``activation`` is the name of the Python mapping
+        that holds the CEL variables, such as ``self``. Returns the name of the Python variable that receives the
+        result.
         """
         value, cost = self.name(), self.name()
         self.line(f"{value}, {cost} = {self.constant(evaluate)}({activation}, limit - cost)")

@@ -16,8 +16,8 @@ from crdkit.cel.values import Opaque, Value, find, overload_mismatch, type_of
 def dispatcher(function: Function, overloads: Sequence[Overload]) -> Implementation:
     """Return a Python callable for a CEL function that picks the overload by the run-time types of its arguments.
 
-    ``overloads`` are those that the type checker found possible. If there are several, every overload with that
-    number of arguments is tried, as in cel-go.
+    ``overloads`` are the signatures that passed type checking. If exactly one did, only that one is tried.
+    Otherwise, as in cel-go, all of the function's overloads with that number of arguments are tried.
     """
     if function.dispatch is not None:
         return function.dispatch
@@ -66,9 +66,9 @@ def runtime_cost(function: Function, overloads: Sequence[Overload]) -> Cost:
 def call(impl: Implementation, cost: Cost, arguments: Sequence[Evaluator], *, variadic: bool) -> Evaluator:
     """Return a function that evaluates the arguments of a CEL call, counts its ``cost`` and calls ``impl``.
 
-    To match cel-go's costs, a call with two arguments evaluates both even if the first fails, unless it is
-    ``variadic``. Other calls stop at the first error. The call's own cost counts only if all arguments were
-    evaluated.
+    Errors are handled as in cel-go, so that the costs match. Evaluation stops at the first argument that fails,
+    except that a non-variadic call with two arguments always evaluates both. ``cost`` is not counted if an argument
+    was skipped.
     """
     is_binary = len(arguments) == 2 and not variadic
 

@@ -16,8 +16,9 @@ from crdkit.meta.records import record
 class Loop:
     """The executable form of a CEL loop such as ``list.all(x, x > 0)``.
 
-    The first four fields are functions that evaluate its parts. The others are the indexes at which its running
-    result and its loop variables are stored during evaluation.
+    ``range``, ``condition``, ``step`` and ``result`` are functions that evaluate the parts of the loop.
+    ``accumulator`` (the result so far), ``variable`` and ``second_variable`` are indexes into the interpreter's list
+    of variable values.
     """
 
     range: Evaluator

@@ -205,9 +205,10 @@ def _fold_literal(evaluate: Evaluator, children: Sequence[Plan], cost: int) -> P
 
 
 def _unwrap(value: Value, key: Value = MISSING) -> Value:
-    """Return the value inside the optional ``x`` of a literal ``[?x]`` or ``{?key: x}``; `MISSING` if it is empty.
+    """Return the content of a CEL optional, or `MISSING` if the optional is empty.
 
-    Raises `EvaluationError` if ``value`` is not an optional.
+    This is used for ``x`` in the literals ``[?x]`` and ``{?key: x}``. Raises `EvaluationError` if ``value`` is not
+    an optional; ``key`` is only for that error's message.
     """
     if value.__class__ is not Optional:
         subject = "list element" if key is MISSING else f"entry '{describe_value(key)}'"

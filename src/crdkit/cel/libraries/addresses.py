@@ -21,7 +21,7 @@ _V4_BITS: Final = 32
 
 
 class Address(Opaque):
-    """An IP address: a number of 32 or 128 ``bits``."""
+    """An IP address in CEL. ``number`` is the address as an integer, and ``bits`` is 32 for IPv4 or 128 for IPv6."""
 
     __slots__ = ("bits", "number")
     cel_type: ClassVar[Type] = IP

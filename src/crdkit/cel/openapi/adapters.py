@@ -28,7 +28,7 @@ _STRING: Final[JsonObject] = {"type": "string"}
 
 
 def declares_resource_fields(properties: JsonObject) -> bool:
-    """Return whether a schema's properties already declare all the fields that `with_resource_fields` would add."""
+    """Return whether a schema declares apiVersion, kind, metadata.name and metadata.generateName, all as strings."""
     metadata = properties.get("metadata") or {}
     names = metadata.get("properties") or {}
     fields = (properties.get("kind"), properties.get("apiVersion"), names.get("name"), names.get("generateName"))

@@ -32,7 +32,7 @@ def adapt_date_time(string: str) -> Timestamp:
 
 
 def adapt_duration(string: str) -> Duration:
-    """Convert a Go duration, or a string with amounts and units such as ``2 weeks``."""
+    """Convert a string of OpenAPI format ``duration``, such as ``1h30m`` or ``2 weeks``, to a CEL duration."""
     try:
         return Duration(duration.parse_lenient(string))
     except duration.DurationError as error:

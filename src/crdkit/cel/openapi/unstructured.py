@@ -11,7 +11,7 @@ from crdkit.meta.values import deep_equal
 
 
 class Unstructured:
-    """A CEL value backed by the JSON in ``raw``."""
+    """The base class of CEL values that wrap part of a Kubernetes object. The ``raw`` attribute is the wrapped JSON."""
 
     __slots__ = ("raw",)
     raw: Json

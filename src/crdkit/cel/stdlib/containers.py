@@ -61,7 +61,10 @@ def size(value: Value) -> int:
 
 @TWO_VARIABLES.function("cel.@mapInsert", (_MAP, _A, _B), _MAP)
 def insert(target: MutableMap, key: Value, value: Value) -> Value:
-    """Add an entry to the map that CEL's ``transformMap`` is building, and return it. A duplicate key is an error."""
+    """Add an entry to the map that CEL's ``transformMap`` is building, and return that map.
+
+    Raises `EvaluationError` if the key already exists.
+    """
     if target.find(key) is not MISSING:
         raise EvaluationError(f"insert failed: key {describe_value(key)} already exists")
     reserve(16 * ELEMENT_BYTES)

@@ -66,7 +66,8 @@ def cel(*, expression: str, kube_version: KubeVersion, output: str, **inputs: Un
     A VALUE is a YAML or JSON file, - for standard input, or inline JSON.
 
     With --schema, the expression is type-checked, its maximum cost is estimated, and --self and --old also accept
-    complete custom resources. Values are pruned and defaulted. Without any, only the type and estimate are printed.
+    complete custom resources. Values are pruned and defaulted. If you pass no values, only the type and the
+    estimated cost are printed.
 
     Exits with 0 on success, 1 if compilation or evaluation fails, and 2 if the input could not be read.
     """

@@ -84,7 +84,7 @@ def validate(*, fail_on: str, output: str, **values: Any) -> None:
     """Validate built-in objects, CRDs and custom resources as the API server would.
 
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, or - for standard input.
-    CRDs and admission policies in the input apply to the other objects, in any order.
+    CRDs and admission policies in the input apply to the other objects, even to those that come before them.
 
     Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if nothing could be checked.
     """
@@ -118,7 +118,11 @@ def _run(given: _Options, progress: reporting.Progress) -> Report:
 
 
 def _read(paths: Sequence[str], given: _Options, progress: reporting.Progress) -> tuple[list[Input], list[str]]:
-    """Return the documents to validate, and the files that no kustomization uses. Raises `NoInput`."""
+    """Read the manifests at ``paths``, rendering kustomizations if that is enabled. Raises `NoInput`.
+
+    Returns the documents to validate, and the names of the files that were left out because no kustomization uses
+    them.
+    """
     files = sources.expand(paths, given.exclude)
     layout = rendering.classify(files, paths) if given.render else rendering.Layout(files, [], [])
     inputs = reporting.read(layout.manifests, progress) if layout.manifests else []

@@ -17,16 +17,17 @@ _MAX_CACHED_BYTES: Final = 1024 * 1024
 
 
 class OwnerResolver:
-    """Checks whether the owners named in ownerReferences exist, caching the result for their other dependents."""
+    """Checks whether the owners named in ownerReferences exist. It caches results, as many objects share an owner."""
 
     def __init__(self, cache: Cache, kinds: KindMapper, index: DependencyIndex) -> None:
         self._cache, self._kinds, self._index = cache, kinds, index
         self._decoded: LRUCache[tuple[str, int], tuple[str, OwnerState]] = LRUCache(_MAX_CACHED_BYTES)
 
     def state(self, reference: JsonObject, namespace: str) -> OwnerState | None:
-        """Return the state of the owner that an owner reference names, or None if its kind is not served.
+        """Look up whether the owner in an ownerReference exists, is gone or is in foreground deletion.
 
-        ``namespace`` is the dependent's, and is empty for a cluster-scoped dependent.
+        ``namespace`` is that of the object with the reference. It is empty for a cluster-scoped object, for which a
+        namespaced owner is ``INVALID``. Returns None if the state is unknown because the owner's kind is not served.
         """
         location = self._kinds.locate(reference.get("apiVersion", ""), reference.get("kind", ""))
         if location is not None and location.namespaced and not namespace:
@@ -36,7 +37,7 @@ class OwnerResolver:
         return None if location is None else self._state_in(location, namespace, reference)
 
     def is_elsewhere(self, reference: JsonObject, namespace: str) -> bool:
-        """Return whether the owner exists in a namespace other than ``namespace``."""
+        """Return whether an ownerReference wrongly points to an object in a namespace other than ``namespace``."""
         location = self._kinds.locate(reference.get("apiVersion", ""), reference.get("kind", ""))
         if location is None or not location.namespaced or self._index.saw_deletion(reference.get("uid", "")):
             return False

@@ -1,4 +1,4 @@
-"""The kinds that the simulation works with, and helpers for their metadata."""
+"""Built-in kinds and metadata helpers (labels, owner references) shared by the controllers that ``--simulate`` adds."""
 
 from __future__ import annotations
 
@@ -35,7 +35,10 @@ def key_of(kind: BuiltinKind, neighbor: JsonObject, name: str = "") -> str:
 
 
 def controller_key(obj: JsonObject, kinds: Sequence[BuiltinKind]) -> str | None:
-    """Return the storage key of an object's controlling owner, if that is of one of the kinds."""
+    """Return the storage key of the owner that controls an object, such as a Pod's ReplicaSet.
+
+    Returns None if the object has no controller, or if the controller's kind is not in ``kinds``.
+    """
     for owner in obj["metadata"].get("ownerReferences", ()):
         for kind in kinds:
             if owner.get("controller") and (owner["apiVersion"], owner["kind"]) == (kind.api_version, kind.kind):

@@ -1,8 +1,10 @@
-"""Sets of field paths, represented as FieldsV1 trees.
+"""Sets of field paths, represented as the FieldsV1 trees that managedFields uses.
 
-A path is a member if its node is empty or has the key ``"."``. For example, ``{"f:spec": {".": {}, "f:size": {}}}``
-contains ``.spec`` and ``.spec.size``. Sets are never modified, so results share nodes with the operands.
-The keys of every node are sorted, so a set can be serialized as it is.
+For example, ``{"f:spec": {"f:size": {}}}`` contains only ``.spec.size``. A ``"."`` key beside ``"f:size"`` would add
+``.spec`` itself. A path that the set contains is called a member.
+
+Sets are never modified, so a function's result may share nodes with its arguments. Keys are kept sorted, so a set
+can be serialized as it is.
 """
 
 from __future__ import annotations
@@ -42,9 +44,10 @@ def is_member(node: FieldSet) -> bool:
 
 
 def make_node(children: FieldSet, *, member: bool) -> FieldSet | None:
-    """Build a node of a FieldsV1 tree from its child nodes.
+    """Build the FieldsV1 node for a field, given the nodes of the fields nested in it.
 
-    ``member`` says that the node's own field is in the set too. Returns None if it is not and there are no children.
+    With ``member``, the set contains the field itself as well as ``children``. Returns None if the node would
+    contain no field at all.
     """
     if not children:
         return LEAF if member else None
@@ -52,7 +55,7 @@ def make_node(children: FieldSet, *, member: bool) -> FieldSet | None:
 
 
 def sorted_node(node: FieldSet) -> FieldSet:
-    """Return a node with its own keys sorted. Its children are not visited."""
+    """Return a node of a FieldsV1 tree with its keys sorted. The keys of nested nodes are left as they are."""
     return dict(sorted(node.items())) if len(node) > 1 else node
 
 
@@ -76,7 +79,11 @@ def union(left: FieldSet, right: FieldSet) -> FieldSet:
 
 
 def union_nodes(left: FieldSet, right: FieldSet) -> FieldSet:
-    """Merge two nodes below the root of a set, where an empty node is a member instead of an empty set."""
+    """Return the union of two FieldsV1 subtrees for the same field.
+
+    This differs from `union` in the meaning of ``{}``. As a whole tree it is the empty set, but as a subtree it
+    means that the field itself is in the set.
+    """
     merged = union(left, right)
     return merged if (left and right) or is_member(merged) else {SELF: LEAF, **merged}
 
@@ -94,9 +101,10 @@ def intersection(left: FieldSet, right: FieldSet) -> FieldSet:
 
 
 def difference(left: FieldSet, right: FieldSet, *, recursive: bool = False) -> FieldSet:
-    """Return the paths in ``left`` but not in ``right``; ``left`` itself if nothing is removed.
+    """Return the field paths that are in ``left`` but not in ``right``.
 
-    With ``recursive``, a member of ``right`` also removes every path below it.
+    With ``recursive``, removing ``.spec`` also removes the paths below it, such as ``.spec.size``. If nothing is
+    removed, the result is ``left`` itself and not a copy.
     """
     if not left or not right:
         return left
@@ -138,9 +146,10 @@ def has(fields: FieldSet, path: Sequence[Element]) -> bool:
 
 
 def paths(fields: FieldSet, prefix: Path = ()) -> Iterator[Path]:
-    """Yield every field path in a FieldsV1 tree, each starting with ``prefix``, in the order of conflict messages.
+    """Yield every field path in a FieldsV1 tree, with ``prefix`` prepended.
 
-    At each level, the fields of that level come before any fields nested in them.
+    The order is the one in which apply conflicts are listed: sibling fields come before the fields nested in them,
+    as in ``.a``, ``.b``, ``.a.x``.
     """
     children = sorted(_children(fields), key=elements.sort_key)
     yield from ((*prefix, element) for element in children if is_member(fields[element]))
@@ -173,6 +182,6 @@ def _decode_node(fields: Json) -> FieldSet:
 
 
 def _union_all(nodes: list[FieldSet]) -> FieldSet:
-    """Return the union of FieldsV1 subtrees. Each half is merged first, since one by one would take quadratic time."""
+    """Return the union of FieldsV1 subtrees. They are merged in pairs, as in merge sort, to avoid quadratic time."""
     middle = len(nodes) // 2
     return union_nodes(_union_all(nodes[:middle]), _union_all(nodes[middle:])) if middle else nodes[0]

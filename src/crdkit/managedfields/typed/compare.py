@@ -60,10 +60,10 @@ def _merge_nodes(first: FieldSet | None, second: FieldSet | None) -> FieldSet | 
 
 
 def _compare_as(atom: Atom, old: Json, new: Json) -> _Nodes:
-    """Compare two values as the map, list or scalar that the schema ``atom`` describes.
+    """Find the fields that changed from ``old`` to ``new``. ``atom`` is their schema: a map, list or scalar type.
 
-    Returns FieldsV1 subtrees of the ``(written, removed)`` fields, each None if there are none. Where a map
-    or list is expected, a value of another type counts as an empty one.
+    Returns two FieldsV1 subtrees, ``(written, removed)``, with None in place of a subtree that has no fields. If the
+    schema calls for a map or list, a value of another type is treated as an empty map or list.
     """
     if isinstance(atom, MapType) and not atom.atomic:
         maps = old if type(old) is dict else {}, new if type(new) is dict else {}
@@ -116,9 +116,10 @@ def _group_items(list_: ListType, items: list[Json]) -> dict[Element, list[Json]
 
 
 def _compare_items(type_: Type, old: list[Json], new: list[Json]) -> _Nodes:
-    """Return the ``(written, removed)`` fields between the old and new list items that have one key.
+    """Compare the old and new versions of a list item, and return the ``(written, removed)`` fields.
 
-    Each side normally has one item or none. Several items with the same key are treated as one atomic value.
+    ``old`` and ``new`` hold all items with a particular key, such as ``name: web``. That is normally one item or
+    none. Duplicates are treated together as one atomic value.
     """
     if len(old) == len(new) == 1:
         return _compare(type_, old[0], new[0])

@@ -16,7 +16,10 @@ _TYPE_NAMES: Final[Mapping[type, str]] = {str: "a string", dict: "a mapping", li
 
 
 def validate_suite(suite: JsonObject) -> Iterator[tuple[FieldPath, str]]:
-    """Yield the path and message of each error in a test document, apart from those inside its cases."""
+    """Validate the top-level fields of a ``crdkit test`` suite, yielding the path and message of each error.
+
+    The individual test cases are checked by `validate_case`.
+    """
     yield from _validate_fields(suite, ROOT, _SUITE_FIELDS, required=("crd", "cases"))
     for name in ("crd", "cases"):
         if suite.get(name) in ("", []):

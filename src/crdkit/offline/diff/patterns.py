@@ -108,9 +108,10 @@ class _Automaton:
         return len(self._jumps) - 1
 
     def _sequence(self, elements: Any, following: int) -> int:
-        """Add states that match consecutive parts of a parsed regex and then lead to the state ``following``.
+        """Extend the state machine to match a sequence of regex elements, such as the three in ``ab*c``.
 
-        Returns the state in which matching them starts.
+        Returns the state at the start of the sequence. After the sequence, the machine goes to the state
+        ``following``.
         """
         for operator, argument in reversed(elements):
             following = self._element(operator.name, argument, following)

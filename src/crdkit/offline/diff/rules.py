@@ -15,7 +15,7 @@ from crdkit.offline.samples.nodes import Node, SchemaPath
 
 
 class _Rule(NamedTuple):
-    """A parsed CEL rule without its message, so that rules which accept the same values can compare equal."""
+    """A CEL rule in the form used for comparing schemas. White space and error messages do not affect equality."""
 
     term: Term
     optional_old_self: bool
@@ -26,10 +26,11 @@ class _Rule(NamedTuple):
 
 
 def compare_rules(old: Node, new: Node, path: SchemaPath, altered: set[str]) -> Iterator[Difference]:
-    """Yield a difference for each CEL rule that was added to, removed from or reworded on the field at ``path``.
+    """Yield the differences between the CEL rules of a field in the old and the new schema.
 
-    ``altered`` names nested fields whose values may now differ, for example through a new default. An added rule
-    that reads one of them is never classified as compatible.
+    A rule can be added, be removed, or get different error details. ``altered`` names nested fields whose values the
+    new schema may change, for example through a new default. An added rule that reads such a field is never
+    classified as compatible.
     """
     if old.schema.validations == new.schema.validations:
         return

@@ -93,9 +93,10 @@ def _required_values(term: Term) -> Iterator[Term]:
 
 
 def _protects(term: Term, ancestor: Node, node: Node) -> bool:
-    """Return whether the CEL rule ``term`` on an enclosing object may prevent the removal of the field ``node``.
+    """Return whether a CEL rule on an enclosing object might stop an update from removing the field ``node``.
 
-    That is assumed if the rule is ``self == oldSelf`` or mentions the field.
+    ``term`` is the parsed rule, and ``ancestor`` is the object's schema. The result is True if the rule is ``self ==
+    oldSelf`` or mentions the field at all.
     """
     if term in _IMMUTABLE:
         return True

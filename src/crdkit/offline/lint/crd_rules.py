@@ -19,7 +19,10 @@ from crdkit.scheme.kinds import all_kinds
     fix="Declare the same fields in all versions, or use a conversion webhook.",
 )
 def conversion_loses_fields(crd: CRD) -> Iterator[Violation]:
-    """Report fields that conversion without a webhook drops, because a served or the storage version lacks them."""
+    """Report fields that are lost when objects are converted with the conversion strategy ``None``.
+
+    A field is lost if a served version declares it and the storage version does not, or the other way around.
+    """
     if crd.conversion.get("strategy") != "None":
         return
     storage = crd.storage_version

@@ -14,7 +14,10 @@ _IMPLICIT_FIELDS: Final = ("apiVersion", "kind", "metadata")
 
 
 class Unresolved(enum.Enum):
-    """Why a JSONPath leads to no schema: the field is not declared, or it lies in a free-form part of the object."""
+    """The reason why no schema was found for a JSONPath.
+
+    Either the field is not declared, or it is in a part of the object where the schema allows any content.
+    """
 
     MISSING = "is not in the schema"
     UNCONSTRAINED = "can have any value"

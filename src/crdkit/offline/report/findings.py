@@ -11,7 +11,7 @@ from crdkit.meta.types import JsonObject
 
 
 class Severity(enum.StrEnum):
-    """The importance of a finding, from highest to lowest. The API server would reject an object with an error."""
+    """How serious a finding is, declared from most to least. ``ERROR`` means the API server would reject the object."""
 
     ERROR = "error"
     WARNING = "warning"
@@ -87,7 +87,7 @@ class Report:
         return self.fails_at(Severity.ERROR)
 
     def ordered(self) -> list[Finding]:
-        """Return the findings sorted by file, in reading order, and then by line."""
+        """Return the findings sorted by file and then by line. Files come in the order in which they were checked."""
         files = {subject.file: None for subject in self.checked} | {finding.file: None for finding in self.findings}
         order = {file: position for position, file in enumerate(files)}
         return sorted(self.findings, key=lambda finding: (order[finding.file], finding.line))

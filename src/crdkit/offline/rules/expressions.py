@@ -89,10 +89,11 @@ def _steps(path: str) -> Iterator[str | int | None]:
 
 
 def field_value(value: Json, field: SchemaField, *, is_resource: bool) -> Json:
-    """Prune and default a value in place, and return ``field`` as a rule sees it.
+    """Return the value that a CEL rule on ``field`` would get as ``self``, after pruning and defaulting.
 
-    The value is a complete custom resource if ``is_resource``, and otherwise the field alone. Raises `FieldPathError`,
-    or `StatusError` if the defaults are too large.
+    With ``is_resource``, ``value`` is a whole custom resource from which the field is extracted. Otherwise it is the
+    field's own value. It is modified in place. Raises `FieldPathError`, or `StatusError` if the defaults are too
+    large.
     """
     schema, steps = (field.root, field.steps) if is_resource else (field.node, ())
     prune(schema, value, is_resource=schema is field.root or schema.embedded_resource, nulls=True)
@@ -123,9 +124,10 @@ class Variables:
 
 
 class CompiledExpression:
-    """A CEL expression given to ``crdkit cel``, type-checked and ready to evaluate on the given variables.
+    """A CEL expression given to ``crdkit cel``, type-checked and ready to evaluate.
 
-    The constructor raises `CelError` for an invalid expression, or `FieldPathError` if CEL cannot access the field.
+    The constructor raises `CelError` for an invalid expression. It raises `FieldPathError` if the CRD field chosen
+    as ``self`` has a type that CEL cannot access.
     """
 
     def __init__(self, source: str, inputs: Variables, kube: KubeVersion) -> None:

@@ -10,7 +10,7 @@ _OWN_LINE: Final = re.compile(r"(?<=\n) *(?=#)")
 
 
 def rename(mapping: Any, old: str, new: str) -> None:
-    """Rename a key, keeping its position and comments."""
+    """Rename a key of a YAML mapping, keeping its position and comments."""
     position, value, comments = list(mapping).index(old), mapping[old], mapping.ca.items.pop(old, None)
     del mapping[old]
     mapping.insert(position, new, value)
@@ -19,7 +19,7 @@ def rename(mapping: Any, old: str, new: str) -> None:
 
 
 def remove(mapping: Any, name: str) -> None:
-    """Remove a key and move its comments to an adjacent key."""
+    """Remove a key from a YAML mapping, and preserve its comments by moving them to an adjacent key."""
     names = list(mapping)
     position = names.index(name)
     comments = mapping.ca.items.pop(name, None) or []
@@ -37,7 +37,7 @@ def remove(mapping: Any, name: str) -> None:
 
 
 def shift(value: Any, columns: int) -> None:
-    """Indent all comments in a value by ``columns`` more columns."""
+    """Move all comments inside a parsed YAML mapping or list to the right by ``columns`` spaces."""
     seen: set[int] = set()
     for token in _tokens(value):
         if id(token) in seen:

@@ -41,7 +41,10 @@ def make_structural(schema: Any, notes: Notes, *, keep_unknown: bool) -> None:
 def _nodes(
     node: Any, path: str, *, is_resource: bool = False, is_metadata: bool = False
 ) -> Iterator[tuple[Any, str, bool]]:
-    """Yield (node, field path, whether it describes ObjectMeta) for a schema node and its descendants."""
+    """Walk a schema, yielding ``(node, field path, is_metadata)`` for the given node and the fields and items below it.
+
+    ``is_metadata`` is true for the ``metadata`` field of the custom resource or of an embedded resource.
+    """
     if not isinstance(node, CommentedMap):
         return
     yield node, path, is_metadata
@@ -68,9 +71,10 @@ def _only_type(branch: Any) -> Any:
 
 
 def _infer_type(node: Any) -> bool:
-    """Add the type that a node's keywords imply, and return whether one was added.
+    """Fill in a schema node's missing ``type`` if it can be inferred, and return whether that happened.
 
-    A node without any constraint gets x-kubernetes-preserve-unknown-fields instead.
+    For example, ``items`` implies ``array``. A node that accepts any value gets x-kubernetes-preserve-unknown-fields
+    instead of a type.
     """
     if node.get("type") or node.get(INT_OR_STRING) or node.get(PRESERVE):
         return False
@@ -84,5 +88,5 @@ def _infer_type(node: Any) -> bool:
 
 
 def _would_be_pruned(node: Any) -> bool:
-    """Return whether v1 would prune the unknown fields of this object."""
+    """Return whether a schema node describes an object whose undeclared fields would be pruned under a v1 CRD."""
     return node.get("type") == "object" and not node.get("additionalProperties") and not node.get(PRESERVE)

@@ -1,4 +1,7 @@
-"""Validation of the CRDs in a set of manifests, each on its own, for the commands that analyze CRDs."""
+"""Picks the valid CRDs out of a set of manifests, for the commands that analyze CRDs.
+
+Each CRD is validated separately, so conflicts between CRDs are not reported.
+"""
 
 from __future__ import annotations
 

@@ -51,14 +51,15 @@ class Codec(ABC):
     def decode_object(self, obj: JsonObject, *, converted: bool = False) -> list[str]:
         """Prune and default a parsed object in place, and return an error message for each unknown field.
 
-        ``converted`` words the errors as kube-apiserver does after a strategic merge patch, where it uses its
-        unstructured converter instead of its JSON parser. Raises `ObjectDecodeError`, for example for a wrong type.
+        Pass ``converted=True`` for the result of a strategic merge patch, because kube-apiserver words its errors
+        differently in that case. Raises `ObjectDecodeError`, for example if a field has the wrong type.
         """
 
     def decode_applied(self, obj: JsonObject) -> AppliedValues:
-        """Set defaults in the merged result of a server-side apply, in place. Raises `ObjectDecodeError`.
+        """Decode and default the object that a server-side apply produced, in place. Raises `ObjectDecodeError`.
 
-        Returns the applied values that decoding dropped but that must still be stored, such as ``labels: {}``.
+        Decoding drops some values that kube-apiserver stores after an apply, such as ``labels: {}``. The result
+        records them, so that they can be put back before the object is stored.
         """
         self.decode_object(obj)
         return NO_APPLIED_VALUES
@@ -86,12 +87,19 @@ class Codec(ABC):
     # Objects that a mutating webhook or policy has changed
 
     def default_mutated(self, obj: JsonObject) -> JsonObject:
-        """Default an object after each admission patch, possibly in place. Raises `ObjectDecodeError`."""
+        """Return an object with its defaults set again, after a mutating webhook or policy has patched it.
+
+        ``obj`` may be modified in place. Raises `ObjectDecodeError`.
+        """
         self.decode_object(obj)
         return self.to_external(obj)
 
     def convert_mutated(self, obj: JsonObject) -> JsonObject:
-        """Convert the result of mutating admission back to this codec's kind. Raises `ConversionFailed`."""
+        """Convert a subresource's object, such as a Scale, back to its expected type after admission has patched it.
+
+        By default, ``obj`` is returned unchanged. Overrides raise `ConversionFailed` if a patch made that
+        impossible, for example by changing ``kind``.
+        """
         return obj
 
     def from_external(self, obj: JsonObject) -> JsonObject:
@@ -102,7 +110,10 @@ class Codec(ABC):
         return obj
 
     def prune_mutated(self, obj: JsonObject) -> None:
-        """Remove the unknown fields that admission added, once validating admission has seen them."""
+        """Remove the unknown fields that mutating admission added to an object, in place.
+
+        This runs after validating admission, which must still see those fields.
+        """
         del obj  # For built-in kinds, `default_mutated` has already removed them.
 
     def report_strict_errors(

@@ -58,7 +58,7 @@ async def delete(store: Store, endpoint: Endpoint, request: Request) -> Response
 
 
 async def delete_collection(store: Store, endpoint: Endpoint, request: Request) -> Response:
-    """Delete every object that matches the request's selectors, and respond with a list of them before deletion.
+    """Delete every object that matches the request's selectors. The response lists the objects in their prior state.
 
     Raises `StatusError` at the first object that cannot be deleted.
     """

@@ -52,7 +52,10 @@ def _default_webhook(webhook: JsonObject) -> None:
 
 @record
 class _Options:
-    """The checks to relax in an update of a webhook configuration, so that it can keep its stored values."""
+    """The validation checks to skip when a webhook configuration is updated.
+
+    For example, duplicate webhook names are allowed if the stored configuration already has duplicates.
+    """
 
     allow_side_effects: bool = False
     allow_unknown_versions: bool = False

@@ -1,1 +1,1 @@
-"""CustomResourceDefinitions as a resource, and the index of the custom resources that they define."""
+"""Implements the apiextensions.k8s.io API group, and tracks which custom resources the stored CRDs define."""

@@ -1,4 +1,4 @@
-"""The requirement that fields used in the root's allOf, anyOf, oneOf and not are also specified outside them."""
+"""Checks that a field mentioned in a schema's top-level allOf, anyOf, oneOf or not is also declared outside them."""
 
 from __future__ import annotations
 
@@ -10,9 +10,10 @@ from crdkit.schema.structural import Structural
 
 
 def check_completeness(root: Structural, at: FieldPath) -> Iterator[FieldError]:
-    """Report the outermost properties and items that are specified only inside allOf, anyOf, oneOf or not.
+    """Report fields and list items that a schema mentions in allOf, anyOf, oneOf or not, but does not declare outside.
 
-    kube-apiserver checks this only for the root of the schema.
+    If ``spec`` is reported, the fields in it are not. Like kube-apiserver, this starts only from the allOf, anyOf,
+    oneOf and not at the root of the schema.
     """
     yield from _check_junctors(root, root, at, at)
 

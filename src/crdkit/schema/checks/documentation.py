@@ -1,6 +1,6 @@
-"""Decides whether ``externalDocs`` and ``example`` count in schema nodes that may set almost no keywords.
+"""Hides the keywords ``externalDocs`` and ``example`` from CRD checks, for Kubernetes versions that ignore them.
 
-The schema of ``metadata`` is such a node. Some Kubernetes versions ignore these two keywords there.
+This matters where most keywords are forbidden, such as in the schema of ``metadata``.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Restrictions on the branches of allOf, anyOf, oneOf and not, which may contain only value validations."""
+"""Checks the subschemas in a CRD's allOf, anyOf, oneOf and not, which Kubernetes calls junctors.
+
+They may restrict values, as ``minimum`` does, but may not use keywords such as ``type`` or ``default``.
+"""
 
 from __future__ import annotations
 

@@ -17,7 +17,10 @@ from crdkit.schema.structural import Structural
 
 
 class Level(enum.Enum):
-    """Whether a schema node is the root, a list item or a field. Each value is the message for a missing ``type``."""
+    """The position of a node in a schema: the root, a list item or an object field.
+
+    Each enum value is the error message for a node in that position that has no ``type``.
+    """
 
     ROOT = "must not be empty at the root"
     ITEM = "must not be empty for specified array items"

@@ -1,4 +1,4 @@
-"""Validation of the rules in a CRD: they must compile, stay within the cost limits and accept the defaults."""
+"""Validates a CRD's CEL rules: they must compile and fit the cost limits, and the schema's defaults must pass them."""
 
 from __future__ import annotations
 
@@ -104,10 +104,10 @@ class RuleChecker:
 
 
 def view_of(site: RuleSite, kube: KubeVersion) -> Structural | None:
-    """Return a schema node as its CEL rules see it, which determines the type of ``self``, or None if it is untyped.
+    """Return the schema that gives ``self`` its type in the CEL rules of the schema node at ``site``.
 
-    The result includes implicit fields such as ``metadata.name``. It is derived downward from the outermost ancestor
-    that has rules, so an untyped node on the way also gives None.
+    Unlike the schema written in the CRD, it includes implicit fields such as ``metadata.name``. Returns None if CEL
+    has no type for the node, or for any of its ancestors up to the outermost one that has rules.
     """
     chain = [site, *site.ancestors()]
     while len(chain) > 1 and not chain[-1].node.validations:
@@ -123,9 +123,10 @@ def view_of(site: RuleSite, kube: KubeVersion) -> Structural | None:
 
 
 def _child_view(parent: Structural, site: RuleSite) -> Structural | None:
-    """Return the child of the schema ``parent`` that ``site`` refers to: its items, its map values or a property.
+    """Look up the schema of a property, of list items or of map values in the enclosing schema ``parent``.
 
-    Returns None if there is no such child, or if the property's name cannot be written in CEL.
+    ``site`` is the position of the wanted node in the CRD's schema. Returns None if ``parent`` has no such child, or
+    if the property's name cannot be written in CEL.
     """
     if site.step is Step.ITEMS:
         return parent.items

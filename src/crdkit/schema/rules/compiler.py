@@ -1,4 +1,4 @@
-"""Compilation of a single rule and its messageExpression."""
+"""Compiles one CEL rule from ``x-kubernetes-validations``, together with its messageExpression."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ class RuleTypes:
 
     @cached_property
     def declared(self) -> DeclType:
-        """The CEL type of ``self``. Unless a name was given, it gets an unpredictable one that rules cannot rely on."""
+        """The CEL type of ``self``. By default the type's name is unpredictable, so that rules cannot refer to it."""
         declared = schema_decl_type(self._schema, self._name or f"selfType{time.time_ns() % 1_000_000_000}")
         assert declared is not None
         return declared
@@ -98,8 +98,8 @@ _CACHE: Final[LRUCache[bytes, RuleTypes]] = LRUCache(8 << 20)
 def types_of(schema: JsonObject) -> RuleTypes:
     """Return the CEL type information needed to compile a schema node's rules, from a cache if possible.
 
-    Identical schemas share one result, which also remembers their compiled rules. A rule is therefore not compiled
-    again for CRD validation, for serving and for each version.
+    Identical schemas share one result, which also caches their compiled rules. For example, a rule that is compiled
+    to validate a CRD is reused to validate its custom resources.
     """
     types = RuleTypes(schema)
     return _CACHE.get(types.digest) or types
@@ -112,13 +112,12 @@ def compile_rule(
     kube: KubeVersion,
     existing: ExistingRules | None = NO_EXISTING_RULES,
 ) -> CompiledRule:
-    """Compile an entry of a schema node's ``x-kubernetes-validations``.
+    """Compile an entry of a schema node's ``x-kubernetes-validations``. ``types`` gives the CEL type of ``self``.
 
-    Errors are recorded in the result, not raised.
+    Errors are recorded in the result, not raised. The result is cached and must not be modified.
 
-    ``types`` gives the CEL type of ``self``. Functions introduced in the Kubernetes version ``kube`` are allowed
-    only in expressions that the CRD already had, which ``existing`` lists; None allows them everywhere. The result
-    is cached and must not be modified.
+    A new expression may not use CEL functions that first appeared in the Kubernetes version ``kube``. ``existing``
+    lists the expressions already stored in the CRD, which are exempt. Pass None to exempt every expression.
     """
     source, message = rule.get("rule") or "", rule.get("messageExpression") or ""
     if not source.strip():

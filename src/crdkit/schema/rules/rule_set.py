@@ -41,18 +41,20 @@ class SchemaRules:
     def validate(self, new: Json, old: Json = None, *, inline_budget: int | None = None, uid: str = "") -> RuleResults:
         """Run the CEL rules on an object. On update, failures in values unchanged from ``old`` become warnings.
 
-        Callers on the event loop pass ``inline_budget``, a CEL cost, and retry in a worker thread on
-        `BudgetExceeded`. That is raised if the rules cost more, take too long, have to be compiled first, or report
-        very many errors.
+        ``inline_budget`` is the CEL cost that may be spent on the event loop. If it is given, `BudgetExceeded` is
+        raised when the rules cost more, take too long, are not compiled yet, or report very many errors. The caller
+        should then retry in a worker thread.
 
-        Pass the ``uid`` of an object that will be stored, so that its updates can skip the rules of unchanged fields.
+        Pass the ``uid`` of an object that will be stored, so that its updates can skip the rules of unchanged
+        fields.
         """
         correlation = Correlation(self._correlate(new, old), ratchets=True)
         return RuleRunner(self._kube, BUDGET, inline_budget, self.observer, uid).run(self._root, new, ROOT, correlation)
 
     def validate_value(self, value: Json, old: Json, at: FieldPath, *, budget: int = BUDGET) -> RuleResults:
-        """Run the CEL rules on a single value, such as a default, and report failures even if it equals ``old``.
+        """Run the CEL rules on a value that need not be a whole object, such as a field's default.
 
+        ``old`` provides ``oldSelf``. There is no ratcheting: a failure is an error even if the value is unchanged.
         ``at`` is the value's path in error messages, and ``budget`` limits the total CEL cost.
         """
         correlation = Correlation(self._correlate(value, old), ratchets=False)

@@ -183,7 +183,10 @@ def _forbidden_property(key: str, at: FieldPath, name: str) -> FieldError:
 
 
 def _only_allows_int_or_string(schema: Structural) -> bool:
-    """Return whether a node's only junctor is the anyOf that usually accompanies ``x-kubernetes-int-or-string``."""
+    """Return whether an ``x-kubernetes-int-or-string`` schema has a redundant anyOf, and no allOf, oneOf or not.
+
+    The redundant form is ``anyOf: [{type: integer}, {type: string}]``.
+    """
     return (
         schema.int_or_string and schema.any_of == INT_OR_STRING and not (schema.one_of or schema.all_of or schema.not_)
     )

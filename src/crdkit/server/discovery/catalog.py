@@ -51,7 +51,8 @@ Catalog = dict[str, dict[str, list[APIResource]]]
 def build_catalog(kinds: Iterable[BuiltinKind], crds: Iterable[CRD]) -> Catalog:
     """Return the resources to list in API discovery, as ``{group: {version: [resource, ...]}}``.
 
-    The versions of a CRD that is not yet established are included, but its resource is not.
+    A CRD's group and versions appear immediately. Its resource is listed under them only once the CRD is
+    established.
     """
     catalog: Catalog = {}
     for kind in kinds:

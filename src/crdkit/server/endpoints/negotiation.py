@@ -57,7 +57,7 @@ class Media(NamedTuple):
 
 
 class Payload(enum.IntEnum):
-    """Whether a response holds custom resources, built-in objects or a Status. Each supports different encodings."""
+    """The content of a response (custom resources, built-in objects or a Status), which limits its encodings."""
 
     CUSTOM = enum.auto()
     """The response formats of custom resources. Protobuf is available only for their metadata."""
@@ -190,7 +190,10 @@ def _without_parameters(header: str) -> frozenset[str]:
 
 
 def check_body_type(content_type: str) -> str:
-    """Return the media type of an object in a request body, by default JSON. Raises `StatusError` (415)."""
+    """Return the media type in a request's Content-Type header, or the JSON media type if the header is empty.
+
+    Raises `StatusError` (415) if the server cannot decode objects from that media type.
+    """
     media_type = _parse_media_type(content_type[:MAX_HEADER_LENGTH] or JSON)
     if media_type not in OBJECT_TYPES:
         raise unsupported_media_type(OBJECT_TYPES)

@@ -31,7 +31,7 @@ class MetricsHandler:
         self._metrics, self._registry, self._logs = metrics, registry, logs
 
     async def handle(self, request: HttpRequest) -> HttpResponse | None:
-        """Return the current metrics, or None for any other path."""
+        """Respond to ``/metrics`` with the current metrics. Return None if the request is for another path."""
         if request.path != "/metrics":
             return None
         series = self._metrics.series()

@@ -21,7 +21,10 @@ _MEDIA_TYPES: Final = ("application/json", "application/yaml")
 
 
 class Action(NamedTuple):
-    """How OpenAPI presents an API verb. ``name`` is the value of ``x-kubernetes-action``."""
+    """The HTTP method, description and response codes that OpenAPI lists for an API verb, such as create.
+
+    ``name`` is the value of ``x-kubernetes-action``.
+    """
 
     name: str
     method: str
@@ -52,7 +55,10 @@ class RequestBody(NamedTuple):
 
 @record(kw_only=True)
 class Operation:
-    """An OpenAPI operation: one HTTP method on one path. ``parameters`` omits those common to all of its methods."""
+    """An OpenAPI operation: one HTTP method on one URL path.
+
+    Parameters that all operations on the path share are listed in the `Route` instead of in ``parameters``.
+    """
 
     action: Action
     operation_id: str
@@ -130,10 +136,10 @@ class _Resource:
             yield from self._route(f"{item}/{subresource.name}", subresource.verbs, subresource, kube)
 
     def _route(self, path: str, verbs: Iterable[str], target: Subresource, kube: KubeVersion) -> Iterator[Route]:
-        """Yield the OpenAPI description of ``path``, with an operation for each of ``verbs`` that is supported.
+        """Yield the OpenAPI description of one URL path, with an operation for each of ``verbs`` that ``target`` has.
 
-        ``target`` is the subresource at that path, or one with an empty name for the resource itself. Nothing is
-        yielded if it supports none of the verbs.
+        ``target`` is the subresource served at ``path``. The main resource is passed as a subresource with an empty
+        name. Nothing is yielded if there would be no operations.
         """
         actions = [(_BUILTIN_ACTIONS if self.builtin else _ACTIONS)[verb] for verb in verbs if verb in target.verbs]
         if not actions:

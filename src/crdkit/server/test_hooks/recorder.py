@@ -60,7 +60,7 @@ class RecordedRequest:
 
 
 class RequestRecorder:
-    """Keeps the last `MAX_BYTES` of requests, in the order of their responses."""
+    """Records API requests as they finish, for tests to inspect. Above `MAX_BYTES`, the oldest are discarded."""
 
     def __init__(self) -> None:
         self.recent: deque[RecordedRequest] = deque()

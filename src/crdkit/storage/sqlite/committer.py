@@ -1,7 +1,7 @@
-"""The thread that commits transactions.
+"""The thread that commits SQLite transactions, so that the event loop does not wait for the disk.
 
-It touches as few Python objects as possible: moving them between CPU caches costs the event loop more than the work
-itself. Batches are therefore built and resolved on the loop.
+The event loop still prepares each batch of writes and hands out the results. Doing that in this thread would be
+slower, because the Python objects involved would have to move between CPU caches.
 """
 
 from __future__ import annotations
@@ -35,9 +35,10 @@ DoneCallback = Callable[[Batch | Job, object], None]
 
 
 class Committer:
-    """A thread that runs write transactions and maintenance jobs on the SQLite connection, one at a time.
+    """A thread that runs write transactions and maintenance jobs on a SQLite connection, one at a time.
 
-    It reports each result by calling ``done`` in that thread. Nothing else may use the connection meanwhile.
+    Each result is passed to the callback ``done``, which runs in this thread and not on the event loop. No other
+    code may use the connection while the thread runs.
     """
 
     def __init__(self, connection: sqlite3.Connection, path: Path, done: DoneCallback) -> None:

@@ -70,12 +70,15 @@ def connect(path: Path) -> sqlite3.Connection:
 
 
 def _require_writable(path: Path) -> None:
-    """Create the file with mode 0600, or fail if it is not writable; SQLite would silently open it read-only."""
+    """Raise `OSError` if the database file is not writable. A missing file is created with mode 0600.
+
+    Without this check, SQLite would silently open an unwritable file as read-only.
+    """
     os.close(os.open(path, os.O_RDWR | os.O_CREAT, 0o600))
 
 
 def make_directory(directory: Path) -> None:
-    """Create the data directory durably, if it does not exist."""
+    """Create the data directory if it is missing, and flush its parent to disk so that it survives a power failure."""
     if directory.is_dir():
         return
     directory.mkdir(mode=0o700, parents=True, exist_ok=True)

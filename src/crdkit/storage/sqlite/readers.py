@@ -19,7 +19,7 @@ T = TypeVar("T")
 
 
 class Readers:
-    """Reader threads and their connections, which are opened on first use."""
+    """A thread pool that runs SQLite queries off the event loop. It opens connections as needed and reuses them."""
 
     def __init__(self, path: Path) -> None:
         self._path = path

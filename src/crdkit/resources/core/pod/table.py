@@ -54,9 +54,10 @@ def _sidecar_names(pod: JsonObject) -> set[str]:
 
 
 class _Progress(NamedTuple):
-    """How far a pod's initialization has come, and which container statuses ``kubectl get pods`` should summarize.
+    """A pod's init, sidecar and regular container statuses, grouped for the columns of ``kubectl get pods``.
 
-    ``blocked`` means that an init container has not finished. ``regular`` is empty until the pod is initialized.
+    ``blocked`` means that an init container has not succeeded yet, or a sidecar has not started. The list of
+    ``regular`` containers is empty until the pod is initialized.
     """
 
     init: list[JsonObject]

@@ -1,14 +1,14 @@
 """Ensures that no two Services get the same cluster IP or node port, even if several servers share one etcd.
 
-The stored Services are the only record of what is allocated, so a crash can neither leak a value nor free one early.
-Two mechanisms cover the writes that have not been committed yet.
+The stored Services are the only record of what is allocated, so a crash can neither leak an IP or port nor free one
+early. Services that are not stored yet are protected in two ways.
 
-Within a server, a write reserves its values in memory until it ends.
+Within a server, a request reserves its IPs and ports in memory until its write ends.
 
-Between servers, the values are divided into 64 shards, each with a storage key that acts as a lock. A server takes
-over a shard by writing that key, and makes its Service writes conditional on the key's revision. Any write of the
-previous holder is then either committed and visible, or can no longer commit. Each server allocates consecutive
-values from a random position, so servers rarely want the same shard.
+Between servers, the IPs and ports are divided into 64 shards, each with a storage key that acts as a lock. A server
+takes the lock by writing that key, and its Service writes succeed only while the key is unchanged. Taking a lock
+therefore makes the previous holder's pending writes fail. Each server allocates consecutively from a random
+position, so servers rarely want the same shard.
 """
 
 from __future__ import annotations

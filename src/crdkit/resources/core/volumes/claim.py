@@ -65,8 +65,8 @@ def requested_size(claim: JsonObject) -> Quantity:
 def _normalize_data_sources(spec: JsonObject, old: JsonObject) -> None:
     """Copy a PVC's ``dataSource`` to ``dataSourceRef``, or the reverse, if only one is set (KEP-1495, KEP-3294).
 
-    A cross-namespace reference is dropped, and so is a lone dataSource that is neither a PVC nor a VolumeSnapshot,
-    unless the stored spec ``old`` already has that field.
+    A ``dataSourceRef`` that names a namespace is dropped. A ``dataSource`` without a ``dataSourceRef`` is dropped
+    unless it names a PVC or a VolumeSnapshot. Neither field is dropped if the stored spec ``old`` already has it.
     """
     if spec.get("dataSourceRef", {}).get("namespace") and "dataSourceRef" not in old:
         del spec["dataSourceRef"]

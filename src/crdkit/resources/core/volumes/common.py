@@ -34,7 +34,10 @@ def annotated_class(obj: JsonObject) -> str | None:
 
 
 def storage_class_name(obj: JsonObject) -> str | None:
-    """Return the StorageClass of a volume or claim, or None if it is unspecified. The annotation takes precedence."""
+    """Return the StorageClass name of a PV or PVC, or None if it is unspecified.
+
+    The deprecated storage-class annotation takes precedence over ``spec.storageClassName``.
+    """
     name = annotated_class(obj)
     return obj["spec"].get("storageClassName") if name is None else name
 
@@ -47,7 +50,10 @@ def class_annotation_warnings(obj: JsonObject) -> Iterator[str]:
 
 
 def drop_attributes_class(spec: JsonObject, old: JsonObject, kube: KubeVersion) -> None:
-    """Remove volumeAttributesClassName in releases that disable it, unless the ``old`` spec has it."""
+    """Remove volumeAttributesClassName from a PV or PVC spec if this Kubernetes version has the feature turned off.
+
+    The field is kept if the stored spec ``old`` already has it.
+    """
     if not kube.has(Feature.VOLUME_ATTRIBUTES_CLASS) and "volumeAttributesClassName" not in old:
         spec.pop("volumeAttributesClassName", None)
 

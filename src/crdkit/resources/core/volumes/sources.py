@@ -1,6 +1,6 @@
 """Validation of a PersistentVolume's source, such as csi or nfs.
 
-Most checks are those of pod volumes, extended because a PersistentVolume's Secret references have a namespace.
+Most checks are shared with pod volumes. The main difference is that Secret references here also have a namespace.
 """
 
 from __future__ import annotations
@@ -98,5 +98,5 @@ def validate_source(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterator
 
 
 def source_warnings(spec: JsonObject) -> list[str]:
-    """Warn about a source whose volume plugin has been removed."""
+    """Return a warning if a PersistentVolume's spec uses a volume type that Kubernetes no longer supports."""
     return [f"spec.{message}" for name, message in _REMOVED_PLUGINS.items() if name in spec]

@@ -78,8 +78,8 @@ def _validate_label_keys(term: JsonObject, path: FieldPath, scope: Scope) -> Ite
 def _validate_merged_keys(term: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
     """Reject a key that the client put in both ``matchLabelKeys`` and ``labelSelector``.
 
-    ``term`` is a pod affinity term or spread constraint. The server itself adds each of its matchLabelKeys to the
-    selector when a Pod is created, so only a second occurrence there is an error.
+    ``term`` is a pod affinity term or topology spread constraint. When a Pod is created, the server itself copies
+    the matchLabelKeys into the selector. A key is therefore rejected only if the selector has it twice.
     """
     positions = {key: index for index, key in enumerate(term.get("matchLabelKeys", ()))}
     for _, key in repeated(_selector_keys(term)):

@@ -42,7 +42,10 @@ def validate_volumes(volumes: list[JsonObject], path: FieldPath, scope: PodScope
 
 
 def _claim_name(volume: JsonObject, scope: PodScope) -> str | None:
-    """Return the name of the PVC that a generic ephemeral volume will get, or None for other volumes and templates."""
+    """Return ``<pod>-<volume>``, the name of the PVC that will be created for a generic ephemeral volume.
+
+    Returns None for other types of volume, or if either name is unknown, as in a pod template.
+    """
     if scope.pod_name and volume["name"] and "ephemeral" in volume:
         return f"{scope.pod_name[: names.SUBDOMAIN_LIMIT]}-{volume['name']}"
     return None
