@@ -74,16 +74,13 @@ async def create_migration(api: Api, name: str = "m", **target: str) -> None:
 
 async def outcome(api: Api, name: str = "m") -> list[tuple[str, str, str, str]]:
     """Wait for a migration to finish and return its conditions."""
-    async with asyncio.timeout(5):
-        while True:
-            status = (await api.request("get", name, of=MIGRATIONS)).body["status"]
-            found = [
-                (item["type"], item["status"], item["reason"], item["message"])
-                for item in status.get("conditions") or ()
-            ]
-            if found and found[0][1] == "False":
-                return found
-            await asyncio.sleep(0.01)
+
+    async def final_conditions() -> list[dict[str, str]]:
+        conditions = (await api.request("get", name, of=MIGRATIONS)).body["status"].get("conditions")
+        return conditions if conditions and conditions[0]["status"] == "False" else []
+
+    conditions = await eventually(final_conditions)
+    return [(item["type"], item["status"], item["reason"], item["message"]) for item in conditions]
 
 
 async def crd_migration_status(api: Api) -> tuple[list[str], str, int]:

@@ -469,7 +469,7 @@ async def test_leadership_passes_to_another_server(settings: EtcdSettings) -> No
     assert precondition is not None
     with fence(precondition):
         revision = await caches[0].put("/registry/work", b"1", expected=ABSENT)
-    await asyncio.sleep(0.5)
+    await asyncio.sleep(0.5)  # outlast a lease renewal and several election retries
     assert not other.elected.is_set()
     await one.elector.stop()
     await asyncio.wait_for(other.elected.wait(), 5)

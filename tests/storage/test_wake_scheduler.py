@@ -8,6 +8,7 @@ from time import perf_counter
 from crdkit.storage.subscription import Watchers
 from crdkit.storage.types import Event, EventKind, Revision
 from crdkit.storage.wake_scheduler import MAX_PAUSE, WakeScheduler
+from tests.support.waiting import eventually
 
 
 class Waiter:
@@ -35,7 +36,7 @@ async def test_idle_scheduler_wakes_immediately() -> None:
         scheduler.wake(waiter)
         await run_pending_callbacks()
         assert len(waiter.woken) == count
-        await asyncio.sleep(0.01)
+        await asyncio.sleep(MAX_PAUSE)  # outlast the pause that follows a wake-up
 
 
 async def test_slow_round_delays_the_next() -> None:
@@ -44,7 +45,7 @@ async def test_slow_round_delays_the_next() -> None:
     await run_pending_callbacks()
     scheduler.wake(waiter)
     scheduler.wake(waiter)
-    await asyncio.sleep(5 * MAX_PAUSE)
+    await eventually(lambda: len(waiter.woken) > 1)
     first, second = waiter.woken
     assert second - first > 0.006
 

@@ -14,6 +14,7 @@ from crdkit.webhooks.caller import CallFailed, WebhookResponse
 from crdkit.webhooks.client import HttpCaller
 from crdkit.webhooks.client_config import ClientConfig, Service
 from crdkit.webhooks.services import ServiceResolver
+from tests.support.waiting import eventually
 from tests.webhooks.servers import CertificateAuthority, ReceivedRequest, WebhookServer, http_response, webhook_server
 
 OK = http_response(b'{"fine": true}')
@@ -142,7 +143,7 @@ async def test_retry_after(caller, authority, context):
 
 async def test_timeout(caller, authority, context):
     async def handler(_: ReceivedRequest) -> bytes:
-        await asyncio.sleep(60)
+        await asyncio.Event().wait()
         return OK
 
     async with webhook_server(handler, context) as server:
@@ -194,14 +195,13 @@ async def test_unknown_host(caller, monkeypatch, tmp_path, configured, server):
 
 async def test_close_fails_calls_in_progress(authority, context):
     async def handler(_: ReceivedRequest) -> bytes:
-        await asyncio.sleep(60)
+        await asyncio.Event().wait()
         return OK
 
     caller = HttpCaller()
     async with webhook_server(handler, context) as server:
         calls = [asyncio.create_task(failure(caller, config_for(server, authority), 60)) for _ in range(2)]
-        while server.in_flight < 2:  # noqa: ASYNC110
-            await asyncio.sleep(0.01)
+        await eventually(lambda: server.in_flight == 2)
         await caller.close()
         assert await asyncio.gather(*calls) == [f'Post "{server.url}/?timeout=60s": EOF'] * 2
 

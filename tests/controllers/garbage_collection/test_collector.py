@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import AsyncIterator
 from typing import Any
 
@@ -13,6 +12,7 @@ from crdkit.controllers.garbage_collection.collector import USER, GarbageCollect
 from crdkit.meta.status import bad_request
 from crdkit.resources.registry import Registry
 from tests.registry.conftest import CRDS, GROUP, JSON_PATCH, MERGE, Api, kiln, kiln_crd, kube, registry
+from tests.support.waiting import eventually
 
 __all__ = ["kube", "registry"]
 
@@ -59,9 +59,7 @@ class Cluster:
 
     async def wait_until_idle(self) -> None:
         """Wait until the collector is idle."""
-        async with asyncio.timeout(5):
-            while not self.collector.idle:  # noqa: ASYNC110
-                await asyncio.sleep(0)
+        await eventually(lambda: self.collector.idle)
 
     async def remaining(self, **more: Any) -> list[str]:
         """Return the names of the objects that remain once the collector is idle."""

@@ -158,8 +158,7 @@ async def test_large_list_is_the_same_whole_selected_or_paged(api: Api, registry
     assert registry.store.lists.size <= MAX_BYTES
 
 
-async def test_table_has_the_printer_columns(api: Api) -> None:
-    column = {"name": "Heat", "type": "integer", "jsonPath": ".spec.heat"}
+async def create_crd_with_column(api: Api, column: dict[str, str]) -> None:
     schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
     version = {
         "name": "v1",
@@ -169,6 +168,11 @@ async def test_table_has_the_printer_columns(api: Api) -> None:
         "additionalPrinterColumns": [column],
     }
     await api.create_crd(versions=[version])
+
+
+async def test_table_has_the_printer_columns(api: Api) -> None:
+    column = {"name": "Heat", "type": "integer", "jsonPath": ".spec.heat"}
+    await create_crd_with_column(api, column)
     await api.request("create", body=kiln(spec={"heat": 7.9}))
     table = (await api.request("list", form=("Table", "v1"))).body
     assert [header["name"] for header in table["columnDefinitions"]] == ["Name", "Heat"]
@@ -205,15 +209,7 @@ async def test_malformed_continue_token(api: Api, token: str, message: str) -> N
 )
 async def test_date_column_with_invalid_values(api: Api, timestamp: Any, cell: Any) -> None:
     column = {"name": "When", "type": "date", "jsonPath": ".spec.when"}
-    schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
-    version = {
-        "name": "v1",
-        "served": True,
-        "storage": True,
-        "schema": {"openAPIV3Schema": schema},
-        "additionalPrinterColumns": [column],
-    }
-    await api.create_crd(versions=[version])
+    await create_crd_with_column(api, column)
     await api.request("create", body=kiln(spec={"when": timestamp}))
     table = await api.request("get", "a", form=("Table", "v1"))
     assert table.body["rows"][0]["cells"] == ["a", cell]

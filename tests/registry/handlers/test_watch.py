@@ -87,7 +87,7 @@ async def test_watch_ends_shortly_after_its_crd_spec_changes(
     watching = await start_watch(api, registry)
     await api.request("create", body=kiln())
     await api.request("patch", f"kilns.{GROUP}", {"metadata": {"labels": {"x": "y"}}}, type=MERGE, of=CRDS)
-    await asyncio.sleep(0.2)
+    await asyncio.sleep(0.2)  # outlast the grace period
     assert not watching.done()
     await api.request("patch", f"kilns.{GROUP}", {"spec": {"names": {"shortNames": ["kn"]}}}, type=MERGE, of=CRDS)
     await api.request("create", body=kiln("b"))

@@ -11,6 +11,7 @@ import pytest
 from crdkit.controllers.manager import CRDControllers
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.version import V1_36
+from crdkit.resources.custom.conversion_batcher import ConversionBatcher
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
@@ -18,6 +19,7 @@ from crdkit.webhooks import transport
 from crdkit.webhooks.client import HttpCaller
 from tests.conversion.doubles import FakeWebhook, conversion, review_response
 from tests.registry.conftest import CRDS, MERGE, Api, kiln, kiln_crd
+from tests.support.threads import threads_of
 from tests.support.waiting import eventually
 from tests.webhooks.servers import CertificateAuthority, ReceivedRequest, WebhookServer, http_response, webhook_server
 
@@ -193,7 +195,7 @@ async def test_unconvertible_object_fails_only_requests_that_include_it(api, web
     assert len((await api.request("list")).body["items"]) == 3
 
 
-async def test_failed_batch_is_retried_for_other_readers(webhook):
+async def test_failed_batch_is_retried_for_other_readers(webhook, monkeypatch):
     async for api in serving(ConverterFactory(webhook, batch_size=10)):
         await api.create_crd(versions=VERSIONS, conversion=conversion())
         await create_objects(api, "bad", "good")
@@ -201,8 +203,9 @@ async def test_failed_batch_is_retried_for_other_readers(webhook):
         webhook.held["good"] = asyncio.Event()
         listing = asyncio.create_task(api.request("list"))
         await eventually(lambda: "good" in webhook.converted)
+        calls = threads_of(monkeypatch, ConversionBatcher, "_convert_batch")
         getting = asyncio.create_task(api.request("get", "good"))
-        await asyncio.sleep(0.01)  # joining a pending conversion has no observable effect
+        await eventually(calls.copy)  # the get has joined the list's pending conversion
         webhook.held["good"].set()
         assert (await listing).message == FAILED + "spoiled: bad"
         assert (await getting).code == 200
