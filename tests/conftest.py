@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import pytest
 from hypothesis import HealthCheck, settings
 
-from tests.storage.etcd import Etcd, running
+from tests.support.etcd import Etcd, running
 
 collect_ignore = [] if os.name == "posix" else ["envtest", "cli/test_envtest.py"]
 

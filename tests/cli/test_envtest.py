@@ -12,7 +12,7 @@ from click.testing import CliRunner, Result
 
 from crdkit.cli.main import main
 from tests.envtest.control_plane import is_listening
-from tests.storage.etcd import free_ports
+from tests.support.etcd import free_ports
 from tests.support.waiting import TIMEOUT, wait_until
 
 ENVTEST = (sys.executable, "-m", "crdkit", "envtest")

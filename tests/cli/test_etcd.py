@@ -12,7 +12,7 @@ import pytest
 
 from crdkit.storage.errors import StorageError
 from tests.cli.test_serve import get
-from tests.storage.etcd import Etcd, needs_etcd
+from tests.support.etcd import Etcd, needs_etcd
 from tests.support.server_process import ServerProcess, server_process
 
 

@@ -9,7 +9,7 @@ import pytest
 from crdkit.testing import Server
 from tests.e2e.kubectl import Kubectl
 from tests.e2e.server_pair import ServerPair, etcd_prefix
-from tests.storage.etcd import Etcd
+from tests.support.etcd import Etcd
 from tests.support.programs import KUBECTL_VERSIONS, needs_kubectl
 
 

@@ -18,9 +18,9 @@ from crdkit.gocompat.protobuf_wire import iter_fields
 from crdkit.storage.etcd import client as calls
 from crdkit.storage.etcd.client import Client
 from tests.e2e.server_pair import REPLICAS, ServerPair, create_kite_crd, kite, kites, now, watch
-from tests.storage.etcd import Cluster, Etcd, needs_etcd
 from tests.support import LONG_SOAK
 from tests.support.connection import Connection, connected
+from tests.support.etcd import Cluster, Etcd, needs_etcd
 from tests.support.server_process import ServerProcess
 from tests.support.waiting import eventually
 

@@ -30,10 +30,10 @@ from tests.e2e.server_pair import (
     kites,
     record_changes,
 )
-from tests.storage.etcd import Etcd, needs_etcd
 from tests.support import LONG_SOAK
 from tests.support.connection import Connection, connected
 from tests.support.crds import MERGE, create_with_retry
+from tests.support.etcd import Etcd, needs_etcd
 from tests.support.server_process import ServerProcess
 from tests.support.waiting import eventually
 

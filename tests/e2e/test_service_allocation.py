@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any
 
 from tests.e2e.server_pair import CONNECTION_ERRORS
-from tests.storage.etcd import Etcd, needs_etcd
 from tests.support.connection import connected
+from tests.support.etcd import Etcd, needs_etcd
 from tests.support.server_process import ServerProcess, server_process
 from tests.support.waiting import eventually
 

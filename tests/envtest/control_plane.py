@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from crdkit.envtest.assets import Assets
-from tests.storage.etcd import free_ports
+from tests.support.etcd import free_ports
 from tests.support.waiting import TIMEOUT, wait_until
 
 

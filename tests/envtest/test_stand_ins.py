@@ -15,7 +15,7 @@ import pytest
 
 from crdkit.envtest.assets import Assets
 from tests.envtest.control_plane import ControlPlane, is_listening
-from tests.storage.etcd import Etcd, needs_etcd
+from tests.support.etcd import Etcd, needs_etcd
 from tests.support.waiting import TIMEOUT, wait_until
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"

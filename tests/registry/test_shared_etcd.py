@@ -14,7 +14,7 @@ from crdkit.resources.stored_values import StoredValueDecoder
 from crdkit.storage.cache import Cache
 from crdkit.storage.etcd.driver import EtcdDriver
 from tests.registry.conftest import CRDS, MERGE, Api, kiln, kiln_crd
-from tests.storage.etcd import Etcd, needs_etcd
+from tests.support.etcd import Etcd, needs_etcd
 from tests.support.waiting import eventually
 
 pytestmark = needs_etcd

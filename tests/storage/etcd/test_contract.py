@@ -19,9 +19,9 @@ from crdkit.storage.types import (
     Precondition,
     Revision,
 )
-from tests.storage.etcd import Etcd, needs_etcd, running
 from tests.storage.test_contract import *  # noqa: F403 (the tests themselves)
 from tests.storage.test_contract import changes_of, fill, take
+from tests.support.etcd import Etcd, needs_etcd, running
 
 pytestmark = needs_etcd
 

@@ -15,10 +15,10 @@ import pytest
 
 from crdkit.storage.sqlite import SqliteDriver
 from crdkit.storage.types import INITIAL_REVISION, Revision
-from tests.storage import writer
+from tests.storage.sqlite import writer
 
-PROGRAM: Final = (sys.executable, "-m", "tests.storage.writer")
-ROOT: Final = Path(__file__).parents[2]
+PROGRAM: Final = (sys.executable, "-m", "tests.storage.sqlite.writer")
+ROOT: Final = Path(__file__).parents[3]
 STRACE: Final = shutil.which("strace")
 
 

@@ -21,8 +21,8 @@ from crdkit.storage.etcd.settings import BadEndpoint, Endpoint, EtcdSettings
 from crdkit.storage.expiry import TimeToLive
 from crdkit.storage.fencing import FenceLost, fence
 from crdkit.storage.types import ABSENT, Compacted, Conflict, Event, EventKind, Precondition, Revision
-from tests.storage.etcd import Etcd, needs_etcd, running
 from tests.storage.test_contract import changes_of, take
+from tests.support.etcd import Etcd, needs_etcd, running
 
 pytestmark = needs_etcd
 

@@ -7,8 +7,8 @@ from hypothesis import HealthCheck, settings
 
 from crdkit.storage.etcd.driver import EtcdDriver
 from crdkit.storage.types import Driver
-from tests.storage.etcd import Etcd, needs_etcd
 from tests.storage.test_model import StoreMachine
+from tests.support.etcd import Etcd, needs_etcd
 
 pytestmark = [needs_etcd, pytest.mark.timeout(60)]
 

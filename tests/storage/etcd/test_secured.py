@@ -22,7 +22,7 @@ from crdkit.storage.etcd import driver as driver_module
 from crdkit.storage.etcd.driver import EtcdDriver
 from crdkit.storage.etcd.settings import Endpoint, EtcdSettings
 from crdkit.storage.types import ABSENT
-from tests.storage.etcd import Cluster, Etcd, needs_etcd
+from tests.support.etcd import Cluster, Etcd, needs_etcd
 
 pytestmark = needs_etcd
 
