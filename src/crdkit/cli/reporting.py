@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING, Final, NoReturn
 
 import click
 
-from crdkit.offline.manifests import documents, sources
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.manifests import documents, rendering, sources
 from crdkit.offline.manifests.documents import Input
 from crdkit.offline.report import formats
 from crdkit.offline.report.findings import Report
@@ -89,6 +90,23 @@ def read(paths: Sequence[str], bar: Progress, exclude: Sequence[str] = ()) -> li
     except documents.NoInput as error:
         fail(str(error))
     return inputs
+
+
+def read_rendered(
+    paths: Sequence[str], bar: Progress, kube: KubeVersion, exclude: Sequence[str] = (), *, render: bool
+) -> tuple[list[Input], list[str]]:
+    """Return the documents in ``paths``, and the files that no kustomization uses. Raises `NoInput`.
+
+    With ``render``, kustomizations and Helm charts are replaced with their output.
+    """
+    files = sources.expand(paths, exclude)
+    layout = rendering.classify(files, paths) if render else rendering.Layout(files, [], [])
+    inputs = read(layout.manifests, bar) if layout.manifests else []
+    bar.begin("Rendering", len(layout.roots))
+    for root in layout.roots:
+        inputs += [item for item in rendering.render(root, kube) if not documents.is_excluded(item.file, exclude)]
+        bar.advance()
+    return inputs, layout.unused
 
 
 def finish(report: Report, output: str, *, failed: bool, hint: str = "the input contains no CRDs") -> NoReturn:

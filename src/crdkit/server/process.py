@@ -7,11 +7,15 @@ import gc
 import signal
 import sys
 from collections.abc import Callable
+from contextlib import AbstractAsyncContextManager, nullcontext
 from typing import Final
 
 from crdkit.server.run import Address, Server
 from crdkit.server.settings import Settings
 from crdkit.server.warmup import warm_up
+
+Extension = Callable[[Server, Address], AbstractAsyncContextManager[None]]
+"""Runs beside a server: the context is entered once the server has started, and left before it stops."""
 
 GC_THRESHOLDS: Final = (10_000, 5, 200)
 """A collection pauses every request, so full collections are made rare."""
@@ -35,25 +39,26 @@ def new_event_loop() -> asyncio.AbstractEventLoop:
     return loop
 
 
-def run(settings: Settings, on_ready: Callable[[Address], object]) -> None:
+def run(settings: Settings, on_ready: Callable[[Address], object], extension: Extension | None = None) -> None:
     """Serve until SIGTERM or SIGINT, calling ``on_ready`` once clients can connect.
 
     Raises `OSError` or `StorageError` if the server cannot start.
     """
     _tune_malloc()
     with asyncio.Runner(loop_factory=new_event_loop) as runner:
-        runner.run(_serve(settings, on_ready))
+        runner.run(_serve(settings, on_ready, extension))
 
 
-async def _serve(settings: Settings, on_ready: Callable[[Address], object]) -> None:
+async def _serve(settings: Settings, on_ready: Callable[[Address], object], extension: Extension | None) -> None:
     stop = asyncio.Event()
     _handle_signals(stop)
     server = Server(settings)
     address = await server.start()
     tuning = asyncio.create_task(_warm_up_and_tune_gc(settings), name="warm-up")
     try:
-        on_ready(address)
-        await stop.wait()
+        async with extension(server, address) if extension else nullcontext():
+            on_ready(address)
+            await stop.wait()
     finally:
         tuning.cancel()
         await server.stop(seconds=settings.shutdown_timeout)

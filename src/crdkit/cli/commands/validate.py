@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import replace
 from typing import Any
 
 import click
@@ -12,8 +10,7 @@ from crdkit.cli import config, options, reporting
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.manifests import rendering, sources
-from crdkit.offline.manifests.documents import Input, NoInput, is_excluded
+from crdkit.offline.manifests.documents import NoInput
 from crdkit.offline.report.findings import Report, Severity, Subject
 from crdkit.offline.validate import validator, versions
 from crdkit.offline.validate.library import CRDLibrary
@@ -102,8 +99,9 @@ def validate(*, fail_on: str, output: str, **values: Any) -> None:
 def _run(given: _Options, progress: reporting.Progress) -> Report:
     if not (given.paths or given.filenames):
         raise NoInput("no files given")
-    inputs, unused = _read([*given.paths, *given.filenames], given, progress)
-    against, _ = _read(given.against, replace(given, exclude=()), progress)
+    paths, oldest = [*given.paths, *given.filenames], min(given.kube_versions)
+    inputs, unused = reporting.read_rendered(paths, progress, oldest, given.exclude, render=given.render)
+    against, _ = reporting.read_rendered(given.against, progress, oldest, render=given.render)
     library = CRDLibrary.read(given.crds)
     validation = FieldValidation[given.field_validation.upper()]
     reports = {}
@@ -115,20 +113,3 @@ def _run(given: _Options, progress: reporting.Progress) -> Report:
     for file in unused:
         report.skip(Subject(file, 0), "file that no kustomization uses")
     return report
-
-
-def _read(paths: Sequence[str], given: _Options, progress: reporting.Progress) -> tuple[list[Input], list[str]]:
-    """Read the manifests at ``paths``, rendering kustomizations if that is enabled. Raises `NoInput`.
-
-    Returns the documents to validate, and the names of the files that were left out because no kustomization uses
-    them.
-    """
-    files = sources.expand(paths, given.exclude)
-    layout = rendering.classify(files, paths) if given.render else rendering.Layout(files, [], [])
-    inputs = reporting.read(layout.manifests, progress) if layout.manifests else []
-    progress.begin("Rendering", len(layout.roots))
-    for root in layout.roots:
-        rendered = rendering.render(root, min(given.kube_versions))
-        inputs += [item for item in rendered if not is_excluded(item.file, given.exclude)]
-        progress.advance()
-    return inputs, layout.unused

@@ -37,7 +37,13 @@ def lint(
     report, valid_crds = check_crds(inputs, settings.kube, advance)
     if errors_only:
         report.findings = [finding for finding in report.findings if finding.severity is Severity.ERROR]
-        return report
+    else:
+        add_rule_findings(report, valid_crds, enabled)
+    return report
+
+
+def add_rule_findings(report: Report, valid_crds: Iterable[ValidCRD], enabled: frozenset[str]) -> None:
+    """Run the lint rules whose IDs are in ``enabled`` on the result of `check_crds`, and extend its report."""
     report.findings = [
         finding for finding in report.findings if not finding.message.startswith(_UNKNOWN_FORMAT_WARNING)
     ]
@@ -46,7 +52,6 @@ def lint(
         crd = valid.stored
         report.findings += _findings(valid, _violations(crd, previous, enabled))
         previous.append(crd)
-    return report
 
 
 def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], str, str]]) -> Iterator[Finding]:

@@ -10,6 +10,7 @@ from typing import Final
 from xml.sax.saxutils import escape, quoteattr
 
 from crdkit.gocompat import json
+from crdkit.meta.types import JsonObject
 from crdkit.offline.report import sarif
 from crdkit.offline.report.findings import Finding, Report, Severity, Subject
 
@@ -75,19 +76,21 @@ def _text(report: Report) -> str:
     return "\n".join(lines)
 
 
+def finding_json(finding: Finding) -> JsonObject:
+    """Return a finding as ``-o json`` prints it."""
+    return {
+        "file": finding.file,
+        "line": finding.line,
+        "severity": finding.severity.value,
+        "object": finding.subject.name,
+        "field": "" if finding.field == "<nil>" else finding.field,
+        "message": finding.message,
+        **{key: text for key, text in (("rule", finding.rule), ("why", finding.why), ("fix", finding.fix)) if text},
+    }
+
+
 def _json(report: Report) -> str:
-    findings = [
-        {
-            "file": finding.file,
-            "line": finding.line,
-            "severity": finding.severity.value,
-            "object": finding.subject.name,
-            "field": "" if finding.field == "<nil>" else finding.field,
-            "message": finding.message,
-            **{key: text for key, text in (("rule", finding.rule), ("why", finding.why), ("fix", finding.fix)) if text},
-        }
-        for finding in report.ordered()
-    ]
+    findings = [finding_json(finding) for finding in report.ordered()]
     return json.encode({"findings": findings, "checked": len(report.checked), "skipped": dict(report.skipped)}).decode()
 
 

@@ -133,36 +133,41 @@ def _version_lines(version: VersionCosts, *, all_rules: bool) -> Iterator[str]:
 
 def _estimate_lines(estimate: CostEstimate, line: int) -> Iterator[str]:
     expression = textwrap.shorten(estimate.expression, _MAX_EXPRESSION_WIDTH, placeholder=" ...")
-    yield f"  line {line}: {_field_name(estimate.at)}: {expression}"
+    yield f"  line {line}: {field_name(estimate.at)}: {expression}"
     if estimate.error:
         yield textwrap.indent(estimate.error, "    ")
         return
+    if not estimate.is_unbounded:
+        times = f"{estimate.per_evaluation:,} x {estimate.cardinality:,} evaluations = "
+        yield (
+            f"    {times if estimate.cardinality != 1 else ''}{estimate.total:,}:"
+            f" {_format_share(estimate.share_of_rule)} the per-rule budget,"
+            f" {_format_share(estimate.share_of_schema)} the schema budget"
+        )
+    yield from (f"    {line}" for line in advice(estimate))
+
+
+def advice(estimate: CostEstimate) -> Iterator[str]:
+    """Yield lines that explain how to bring an expression within its cost limits, if it exceeds any."""
     if estimate.is_unbounded:
-        yield "    unbounded: it uses a computed value of unknown size, which no limit in the schema can change"
-        yield "    (for example, string(int) has no known length, and items lose their limits in filter() and map())"
+        yield "unbounded: it uses a computed value of unknown size, which no limit in the schema can change"
+        yield "(for example, string(int) has no known length, and items lose their limits in filter() and map())"
         if estimate.rewrite:
-            yield f"    to fit, write: {estimate.rewrite}"
+            yield f"to fit, write: {estimate.rewrite}"
         return
-    times = (
-        f"{estimate.per_evaluation:,} x {estimate.cardinality:,} evaluations = " if estimate.cardinality != 1 else ""
-    )
-    yield (
-        f"    {times}{estimate.total:,}: {_format_share(estimate.share_of_rule)} the per-rule budget,"
-        f" {_format_share(estimate.share_of_schema)} the schema budget"
-    )
     if estimate.suggestion:
-        yield f"    to fit, {_format_suggestion(estimate.suggestion)}"
+        yield f"to fit, {_format_suggestion(estimate.suggestion)}"
     elif estimate.total > EXPRESSION_LIMIT:
-        yield "    found no size limits that make it fit"
+        yield "found no size limits that make it fit"
     if estimate.may_exceed_runtime_limit:
-        yield f"    warning: large objects may be rejected by the runtime limit of {PER_CALL_LIMIT:,} per evaluation"
+        yield f"warning: large objects may be rejected by the runtime limit of {PER_CALL_LIMIT:,} per evaluation"
     if estimate.runtime_suggestion:
-        yield f"    to stay within it, {_format_suggestion(estimate.runtime_suggestion)}"
+        yield f"to stay within it, {_format_suggestion(estimate.runtime_suggestion)}"
 
 
 def _format_suggestion(suggestion: Suggestion) -> str:
     names = ", ".join(
-        f"{bound.keyword} of {_field_name(bound.at)}{_current_value(bound)}" for bound in suggestion.bounds
+        f"{bound.keyword} of {field_name(bound.at)}{_current_value(bound)}" for bound in suggestion.bounds
     )
     return f"set {names} to at most {suggestion.max_value:,}"
 
@@ -171,7 +176,7 @@ def _current_value(bound: Bound) -> str:
     return " (unset)" if bound.current is None else f" (now {bound.current:,})"
 
 
-def _field_name(schema_path: FieldPath) -> str:
+def field_name(schema_path: FieldPath) -> str:
     """Format a schema path as the path of the field it describes, such as ``spec.jobs[*].name``."""
     parts: list[str] = []
     path: FieldPath | None = schema_path

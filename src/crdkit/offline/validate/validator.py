@@ -43,6 +43,8 @@ class Settings:
     strict_kinds: bool = False
     server_side: bool = False
     skip_kinds: tuple[str, ...] = ()
+    store: bool = False
+    """Whether to store every valid object, instead of only those that affect others."""
 
 
 def validate(
@@ -59,21 +61,38 @@ def validate(
     other as a create. ``library`` supplies missing CRDs. ``advance`` is called after each manifest, to show
     progress. This function runs its own event loop, so asynchronous code must call it in a thread.
     """
-    plan = Plan(inputs, against, library or CRDLibrary(), settings.kube)
-    report = Report(plan.parse_errors)
+    reports: list[Report] = []  # Not the result of the task, whose repr the runner computes on exit.
 
     async def run() -> None:
         async with start_cluster(settings.kube, server_side=settings.server_side) as cluster:
-            validator = _Validator(cluster, plan, settings, report)
-            for step in plan.steps:
-                await validator.run(step)
-                await asyncio.sleep(0)  # Lets Ctrl-C cancel the run.
-                if not step.existing:
-                    advance()
+            reports.append(
+                await validate_in(cluster, inputs, settings, against=against, library=library, advance=advance)
+            )
 
     # With a factory, the runner leaves the thread's current event loop alone.
     with asyncio.Runner(loop_factory=asyncio.new_event_loop) as runner:
         runner.run(run())
+    return reports[0]
+
+
+async def validate_in(
+    cluster: Cluster,
+    inputs: Sequence[Input],
+    settings: Settings,
+    *,
+    against: Sequence[Input] = (),
+    library: CRDLibrary | None = None,
+    advance: Callable[[], None] = lambda: None,
+) -> Report:
+    """Do the work of `validate` in a given cluster."""
+    plan = Plan(inputs, against, library or CRDLibrary(), settings.kube)
+    report = Report(plan.parse_errors)
+    validator = _Validator(cluster, plan, settings, report)
+    for step in plan.steps:
+        await validator.run(step)
+        await asyncio.sleep(0)  # Lets Ctrl-C cancel the run.
+        if not step.existing:
+            advance()
     return report
 
 
@@ -119,7 +138,7 @@ class _Validator:
         if reason := self._skip_reason(step):
             self._report.skip(step.subject, reason)
             return
-        store = step.stage is not Stage.DRY_RUN and self._inputs[step.key] is step
+        store = self._settings.store or (step.stage is not Stage.DRY_RUN and self._inputs[step.key] is step)
         result = await self._apply(step, step.document.value, store=store)
         self._report.checked.append(step.subject)
         self._report.findings += result_findings(step.document, step.subject, result, self._settings.validation)
@@ -130,6 +149,8 @@ class _Validator:
         if _is_test_file(step.document.value):
             return "cases for crdkit test"
         kind = step.key.group_kind
+        if self._settings.store and _is_unsafe_to_store(kind):
+            return "the webhook would be called for other objects"
         if problem := self._unusable_crds.get(kind):
             return f"the CRD for {kind} {problem}"
         if self._settings.strict_kinds or not unknown_kinds.may_have_crd(step.document.value, self._kinds):
