@@ -115,7 +115,9 @@ def test_lint_fails_without_crds() -> None:
 
 
 def test_lint_finds_nothing_in_the_examples() -> None:
-    result = crdkit("lint", Path(__file__).parents[2] / "examples")
+    result = crdkit(
+        "lint", Path(__file__).parents[2] / "examples", "--exclude", "examples/console"
+    )  # has a deliberate mistake
     assert (result.exit_code, result.stdout) == (0, "")
 
 

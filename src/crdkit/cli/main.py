@@ -14,6 +14,7 @@ from crdkit.meta import codegen
 SECTIONS: Final = {
     "Run a server": {
         "serve": "Run the API server.",
+        "ui": "Explore CRDs and objects in a web console.",
         "envtest": "Run a Go or Java operator's tests on crdkit.",
     },
     "Check manifests and CRDs": {

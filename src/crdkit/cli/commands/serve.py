@@ -22,6 +22,7 @@ from crdkit.cli.etcd import etcd_options
 from crdkit.server.directories import ADMIN_TOKEN, CERTIFICATES, default_data_directory, write_private
 
 if TYPE_CHECKING:
+    from crdkit.console.run import Console
     from crdkit.server.http.tls import ServingCertificate
     from crdkit.server.run import Address
     from crdkit.server.settings import Settings
@@ -108,6 +109,8 @@ Examples:
 @click.option(
     "--fault-injection", is_flag=True, help="For tests: let administrators inject faults and read recorded requests."
 )
+@click.option("--ui", is_flag=True, help="Also serve the web console. It listens on loopback only, whatever --host is.")
+@click.option("--ui-port", type=click.IntRange(0, 65535), help="Port of the web console.  [default: a free one]")
 @click.option("--access-log", is_flag=True, help="Log each request to standard error.")
 @click.option("--audit-log-path", type=_OUTPUT_FILE, help="Write an audit log, which `crdkit versions` can read.")
 @click.option(
@@ -127,12 +130,25 @@ def serve(*, ready_file: Path | None, as_json: bool, **values: Any) -> None:
         settings = _settings(flags)
         from crdkit.server.process import run
 
-        run(settings, lambda address: _announce(address, settings, ready_file, as_json=as_json))
+        console = _create_console(flags.ui_port or 0) if flags.ui else None
+        run(
+            settings,
+            lambda address: _announce(address, settings, console, ready_file, as_json=as_json),
+            console.serve if console else None,
+        )
+
+
+def _create_console(port: int) -> Console:
+    from crdkit.cli import web_console
+
+    return web_console.create(port, "--ui-port")
 
 
 def _check_combinations(flags: SimpleNamespace) -> None:
     if flags.memory and flags.etcd:
         raise click.UsageError("--memory and --etcd-endpoints are mutually exclusive")
+    if flags.ui_port is not None and not flags.ui:
+        raise click.UsageError("--ui-port needs --ui")
     if flags.etcd_shared and not flags.etcd:
         raise click.UsageError("--etcd-shared needs --etcd-endpoints")
     if flags.simulate and (flags.controllers is False or flags.etcd_shared):
@@ -263,15 +279,24 @@ def _reporting_errors(host_port: str) -> Iterator[None]:
         raise click.ClickException(message) from error
 
 
-def _announce(address: Address, settings: Settings, ready_file: Path | None, *, as_json: bool) -> None:
+def _announce(
+    address: Address, settings: Settings, console: Console | None, ready_file: Path | None, *, as_json: bool
+) -> None:
     details = {"url": address.url, "token": address.token, "kubeconfig": str(address.kubeconfig)}
+    if console:
+        details["console"] = console.sign_in_url()
     line = json.dumps(details, separators=(",", ":"))
-    click.echo(line if as_json else _banner(address, settings))
+    click.echo(line if as_json else _banner(address, settings, console))
     if ready_file is not None:
         write_private(ready_file, f"{line}\n".encode())
 
 
-def _banner(address: Address, settings: Settings) -> str:
+def _banner(address: Address, settings: Settings, console: Console | None) -> str:
+    sign_in = ""
+    if console:
+        from crdkit.cli import web_console
+
+        sign_in = web_console.instructions(console, settings.directory)
     if settings.certificate or not settings.rbac:
         next_steps = f"""  export KUBECONFIG={shlex.quote(str(address.kubeconfig))}
   kubectl apply -f your-crd.yaml
@@ -283,7 +308,7 @@ kubectl sends no token over plain HTTP, so it needs --authorization-mode AlwaysA
     storage = "memory" if settings.in_memory else settings.etcd or settings.directory
     return f"""Serving Kubernetes {settings.kube} on {address.url}, storing objects in {storage}.
 
-Kubeconfig: {address.kubeconfig}
+{sign_in}Kubeconfig: {address.kubeconfig}
 
 Try this in another terminal:
 {next_steps}

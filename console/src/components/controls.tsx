@@ -1,0 +1,91 @@
+/** Small controls that all views use. */
+
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { formatNumber } from "../lib/format";
+import { Icon } from "./Icon";
+
+/** A meaning that has a color in the theme. */
+export type Tone = "neutral" | "note" | "success" | "warning" | "error";
+
+interface InputProps<T> {
+  label: string;
+  value: T;
+  onChange: (value: T) => void;
+}
+
+export function Badge({ tone = "neutral", children }: { tone?: Tone; children: ComponentChildren }) {
+  return <span class={`badge tone-${tone}`}>{children}</span>;
+}
+
+/** A search box. The slash key focuses the view's `primary` one. */
+export function Search({ label, value, onChange, primary }: InputProps<string> & { primary?: boolean }) {
+  return (
+    <div class="search">
+      <Icon name="search" />
+      <input
+        type="search"
+        aria-label={label}
+        aria-keyshortcuts={primary ? "/" : undefined}
+        placeholder={label}
+        spellcheck={false}
+        value={value}
+        onInput={(event) => onChange(event.currentTarget.value)}
+      />
+      {primary && !value && <kbd aria-hidden="true">/</kbd>}
+    </div>
+  );
+}
+
+/** A drop-down list. With a `placeholder`, the empty string is its first option. */
+export function Select({
+  label,
+  value,
+  onChange,
+  options,
+  placeholder,
+}: InputProps<string> & { options: string[]; placeholder?: string }) {
+  return (
+    <label class="labeled">
+      {label}
+      <select aria-label={label} value={value} onChange={(event) => onChange(event.currentTarget.value)}>
+        {placeholder && <option value="">{placeholder}</option>}
+        {options.map((option) => (
+          <option key={option}>{option}</option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+export function Checkbox({ label, value, onChange, hint }: InputProps<boolean> & { hint?: string }) {
+  return (
+    <label class="labeled" title={hint}>
+      <input type="checkbox" checked={value} onChange={(event) => onChange(event.currentTarget.checked)} />
+      {label}
+    </label>
+  );
+}
+
+/** Renders the first `step` items of a list that may be very long, and a button that adds more. */
+export function ShowMore<T>({
+  items,
+  step = 50,
+  children,
+}: {
+  items: T[];
+  step?: number;
+  children: (item: T) => ComponentChildren;
+}) {
+  const [limit, setLimit] = useState(step);
+  return (
+    <>
+      {items.slice(0, limit).map(children)}
+      {items.length > limit && (
+        <button class="button show-more" onClick={() => setLimit(limit + step)}>
+          Show more ({formatNumber(items.length - limit)} left)
+        </button>
+      )}
+    </>
+  );
+}

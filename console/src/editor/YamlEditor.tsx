@@ -1,0 +1,51 @@
+/** CodeMirror as a component. */
+
+import { EditorView } from "@codemirror/view";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import type { Finding } from "../api/tools";
+import { useLatest } from "../lib/hooks";
+import { annotate, lineAt, type LineMark } from "./annotations";
+import { yamlExtensions } from "./extensions";
+
+interface Props {
+  label: string;
+  value: string;
+  /** Without this, the editor is read-only. */
+  onChange?: (value: string) => void;
+  marks?: LineMark[];
+  findings?: Finding[];
+  /** The cursor moves to this line whenever a new object is passed. */
+  jumpTo?: { line: number };
+}
+
+export function YamlEditor({ label, value, onChange, marks, findings, jumpTo }: Props) {
+  const container = useRef<HTMLDivElement>(null);
+  const editor = useRef<EditorView>(null);
+  const latestOnChange = useLatest(onChange);
+
+  useLayoutEffect(() => {
+    const listener = EditorView.updateListener.of(({ docChanged, state }) => {
+      if (docChanged) latestOnChange.current?.(state.doc.toString());
+    });
+    const extensions = [yamlExtensions(label, Boolean(onChange)), listener];
+    const view = (editor.current = new EditorView({ parent: container.current!, doc: value, extensions }));
+    return () => view.destroy();
+  }, []);
+
+  useLayoutEffect(() => replaceContent(editor.current!, value), [value]);
+  useLayoutEffect(() => annotate(editor.current!, marks ?? [], findings ?? []), [marks, findings]);
+  useLayoutEffect(() => jumpTo && focusLine(editor.current!, jumpTo.line), [jumpTo]);
+
+  return <div class="editor" ref={container} />;
+}
+
+function replaceContent(view: EditorView, content: string) {
+  const { doc } = view.state;
+  if (content !== doc.toString()) view.dispatch({ changes: { from: 0, to: doc.length, insert: content } });
+}
+
+function focusLine(view: EditorView, number: number) {
+  const line = lineAt(view, number);
+  view.dispatch({ selection: { anchor: line.to }, effects: EditorView.scrollIntoView(line.from, { y: "center" }) });
+  view.focus();
+}

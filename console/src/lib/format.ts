@@ -1,0 +1,35 @@
+/** Formats values for display. */
+
+import { toJson } from "./json";
+
+const TIME_UNITS = { d: 86400, h: 3600, m: 60 };
+
+export function formatNumber(value: number | bigint): string {
+  return value.toLocaleString("en-US");
+}
+
+/** Formats a count with its noun: "1 rule", "2 rules". */
+export function counted(count: number | bigint, noun: string): string {
+  return `${formatNumber(count)} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+/** Formats the time since an RFC 3339 timestamp: "90s", "5m", "3d". */
+export function formatAge(timestamp: string, now: number): string {
+  const seconds = Math.max(0, (now - Date.parse(timestamp)) / 1000);
+  const [unit, size] = Object.entries(TIME_UNITS).find(([, size]) => seconds >= 2 * size) ?? ["s", 1];
+  return `${Math.floor(seconds / size)}${unit}`;
+}
+
+/** Returns a string as it is, and any other value as JSON. */
+export function formatValue(value: unknown): string {
+  return typeof value === "string" ? value : toJson(value);
+}
+
+/** Returns whether a string contains every word of a search query, ignoring case. */
+export function matches(string: string, query: string): boolean {
+  const lowerCase = string.toLowerCase();
+  return query
+    .toLowerCase()
+    .split(" ")
+    .every((word) => lowerCase.includes(word));
+}

@@ -1,0 +1,59 @@
+/** An object as YAML, with each line in the color of its field manager. */
+
+import { useMemo, useState } from "preact/hooks";
+import type { KubeObject } from "../api/kubernetes";
+import type { LineMark } from "../editor/annotations";
+import { YamlEditor } from "../editor/YamlEditor";
+import { linePaths } from "../lib/yaml";
+import { displayYaml } from "./display";
+import { managersAt } from "./managedFields";
+
+/** The number of manager-N classes in styles/theme.css. */
+const COLORS = 6;
+
+export function ManagedYaml({ object, reveal }: { object: KubeObject; reveal: boolean }) {
+  const [only, setOnly] = useState<string>();
+  const entries = Map.groupBy(object.metadata.managedFields ?? [], ({ manager }) => manager ?? "");
+  // The server reorders managedFields on writes, so colors follow the order in which managers were first seen.
+  const [seen] = useState(new Set<string>());
+  for (const manager of entries.keys()) seen.add(manager);
+  const colorOf = (manager: string) => `manager-${[...seen].indexOf(manager) % COLORS}`;
+
+  const content = useMemo(() => {
+    const value = displayYaml(object, reveal);
+    const isShown = (manager: string) => !only || !entries.has(only) || manager === only;
+    const managersByLine = linePaths(value).map((path) => managersAt(object, path).filter(isShown));
+    return { value, marks: toMarks(managersByLine, colorOf) };
+  }, [object, reveal, only]);
+
+  return (
+    <>
+      <div class="toolbar legend">
+        <span class="muted">{entries.size ? "Field managers" : "This object has no managedFields."}</span>
+        {[...entries].map(([manager, writes]) => (
+          <button
+            key={manager}
+            class={`badge ${colorOf(manager)}`}
+            title={writes
+              .map(({ operation, subresource }) => (subresource ? `${operation} /${subresource}` : operation))
+              .join(", ")}
+            aria-pressed={manager === only}
+            onClick={() => setOnly(manager === only ? undefined : manager)}
+          >
+            {manager}
+          </button>
+        ))}
+      </div>
+      <YamlEditor label="Object YAML" {...content} />
+    </>
+  );
+}
+
+/** Colors each managed line, and names the managers wherever they differ from those of the line above. */
+function toMarks(managersByLine: string[][], colorOf: (manager: string) => string): LineMark[] {
+  const labels = managersByLine.map((managers) => managers.join(" + "));
+  return managersByLine.map(([first], index) => {
+    const label = labels[index] === labels[index - 1] ? undefined : labels[index];
+    return { line: index + 1, className: first === undefined ? "unmanaged" : colorOf(first), label };
+  });
+}

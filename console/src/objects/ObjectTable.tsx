@@ -1,0 +1,133 @@
+/** The objects of a resource, with the columns that `kubectl get` prints. */
+
+import { useMemo, useState } from "preact/hooks";
+import { objectId } from "../api/kubernetes";
+import type { Column, LiveTable, Row } from "../api/liveTable";
+import { Badge, Checkbox, Search } from "../components/controls";
+import { EmptyState } from "../components/states";
+import { counted, formatAge, formatValue, matches } from "../lib/format";
+import { useNow } from "../lib/hooks";
+import { linkWith } from "../lib/route";
+
+const PAGE_SIZE = 100;
+
+interface Props {
+  table: LiveTable;
+  plural: string;
+  showNamespace: boolean;
+  /** The ID of the selected object. */
+  selected?: string;
+}
+
+export function ObjectTable({ table, plural, showNamespace, selected }: Props) {
+  const [query, setQuery] = useState("");
+  const [wide, setWide] = useState(false);
+  const [requestedPage, setPage] = useState(0);
+  const rows = useMemo(
+    () => table.rows.filter((row) => !query || matches(searchText(row), query)),
+    [table.rows, query],
+  );
+  const pages = Math.ceil(rows.length / PAGE_SIZE);
+  const page = Math.min(requestedPage, pages - 1);
+  const columns = [...table.columns.entries()].filter(([, { priority }]) => wide || !priority);
+  return (
+    <>
+      <div class="toolbar">
+        <Search primary label="Filter objects" value={query} onChange={setQuery} />
+        {table.columns.some(({ priority }) => priority) && (
+          <Checkbox label="All columns" value={wide} onChange={setWide} />
+        )}
+        <span class="grow" />
+        <a class="button" href={linkWith({ changes: "all", object: "" })}>
+          Recent changes{table.changes.length > 0 && <Badge tone="note">{table.changes.length}</Badge>}
+        </a>
+      </div>
+      {rows.length ? (
+        <Grid
+          key={page}
+          rows={rows.slice(page * PAGE_SIZE, (page + 1) * PAGE_SIZE)}
+          columns={columns}
+          showNamespace={showNamespace}
+          selected={selected}
+        />
+      ) : (
+        <EmptyState icon="table" title={query ? `No matching ${plural}` : `No ${plural}`}>
+          {query
+            ? "The filter covers all columns, and labels as key=value."
+            : "Objects appear here as soon as they are created."}
+        </EmptyState>
+      )}
+      <div class="toolbar footer">
+        <span class="grow">{counted(rows.length, "object")}</span>
+        {pages > 1 && (
+          <>
+            <button class="button" disabled={page === 0} onClick={() => setPage(page - 1)}>
+              Previous
+            </button>
+            <span>
+              Page {page + 1} of {pages}
+            </span>
+            <button class="button" disabled={page === pages - 1} onClick={() => setPage(page + 1)}>
+              Next
+            </button>
+          </>
+        )}
+      </div>
+    </>
+  );
+}
+
+function searchText({ cells, object: { metadata } }: Row): string {
+  const labels = Object.entries(metadata.labels ?? {}).map((label) => label.join("="));
+  return [objectId(metadata), ...cells.map((cell) => formatValue(cell ?? "")), ...labels].join(" ");
+}
+
+/** Renders one page. `columns` pairs each column with the index of its cell. */
+function Grid({
+  rows,
+  columns,
+  showNamespace,
+  selected,
+}: {
+  rows: Row[];
+  columns: [number, Column][];
+  showNamespace: boolean;
+  selected?: string;
+}) {
+  const now = useNow();
+
+  function renderRow({ cells, object: { metadata } }: Row) {
+    const link = linkWith({ object: objectId(metadata), changes: "" });
+    // The server's Age cell would stand still until the object changes.
+    const [first, ...others] = columns.map(([index, { name }]) =>
+      name === "Age" ? formatAge(metadata.creationTimestamp, now) : formatValue(cells[index] ?? ""),
+    );
+    return (
+      <tr key={metadata.uid} aria-current={objectId(metadata) === selected}>
+        <td>
+          <a href={link}>{first}</a>
+        </td>
+        {showNamespace && <td>{metadata.namespace}</td>}
+        {others.map((cell) => (
+          <td>{cell}</td>
+        ))}
+      </tr>
+    );
+  }
+
+  const [first, ...others] = columns.map(([, { name, description }]) => <th title={description}>{name}</th>);
+  return (
+    <div class="table">
+      <table>
+        <thead>
+          <tr>
+            {first}
+            {showNamespace && <th>Namespace</th>}
+            {others}
+          </tr>
+        </thead>
+        <tbody>{rows.map(renderRow)}</tbody>
+      </table>
+    </div>
+  );
+}

@@ -1,0 +1,135 @@
+/** The Objects view: a list of resources, the live table of one, and the details of an object. */
+
+import { CRDS_PATH } from "../api/crds";
+import { hasCode } from "../api/http";
+import { collectionPath, discover, listMetadata, type Resource } from "../api/kubernetes";
+import { useLiveTable } from "../api/liveTable";
+import { Badge, Select } from "../components/controls";
+import { Sidebar } from "../components/Sidebar";
+import { Await, Banner, EmptyState, ErrorState, Loading } from "../components/states";
+import { usePolled } from "../lib/hooks";
+import { linkTo, navigate, useDefaultParam, type Params } from "../lib/route";
+import { ObjectPanel, RecentChangesPanel } from "./panels";
+import { ObjectTable } from "./ObjectTable";
+
+const CATALOG_REFRESH_SECONDS = 5;
+
+interface Catalog {
+  /** Custom resources come first. */
+  resources: Resource[];
+  /** Empty if the user may not list namespaces. */
+  namespaces: string[];
+}
+
+async function loadCatalog(): Promise<Catalog> {
+  const [resources, crds, namespaces] = await Promise.all([
+    discover(),
+    visibleNames(CRDS_PATH),
+    visibleNames("/api/v1/namespaces"),
+  ]);
+  const { custom = [], builtIn = [] } = Object.groupBy(resources, ({ id }) =>
+    crds.includes(id) ? "custom" : "builtIn",
+  );
+  return { resources: [...custom, ...builtIn], namespaces };
+}
+
+/** Returns the names in a collection, or none if the user may not list it. */
+async function visibleNames(path: string): Promise<string[]> {
+  try {
+    return (await listMetadata(path)).map(({ metadata }) => metadata.name);
+  } catch (error) {
+    if (hasCode(error, 403)) return [];
+    throw error;
+  }
+}
+
+/** URL parameters: `resource`, `namespace`, and either `object` (NAMESPACE/NAME) with `tab`, or `changes`. */
+export function ObjectsView({ params }: { params: Params }) {
+  const state = usePolled(loadCatalog, CATALOG_REFRESH_SECONDS);
+  const selected = params.resource ?? state.value?.resources[0]?.id;
+  const resource = state.value?.resources.find(({ id }) => id === selected);
+  useDefaultParam("resource", selected);
+  return (
+    <Await state={state}>
+      {(catalog) => (
+        <>
+          <Sidebar
+            noun="resources"
+            items={catalog.resources}
+            selected={selected}
+            link={(resource) => linkTo("objects", { resource, namespace: params.namespace })}
+          />
+          {resource ? (
+            <ResourcePage key={resource.id} resource={resource} catalog={catalog} params={params} />
+          ) : (
+            <EmptyState icon="search" title="Unknown resource">
+              The server does not serve <code>{selected}</code>.
+            </EmptyState>
+          )}
+        </>
+      )}
+    </Await>
+  );
+}
+
+function ResourcePage({ resource, catalog, params }: { resource: Resource; catalog: Catalog; params: Params }) {
+  const table = useLiveTable(collectionPath(resource, params.namespace), "Object");
+  const allNamespaces = resource.namespaced && !params.namespace;
+  const forbiddenHint = allNamespaces ? "If you have access to one namespace, choose it above." : undefined;
+  return (
+    <div class="split">
+      <div class="pane">
+        <div class="heading">
+          <div>
+            <div class="row">
+              <h1>{resource.kind}</h1>
+              {table.loaded && !table.error && <Badge tone="success">Live</Badge>}
+            </div>
+            <code class="muted">
+              {resource.group && `${resource.group}/`}
+              {resource.version}
+            </code>
+          </div>
+          {resource.namespaced && <NamespacePicker namespaces={catalog.namespaces} value={params.namespace ?? ""} />}
+        </div>
+        {table.loaded && table.error && <Banner>Not up to date; reconnecting. {table.error.message}</Banner>}
+        {table.loaded && (
+          <ObjectTable table={table} plural={resource.plural} showNamespace={allNamespaces} selected={params.object} />
+        )}
+        {!table.loaded &&
+          (table.error ? <ErrorState error={table.error} forbiddenHint={forbiddenHint} /> : <Loading />)}
+      </div>
+      {table.loaded && params.object && (
+        <ObjectPanel
+          key={params.object}
+          id={params.object}
+          table={table}
+          resources={catalog.resources}
+          tab={params.tab}
+        />
+      )}
+      {params.changes && <RecentChangesPanel changes={table.changes} />}
+    </div>
+  );
+}
+
+/** Offers a list of namespaces, or a text box to a user who may not list them. */
+function NamespacePicker({ namespaces, value }: { namespaces: string[]; value: string }) {
+  const choose = (namespace: string) => navigate({ namespace, object: "" });
+  if (namespaces.length) {
+    const options = !value || namespaces.includes(value) ? namespaces : [value, ...namespaces];
+    return <Select label="Namespace" placeholder="All" value={value} options={options} onChange={choose} />;
+  }
+  return (
+    <label class="labeled">
+      Namespace
+      <input
+        key={value}
+        type="text"
+        placeholder="All"
+        defaultValue={value}
+        onChange={(event) => choose(event.currentTarget.value.trim())}
+      />
+    </label>
+  );
+}

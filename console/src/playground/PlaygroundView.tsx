@@ -1,0 +1,100 @@
+/** The Playground view: loads a draft, and offers the settings that it is validated with. */
+
+import { useState } from "preact/hooks";
+import { CRDS_PATH } from "../api/crds";
+import { listMetadata } from "../api/kubernetes";
+import type { Session } from "../api/session";
+import { Checkbox, Select } from "../components/controls";
+import { Await, Banner } from "../components/states";
+import { useAsync } from "../lib/hooks";
+import { navigate, type Params } from "../lib/route";
+import { discardDraft, draftKey, loadDraft, saveDraft, type Draft } from "./draft";
+import { Workbench } from "./Workbench";
+
+interface Props {
+  session: Session;
+  params: Params;
+}
+
+/** URL parameters: `name` and `version` of a CRD on the server, or the index of a file `problem`; and `tab`. */
+export function PlaygroundView(props: Props) {
+  return <Playground key={draftKey(props.params)} {...props} />;
+}
+
+function Playground({ session, params }: Props) {
+  const crds = useAsync(() => listMetadata(CRDS_PATH), []);
+  const initial = useAsync(() => loadDraft(params, session), []);
+  const [edits, setEdits] = useState<Partial<Draft>>({});
+  const [isSaved, setSaved] = useState(true);
+  const draft = initial.pending ? undefined : initial.value && { ...initial.value, ...edits };
+
+  function edit(changes: Partial<Draft>) {
+    setEdits((previous) => ({ ...previous, ...changes }));
+    setSaved(saveDraft(params, { ...draft!, ...changes }));
+  }
+
+  function reset() {
+    if (!confirm("Discard your edits and start again?")) return;
+    discardDraft(params);
+    setEdits({});
+    initial.retry();
+  }
+
+  return (
+    <div class="pane">
+      <h1 class="visually-hidden">Playground</h1>
+      <div class="toolbar">
+        <Select
+          label="Start from"
+          placeholder={session.fileProblems[Number(params.problem)]?.file ?? "An example"}
+          value={params.name ?? ""}
+          options={crds.value?.map(({ metadata }) => metadata.name) ?? []}
+          onChange={(name) => navigate({ name, version: "", problem: "" })}
+        />
+        {draft && <Settings draft={draft} kubeVersions={session.kubeVersions} onEdit={edit} />}
+        <span class="grow" />
+        <span class="muted">Nothing here changes the server.</span>
+        <button class="button" onClick={reset}>
+          Reset
+        </button>
+      </div>
+      {!isSaved && <Banner>The browser's storage is full. Copy your edits before you leave this page.</Banner>}
+      <Await state={{ ...initial, value: draft }}>
+        {(draft) => <Workbench draft={draft} params={params} onEdit={edit} />}
+      </Await>
+    </div>
+  );
+}
+
+function Settings({
+  draft,
+  kubeVersions,
+  onEdit,
+}: {
+  draft: Draft;
+  kubeVersions: string[];
+  onEdit: (changes: Partial<Draft>) => void;
+}) {
+  return (
+    <>
+      <Select
+        label="Kubernetes"
+        value={draft.kubeVersion}
+        options={kubeVersions}
+        onChange={(kubeVersion) => onEdit({ kubeVersion })}
+      />
+      <Checkbox
+        label="Test an update"
+        hint="Adds the old object, for transition rules and ratcheting"
+        value={draft.isUpdate}
+        onChange={(isUpdate) => onEdit({ isUpdate, oldObject: draft.oldObject || draft.object })}
+      />
+      <Checkbox
+        label="Reject unknown fields"
+        hint="fieldValidation=Strict, which is the default of kubectl"
+        value={draft.strict}
+        onChange={(strict) => onEdit({ strict })}
+      />
+    </>
+  );
+}

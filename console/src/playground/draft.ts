@@ -1,0 +1,55 @@
+/** The contents of the playground: where they start from, and how they survive navigation and reloads. */
+
+import { getCrd, toManifest } from "../api/crds";
+import { hasCode } from "../api/http";
+import type { Session } from "../api/session";
+import { sample, type ToolInput } from "../api/tools";
+import { queryString, type Params } from "../lib/route";
+import { toYaml } from "../lib/yaml";
+import { STARTER_CRD } from "./starterCrd";
+
+/** The name of an editor, which is also the `file` of the findings that belong in it. */
+export type EditorName = "crd" | "object" | "oldObject";
+
+export const EDITOR_TITLES = { crd: "CRD", object: "Object", oldObject: "Old object" };
+
+export interface Draft extends ToolInput {
+  object: string;
+  oldObject: string;
+  isUpdate: boolean;
+  strict: boolean;
+}
+
+/** Returns the sessionStorage key of a draft. Each starting point has its own. */
+export function draftKey({ name, version, problem }: Params): string {
+  return `crdkit.draft${queryString({ name, version, problem })}`;
+}
+
+/** Saves an edited draft. Returns false if the browser's storage is full. */
+export function saveDraft(params: Params, draft: Draft): boolean {
+  try {
+    sessionStorage.setItem(draftKey(params), JSON.stringify(draft));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+export function discardDraft(params: Params) {
+  sessionStorage.removeItem(draftKey(params));
+}
+
+/** Returns the saved draft, or a new one with a generated sample. */
+export async function loadDraft(params: Params, { kubeVersion, fileProblems }: Session): Promise<Draft> {
+  const saved = sessionStorage.getItem(draftKey(params));
+  if (saved) return JSON.parse(saved);
+  const crd = params.name
+    ? toYaml(toManifest(await getCrd(params.name)))
+    : (fileProblems[Number(params.problem)]?.crd ?? STARTER_CRD);
+  const object = await sample({ crd, kubeVersion }, params.version).catch((error) => {
+    if (hasCode(error, 400))
+      return "# No sample could be generated. Write an object,\n# or fix the CRD and choose Minimal or Full.\n";
+    throw error;
+  });
+  return { crd, kubeVersion, object, oldObject: "", isUpdate: false, strict: false };
+}

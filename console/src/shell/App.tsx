@@ -1,0 +1,54 @@
+/** The root component: the sign-in form, or the header and the current view. */
+
+import { useEffect, useErrorBoundary } from "preact/hooks";
+import { SESSION_EXPIRED, SESSION_KEY } from "../api/http";
+import { loadSession, signInCode, type Session } from "../api/session";
+import { Await, ErrorState } from "../components/states";
+import { CrdsView } from "../crds/CrdsView";
+import { useAsync, useWindowEvent } from "../lib/hooks";
+import { useRoute } from "../lib/route";
+import { ObjectsView } from "../objects/ObjectsView";
+import { PlaygroundView } from "../playground/PlaygroundView";
+import { FilesView } from "./FilesView";
+import { Header, TITLES } from "./Header";
+import { SignIn } from "./SignIn";
+
+const VIEWS = { crds: CrdsView, playground: PlaygroundView, objects: ObjectsView, files: FilesView };
+
+export function App() {
+  const session = useAsync(loadSession, []);
+  // Reload when the user changes, here or in another tab, so that nothing of the previous user's data remains.
+  useWindowEvent(SESSION_EXPIRED, () => location.reload());
+  useWindowEvent("storage", (event: StorageEvent) => event.key === SESSION_KEY && location.reload());
+  useWindowEvent("hashchange", () => signInCode() && location.reload());
+  useWindowEvent("keydown", focusSearchOnSlash);
+  return (
+    <Await state={session}>
+      {(value) => (value ? <Console session={value} /> : <SignIn onSuccess={session.retry} />)}
+    </Await>
+  );
+}
+
+function Console({ session }: { session: Session }) {
+  const { view, params } = useRoute();
+  const [error, clearError] = useErrorBoundary((error) => reportError(error));
+  useEffect(() => {
+    document.title = [params.name, TITLES[view], "crdkit"].filter(Boolean).join(" · ");
+    clearError();
+  }, [view, params.name]);
+  const View = VIEWS[view];
+  return (
+    <>
+      <Header session={session} current={view} />
+      <main>
+        {error ? <ErrorState error={error} retry={clearError} /> : <View session={session} params={params} />}
+      </main>
+    </>
+  );
+}
+
+function focusSearchOnSlash(event: KeyboardEvent) {
+  if (event.key !== "/" || (event.target as Element).closest("input, [contenteditable]")) return;
+  event.preventDefault();
+  document.querySelector<HTMLElement>("[aria-keyshortcuts='/']")?.focus();
+}

@@ -1,0 +1,93 @@
+"""``crdkit ui``: open the web console on a temporary server."""
+
+from __future__ import annotations
+
+import shlex
+import tempfile
+import threading
+import webbrowser
+from pathlib import Path
+
+import click
+
+from crdkit.cli import options, reporting, web_console
+from crdkit.console.run import Console
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.manifests.documents import Input, NoInput
+from crdkit.offline.report import formats
+from crdkit.server import process
+from crdkit.server.directories import CERTIFICATES
+from crdkit.server.http.tls import GeneratedCertificate
+from crdkit.server.run import Address
+from crdkit.server.settings import LOOPBACK, Settings
+
+
+@click.command(epilog=options.examples("ui config/crd config/samples", "ui cluster:", "ui --no-browser --port 8080"))
+@click.argument("paths", nargs=-1, metavar="[PATH]...")
+@options.exclude
+@click.option("--render/--no-render", default=True, show_default=True, help="Render kustomizations and Helm charts.")
+@click.option("--port", default=0, type=click.IntRange(0, 65535), help="Port of the console.  [default: a free one]")
+@click.option("--no-browser", is_flag=True, help="Print the console's link without opening it.")
+@click.option("--simulate", is_flag=True, help="Give workloads pods and make them ready, without running containers.")
+@options.kube_version
+def ui(
+    *,
+    paths: tuple[str, ...],
+    exclude: tuple[str, ...],
+    render: bool,
+    port: int,
+    no_browser: bool,
+    simulate: bool,
+    kube_version: KubeVersion,
+) -> None:
+    """Start an in-memory API server with the given manifests, and open its web console.
+
+    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, - for standard input, or
+    cluster:[CONTEXT] for a cluster's CRDs. Objects that cannot be applied are reported, and the console opens anyway.
+    """
+    console = web_console.create(port, "--port", _read(paths, kube_version, exclude, render=render))
+
+    def on_ready(address: Address) -> None:
+        _announce(console, address, settings)
+        if not no_browser:  # Some browsers do not return until they are closed.
+            threading.Thread(target=webbrowser.open, args=(console.sign_in_url(),), daemon=True).start()
+
+    with tempfile.TemporaryDirectory(prefix="crdkit-ui-") as directory:
+        certificate = GeneratedCertificate(Path(directory, CERTIFICATES), LOOPBACK)
+        certificate.prepare()
+        settings = Settings(
+            directory=Path(directory),
+            port=0,
+            certificate=certificate,
+            in_memory=True,
+            kube=kube_version,
+            simulate=simulate,
+        )
+        process.run(settings, on_ready, console.serve)
+
+
+def _read(paths: tuple[str, ...], kube: KubeVersion, exclude: tuple[str, ...], *, render: bool) -> list[Input]:
+    try:
+        with reporting.progress() as progress:
+            inputs, unused = reporting.read_rendered(paths, progress, kube, exclude, render=render)
+    except NoInput as error:
+        reporting.fail(str(error))
+    for file in unused:
+        click.echo(f"{file}: warning: not applied: no kustomization uses this file", err=True)
+    if paths and not inputs:
+        reporting.fail("the input contains no objects")
+    return inputs
+
+
+def _announce(console: Console, address: Address, settings: Settings) -> None:
+    report = console.report
+    if report.findings:
+        click.echo(formats.render(report, formats.Output.TEXT) + "\n", err=True)
+    if total := len({*report.checked, *(finding.subject for finding in report.findings)}):
+        click.echo(f"Applied {len(report.objects)} of {formats.counted(total, 'object')}.")
+    click.echo(f"""Serving Kubernetes {settings.kube} on {address.url}, storing objects in memory.
+
+{web_console.instructions(console, settings.directory)}For kubectl or an operator:
+  export KUBECONFIG={shlex.quote(str(address.kubeconfig))}
+
+Press Ctrl-C to stop.""")

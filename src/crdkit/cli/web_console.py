@@ -1,0 +1,33 @@
+"""Start-up code that ``crdkit ui`` and ``crdkit serve --ui`` share."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+import click
+
+from crdkit.console.run import Console
+from crdkit.console.sessions import CODE_LIFETIME_SECONDS
+from crdkit.offline.manifests.documents import Input
+from crdkit.server.directories import ADMIN_TOKEN
+
+
+def create(port: int, port_option: str, inputs: Sequence[Input] = ()) -> Console:
+    """Return a console that holds its port until the command ends. ``port_option`` is named if the port is taken."""
+    try:
+        console = Console(port, inputs)
+    except OSError as error:
+        message = f"cannot serve the console on port {port}: {error.strerror}; choose another with {port_option}"
+        raise click.ClickException(message) from error
+    click.get_current_context().call_on_close(console.close)
+    return console
+
+
+def instructions(console: Console, data_directory: Path) -> str:
+    """Return a paragraph with a new sign-in link, followed by a blank line."""
+    return f"""Console: {console.sign_in_url()}
+  The link signs you in once, within {CODE_LIFETIME_SECONDS // 60} minutes.
+  After that, use the token in {data_directory / ADMIN_TOKEN}
+
+"""

@@ -1,0 +1,99 @@
+"""Validates and lints the source of a CRD, and estimates its rule costs, as ``crdkit lint`` and ``crdkit cost`` do."""
+
+from __future__ import annotations
+
+from functools import lru_cache
+from typing import Final
+
+from crdkit.meta.records import record
+from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.dry_run.crd import CRD, is_crd
+from crdkit.offline.lint import linter
+from crdkit.offline.manifests import documents
+from crdkit.offline.manifests.documents import Document, DocumentError, Input
+from crdkit.offline.report.findings import Finding, Subject
+from crdkit.offline.report.formats import finding_json
+from crdkit.offline.rules import costs
+from crdkit.offline.validate.crds import check_crds
+from crdkit.offline.validate.results import parse_finding
+from crdkit.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT
+
+_CRD: Final = Subject("crd", 0)
+_ALL_RULES: Final = frozenset(rule.id for rule in linter.RULES)
+
+
+@record
+class Analysis:
+    """The findings and rule costs of a CRD. ``crd`` is None if the server would reject it."""
+
+    crd: CRD | None
+    findings: list[Finding]
+    version_costs: list[costs.VersionCosts]
+
+    def require_crd(self) -> CRD:
+        """Return the CRD. Raises `ValueError` if it is invalid."""
+        if self.crd is None:
+            raise ValueError(f"the CRD is invalid: {self.findings[0].text}")
+        return self.crd
+
+    def as_json(self) -> JsonObject:
+        """Return the analysis in the form of the front end's ``Analysis`` type."""
+        return {
+            "servedVersions": [version.name for version in self.crd.stored.served_versions] if self.crd else [],
+            "findings": [finding_json(finding) for finding in self.findings],
+            "costs": [_costs_json(version) for version in self.version_costs],
+        }
+
+
+@lru_cache(maxsize=4)  # The playground sends the same CRD with every edit of the object.
+def analyze(source: str, kube: KubeVersion) -> Analysis:
+    """Analyze the YAML or JSON source of one CRD. Style rules are included; their findings are notes."""
+    document = parse_one(source, _CRD.file)
+    if isinstance(document, Document) and not is_crd(document.value):
+        document = DocumentError("expected a CustomResourceDefinition of apiextensions.k8s.io", document.line("kind"))
+    if isinstance(document, DocumentError):
+        return Analysis(None, [parse_finding(_CRD, document)], [])
+    inputs = [Input(_CRD.file, document)]
+    report, valid = check_crds(inputs, kube)
+    linter.add_rule_findings(report, valid, _ALL_RULES)
+    crd = CRD(valid[0].stored, []) if valid else None
+    return Analysis(crd, report.ordered(), costs.estimate_costs(inputs, kube).versions)
+
+
+def parse_one(source: str, file: str) -> Document | DocumentError:
+    """Return the only object in YAML or JSON source, or an error if there is not exactly one."""
+    found = []
+    for document in documents.scan_bytes(source.encode(errors="replace"), file):
+        if isinstance(document, DocumentError):
+            return document
+        found.append(document)
+    if len(found) != 1:
+        return DocumentError(f"expected one object, found {len(found)}", found[1].line() if found else 1)
+    return found[0]
+
+
+def _costs_json(version: costs.VersionCosts) -> JsonObject:
+    rules = [
+        {
+            "path": str(estimate.at),
+            "name": costs.field_name(estimate.at),
+            "line": line,
+            "expression": estimate.expression,
+            "error": estimate.error,
+            "cost": estimate.total,
+            "limit": EXPRESSION_LIMIT,
+            "evaluations": estimate.cardinality,
+            "unbounded": estimate.is_unbounded,
+            "advice": list(costs.advice(estimate)),
+        }
+        for estimate, line in zip(version.estimates, version.lines, strict=True)
+    ]
+    return {
+        "version": version.version,
+        "error": version.error,
+        "cost": version.total,
+        "limit": SCHEMA_LIMIT,
+        "unbounded": any(estimate.is_unbounded for estimate in version.estimates),
+        "rules": rules,
+    }

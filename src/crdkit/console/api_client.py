@@ -1,0 +1,58 @@
+"""Calls the Kubernetes API for a console user, through the server's ordinary filter chain."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from crdkit.auth.user import ANONYMOUS
+from crdkit.gocompat import json
+from crdkit.meta.status import StatusError, failure
+from crdkit.meta.types import JsonObject
+from crdkit.registry.request import NO_QUERY
+from crdkit.server.endpoints.messages import JSON, Handler, Headers, HttpRequest, HttpResponse
+
+
+def unauthorized() -> StatusError:
+    """Return the error for missing or invalid credentials."""
+    return StatusError(failure(401, "Unauthorized", "Unauthorized"))
+
+
+class ApiClient:
+    """Sends requests to a handler chain with one user's bearer token."""
+
+    def __init__(self, handler: Handler, token: str) -> None:
+        self._handler = handler
+        self._headers = [
+            (b"authorization", f"Bearer {token}".encode(errors="surrogateescape")),
+            (b"content-type", JSON.encode()),
+            (b"user-agent", b"crdkit-console"),
+        ]
+
+    async def forward(self, request: HttpRequest) -> HttpResponse:
+        """Pass on a browser's request. Of its headers, only Accept is kept."""
+        accept = request.headers.get(b"accept").encode(errors="surrogateescape")
+        return await self._handler(replace(request, headers=Headers([*self._headers, (b"accept", accept)])))
+
+    async def user_name(self) -> str:
+        """Return the name of the token's user. Raises `StatusError` (401) if there is none."""
+        status = await self._review("authentication.k8s.io/v1", "SelfSubjectReview", {})
+        name: str = status["userInfo"].get("username", "")
+        if name == ANONYMOUS.name:
+            raise unauthorized()
+        return name
+
+    async def is_allowed(self, spec: JsonObject) -> bool:
+        """Return the outcome of a SelfSubjectAccessReview. Raises `StatusError` if the token is no longer valid."""
+        status = await self._review("authorization.k8s.io/v1", "SelfSubjectAccessReview", {"spec": spec})
+        return bool(status["allowed"])
+
+    async def _review(self, api_version: str, kind: str, fields: JsonObject) -> JsonObject:
+        """Create a review object and return its status."""
+        body = json.encode({"apiVersion": api_version, "kind": kind, **fields})
+        path = f"/apis/{api_version}/{kind.lower()}s"
+        response = await self._handler(HttpRequest("POST", path, NO_QUERY, Headers(self._headers), body))
+        if response.status is not None:
+            raise StatusError(response.status)
+        assert isinstance(response.body, bytes)
+        status: JsonObject = json.decode(response.body)["status"]
+        return status

@@ -1,0 +1,40 @@
+"""Defenses against other web sites, and against markup in objects."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from crdkit.meta.status import StatusError, failure
+from crdkit.server.endpoints.messages import HttpRequest
+
+RESPONSE_HEADERS: Final = {
+    "Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'",
+    "Cross-Origin-Opener-Policy": "same-origin",
+    "Cross-Origin-Resource-Policy": "same-origin",
+    "Referrer-Policy": "same-origin",
+    "X-Content-Type-Options": "nosniff",
+}
+"""Added to every response that does not set them itself."""
+_LOOPBACK_HOSTS: Final = ("127.0.0.1", "localhost", "[::1]")
+
+
+def check_host_and_origin(request: HttpRequest) -> None:
+    """Raise `StatusError` (403) for a cross-origin request, or a host name that DNS rebinding could have supplied.
+
+    The Host header may have any port, so that the console works through a forwarded one.
+    """
+    host = request.headers.get(b"host").lower()
+    name, _, port = host.rpartition(":")
+    if (name if port.isdecimal() else host) not in _LOOPBACK_HOSTS:
+        raise StatusError(failure(403, "Forbidden", "the console is served only as 127.0.0.1 or localhost"))
+    if request.headers.get(b"origin") not in ("", f"http://{host}"):
+        raise StatusError(failure(403, "Forbidden", "the console does not accept cross-origin requests"))
+
+
+def page_policy(style_nonce: str) -> str:
+    """Return the Content Security Policy of the page. The editor needs the nonce, and data URLs for its markers."""
+    return (
+        f"default-src 'none'; script-src 'self'; style-src 'self' 'nonce-{style_nonce}'; connect-src 'self'; "
+        "img-src 'self' data:; font-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+        "require-trusted-types-for 'script'; trusted-types 'none'"
+    )

@@ -1,0 +1,97 @@
+"""Routes the requests of browsers: static files, sessions, tools, and reads of the Kubernetes API."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from typing import Final
+
+from crdkit.console.api_client import ApiClient, unauthorized
+from crdkit.console.assets import Assets
+from crdkit.console.browser_security import RESPONSE_HEADERS, check_host_and_origin
+from crdkit.console.sessions import Sessions
+from crdkit.console.worker_pool import WorkerPool
+from crdkit.gocompat import json
+from crdkit.meta.status import StatusError, bad_request, failure
+from crdkit.meta.types import JsonObject
+from crdkit.meta.version import SUPPORTED, KubeVersion
+from crdkit.server import filters
+from crdkit.server.endpoints.messages import Handler, HttpRequest, HttpResponse
+
+_BODY_TIMEOUT_SECONDS: Final = 30
+_USE_TOOLS: Final[JsonObject] = {
+    "resourceAttributes": {"verb": "list", "group": "apiextensions.k8s.io", "resource": "customresourcedefinitions"}
+}
+_READ_FILE_PROBLEMS: Final[JsonObject] = {"nonResourceAttributes": {"verb": "get", "path": "/console/files"}}
+
+
+class Gateway:
+    """The console's request handler. ``api`` is the server's handler chain, which makes every access decision.
+
+    ``file_problems`` describes the manifests that could not be applied at start-up.
+    """
+
+    def __init__(
+        self, api: Handler, kube: KubeVersion, workers: WorkerPool, file_problems: Sequence[JsonObject]
+    ) -> None:
+        self._api, self._kube, self._workers, self._file_problems = api, kube, workers, file_problems
+        self._assets = Assets()
+        self.sessions = Sessions()
+
+    async def handle(self, request: HttpRequest) -> HttpResponse:
+        """Return the response to a request, with security headers."""
+        response = await filters.handle_errors(self._route, request)
+        response.headers = list((RESPONSE_HEADERS | dict(response.headers)).items())
+        response.cache_control = "no-store"  # keeps Secrets out of the browser's disk cache
+        return response
+
+    async def _route(self, request: HttpRequest) -> HttpResponse:
+        check_host_and_origin(request)
+        if request.method in ("GET", "HEAD") and (asset := self._assets.get(request.path)):
+            return asset
+        credential = request.headers.get(b"authorization").removeprefix("Bearer ")
+        match request.method, request.path.split("/")[1:]:
+            case "POST", ["console", "session"]:
+                return await self._sign_in(credential)
+            case "GET", ["console", "session"]:
+                return await self._describe_session(self._client(credential))
+            case "DELETE", ["console", "session"]:
+                self.sessions.close(credential)
+                return HttpResponse(b"{}")
+            case "POST", ["console", "tools"]:
+                return await self._run_tool(self._client(credential), request)
+            case "GET", ["api" | "apis", *_]:
+                return await self._client(credential).forward(request)
+            case _, ["api" | "apis", *_]:
+                raise StatusError(failure(405, "MethodNotAllowed", "the console is read-only"))
+        raise StatusError(failure(404, "NotFound", "the console has no such page"))
+
+    def _client(self, session_id: str) -> ApiClient:
+        """Return a client for the user of a session. Raises `StatusError` (401)."""
+        token = self.sessions.token(session_id)
+        if token is None:
+            raise unauthorized()
+        return ApiClient(self._api, token)
+
+    async def _sign_in(self, code_or_token: str) -> HttpResponse:
+        token = self.sessions.redeem_code(code_or_token) or code_or_token
+        user = await ApiClient(self._api, token).user_name()
+        return HttpResponse(json.encode({"id": self.sessions.open(token), "user": user}), 201)
+
+    async def _describe_session(self, client: ApiClient) -> HttpResponse:
+        session = {
+            "user": await client.user_name(),
+            "kubeVersion": str(self._kube),
+            "kubeVersions": [str(version) for version in SUPPORTED],
+            "fileProblems": list(self._file_problems) if await client.is_allowed(_READ_FILE_PROBLEMS) else [],
+        }
+        return HttpResponse(json.encode(session))
+
+    async def _run_tool(self, client: ApiClient, request: HttpRequest) -> HttpResponse:
+        if not await client.is_allowed(_USE_TOOLS):
+            raise StatusError(failure(403, "Forbidden", "this needs permission to list customresourcedefinitions"))
+        try:
+            body = await asyncio.wait_for(request.read_body(), _BODY_TIMEOUT_SECONDS)
+        except TimeoutError:
+            raise bad_request("timed out reading the request body") from None
+        return await self._workers.run(body)

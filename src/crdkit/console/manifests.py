@@ -1,0 +1,67 @@
+"""Applies the files given to ``crdkit ui``, and describes their problems for the front end."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from crdkit.gocompat import yaml
+from crdkit.meta.types import JsonObject
+from crdkit.offline.dry_run.cluster import Cluster, without_metadata
+from crdkit.offline.dry_run.crd import is_crd
+from crdkit.offline.dry_run.write import FieldValidation
+from crdkit.offline.manifests.documents import Document, Input, ScanResult
+from crdkit.offline.report.findings import Finding, Report, Severity, Subject
+from crdkit.offline.report.formats import finding_json
+from crdkit.offline.validate import validator
+from crdkit.resources.registry import Registry
+
+
+async def apply(registry: Registry, inputs: Sequence[Input]) -> Report:
+    """Store the valid objects. The report has a finding for each object that was rejected, skipped or altered."""
+    settings = validator.Settings(registry.kube, FieldValidation.WARN, store=True)
+    orphaned = [Input(file, _without_owners(document)) for file, document in inputs]
+    report = await validator.validate_in(Cluster(registry, server_side=False), orphaned, settings)
+
+    def warn(subject: Subject, path: str, message: str) -> None:
+        document = inputs[subject.number].document
+        assert isinstance(document, Document)
+        report.findings.append(Finding(subject, document.line(path), Severity.WARNING, path, message))
+
+    for subject, reason in report.skip_reasons.items():
+        warn(subject, "", f"not applied: {reason}")
+    for subject in report.objects:
+        if orphaned[subject.number].document is not inputs[subject.number].document:
+            warn(subject, "metadata.ownerReferences", "removed, because the owners' UIDs are from another cluster")
+    return report
+
+
+def describe_problems(report: Report, inputs: Sequence[Input]) -> list[JsonObject]:
+    """Group the findings of `apply` by object. A CRD comes with its source, to be fixed in the playground."""
+    by_subject: dict[Subject, list[JsonObject]] = {}
+    for finding in report.ordered():
+        by_subject.setdefault(finding.subject, []).append(finding_json(finding))
+    return [
+        {
+            "file": subject.file,
+            "object": subject.name,
+            "findings": findings,
+            "crd": _crd_source(inputs[subject.number].document),
+        }
+        for subject, findings in by_subject.items()
+    ]
+
+
+def _without_owners(document: ScanResult) -> ScanResult:
+    """Remove owner references, with which the garbage collector would delete the object at once."""
+    match document:
+        case Document(value={"metadata": {"ownerReferences": [_, *_]}}):
+            return replace(document, value=without_metadata(document.value, "ownerReferences"))
+    return document
+
+
+def _crd_source(document: ScanResult) -> str | None:
+    if not isinstance(document, Document) or not is_crd(document.value):
+        return None
+    is_verbatim = not (document.list_path or document.rendered_from)
+    return (document.source.data if is_verbatim else yaml.encode(document.value)).decode(errors="replace")

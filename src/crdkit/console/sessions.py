@@ -1,0 +1,50 @@
+"""Sign-in codes and sessions, which keep bearer tokens out of URLs and browser storage."""
+
+from __future__ import annotations
+
+import hashlib
+import secrets
+import time
+from typing import Final
+
+CODE_LIFETIME_SECONDS: Final = 600
+MAX_SESSIONS: Final = 256
+
+
+class Sessions:
+    """Maps random IDs to API bearer tokens. IDs are looked up by digest, so timing reveals nothing about them."""
+
+    def __init__(self) -> None:
+        self._codes: dict[bytes, tuple[str, float]] = {}
+        self._tokens: dict[bytes, str] = {}
+
+    def issue_code(self, token: str) -> str:
+        """Return a code that can be redeemed for ``token`` once, within `CODE_LIFETIME_SECONDS`."""
+        code = secrets.token_urlsafe(18)
+        self._codes[_digest(code)] = token, time.monotonic() + CODE_LIFETIME_SECONDS
+        return code
+
+    def redeem_code(self, code: str) -> str | None:
+        """Return the token for a code, or None if the code is unknown, used or expired."""
+        token, expiry = self._codes.pop(_digest(code), (None, 0))
+        return token if time.monotonic() < expiry else None
+
+    def open(self, token: str) -> str:
+        """Return the ID of a new session for a token, ending the oldest session if there are too many."""
+        if len(self._tokens) >= MAX_SESSIONS:
+            del self._tokens[next(iter(self._tokens))]
+        session_id = secrets.token_urlsafe(32)
+        self._tokens[_digest(session_id)] = token
+        return session_id
+
+    def token(self, session_id: str) -> str | None:
+        """Return the bearer token of a session, or None if there is no such session."""
+        return self._tokens.get(_digest(session_id))
+
+    def close(self, session_id: str) -> None:
+        """End a session, if it exists."""
+        self._tokens.pop(_digest(session_id), None)
+
+
+def _digest(secret: str) -> bytes:
+    return hashlib.sha256(secret.encode(errors="surrogateescape")).digest()

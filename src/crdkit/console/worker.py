@@ -1,0 +1,78 @@
+"""The main module of a worker process.
+
+Each line of standard input is a JSON request that names a ``tool``. Each line of standard output is an HTTP status
+code, a space and a JSON response.
+"""
+
+from __future__ import annotations
+
+import sys
+from typing import Final, TypeVar
+
+from crdkit.console import playground
+from crdkit.console.analysis import analyze
+from crdkit.gocompat import json, yaml
+from crdkit.meta.status import failure
+from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.diff.crds import diff_versions
+from crdkit.offline.samples.sampler import sample
+
+T = TypeVar("T")
+
+MAX_MEMORY_BYTES: Final = 2 << 30
+
+
+def main() -> None:
+    """Respond to requests until standard input is closed."""
+    _limit_memory()
+    for line in sys.stdin.buffer:
+        sys.stdout.buffer.write(b"%d %b\n" % respond(line))
+        sys.stdout.buffer.flush()
+
+
+def respond(request: bytes) -> tuple[int, bytes]:
+    """Return the status code and the JSON response for a request."""
+    try:
+        return 200, json.encode(_run_tool(json.decode(request)))
+    except (ValueError, json.JsonError) as error:
+        message = str(error)
+    except (RecursionError, MemoryError):
+        message = "the input is too complex to analyze"
+    return 400, json.encode(failure(400, "BadRequest", message))
+
+
+def _run_tool(request: Json) -> JsonObject:
+    def parameter(name: str, expected: type[T]) -> T:
+        if isinstance(request, dict) and isinstance(value := request.get(name), expected):
+            return value
+        raise ValueError(f"parameter {name} is missing or has the wrong type")
+
+    analysis = analyze(parameter("crd", str), KubeVersion.parse(parameter("kubeVersion", str)))
+    match parameter("tool", str):
+        case "analyze":
+            return analysis.as_json()
+        case "compare":
+            changes = diff_versions(analysis.require_crd(), parameter("from", str), parameter("to", str))
+            return {"changes": [change.as_json() for change in changes]}
+        case "sample":
+            obj = sample(analysis.require_crd(), parameter("version", str), full=parameter("full", bool))
+            return {"yaml": yaml.encode(obj).decode()}
+        case "validate":
+            new, old, strict = parameter("object", str), parameter("oldObject", str), parameter("strict", bool)
+            write = playground.dry_run(analysis.crd, new, old, strict=strict) if analysis.crd else None
+            return {"analysis": analysis.as_json(), "write": write}
+    raise ValueError("unknown tool")
+
+
+def _limit_memory() -> None:
+    if sys.platform == "linux":
+        import resource  # noqa: PLC0415 (Unix only)
+
+        soft, hard = resource.getrlimit(resource.RLIMIT_DATA)
+        if soft == resource.RLIM_INFINITY:
+            resource.setrlimit(resource.RLIMIT_DATA, (MAX_MEMORY_BYTES, hard))
+
+
+if __name__ == "__main__":
+    main()

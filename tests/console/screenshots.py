@@ -1,0 +1,53 @@
+"""Regenerate docs/images/console-*.png from the demo: ``python -m tests.console.screenshots``."""
+
+from __future__ import annotations
+
+from playwright.sync_api import Page, sync_playwright
+
+from tests.console.ui_process import CHROMIUM, DEMO, ROOT, UiProcess, ui_process
+
+OLD_OBJECT = """\
+apiVersion: demo.example.com/v1
+kind: Database
+metadata:
+  name: orders
+spec:
+  engine: postgres
+  storageGiB: 200
+"""
+OBJECT = OLD_OBJECT.replace("200", "100") + "  tier: production\n  replicas: 2\n  region: eu-west\n"
+
+
+def show_crds(page: Page, ui: UiProcess) -> None:
+    page.goto(ui.link)
+    page.get_by_role("treeitem", name="users").click()
+    page.get_by_role("meter").first.wait_for()
+
+
+def show_playground(page: Page, ui: UiProcess) -> None:
+    page.get_by_role("link", name="Try in playground").click()
+    page.get_by_label("Test an update").check()
+    page.get_by_role("textbox", name="Old object").fill(OLD_OBJECT)
+    page.get_by_role("textbox", name="Object", exact=True).fill(OBJECT)
+    page.get_by_text("spec.region", exact=True).click()
+
+
+def show_objects(page: Page, ui: UiProcess) -> None:
+    page.get_by_role("link", name="Objects").click()
+    page.get_by_role("link", name="orders").click()
+    ui.run_demo_operator()
+    page.get_by_role("button", name="autoscaler").wait_for()
+
+
+def main() -> None:
+    with ui_process(DEMO) as ui, sync_playwright() as playwright:
+        browser = playwright.chromium.launch(executable_path=CHROMIUM)
+        page = browser.new_page(viewport={"width": 1400, "height": 820}, device_scale_factor=1.5)
+        for name, show in {"crds": show_crds, "playground": show_playground, "objects": show_objects}.items():
+            show(page, ui)
+            page.mouse.move(0, 0)
+            page.screenshot(path=ROOT / f"docs/images/console-{name}.png")
+
+
+if __name__ == "__main__":
+    main()
