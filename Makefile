@@ -10,11 +10,11 @@ TOOLS  ?= $(CURDIR)/.tools
 export PATH := $(TOOLS)/bin:$(PATH)
 
 # Tests that start server processes or third-party clients.
-INTEGRATION := tests/clients tests/compat tests/docs tests/e2e tests/soak tests/test_benchmarks.py
+INTEGRATION := tests/clients tests/compat tests/console tests/docs tests/e2e tests/soak tests/test_benchmarks.py
 # The core packages, whose tests need no server process.
 QUICK := tests/registry tests/resources tests/crd tests/auth tests/patch tests/meta
 
-.PHONY: help run test check lint types docs quick-starts coverage test-lowest fuzz soak compat compat-accept compat-sync bench bench-parts lock clean
+.PHONY: help run test check lint types docs quick-starts console console-check coverage test-lowest fuzz soak compat compat-accept compat-sync bench bench-parts lock clean
 
 run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 	$(BIN)/crdkit serve
@@ -43,6 +43,12 @@ docs: $(VENV)/.docs ## Build the documentation site in build/site; a broken link
 
 quick-starts: $(STAMP) ## Follow each quick start in a fresh copy of the repository, including installation
 	CRDKIT_DOCS_INSTALL=1 $(BIN)/$(PYTEST) tests/docs -k quick-starts
+
+console: console/node_modules ## Format and rebuild the web console's front end; needs Node
+	cd console && npm run --silent format && npm run --silent build
+
+console-check: console/node_modules ## Check the front end's types and formatting, and that its build is current
+	cd console && npm run --silent check
 
 coverage: $(STAMP) ## Run the tests and write a coverage report to htmlcov/
 	$(BIN)/$(PYTEST) --ignore=tests/soak --timeout 900 --cov --cov-report=term --cov-report=html
@@ -97,7 +103,11 @@ lock: ## Update the lock file after changing dependencies in pyproject.toml
 		pyproject.toml --all-extras --group dev --group clients --group docs --output-file $(LOCK)
 
 clean: ## Remove virtual environments and caches
-	rm -rf $(VENV) .venv-lowest .tools dist .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov
+	rm -rf $(VENV) .venv-lowest .tools dist .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov console/node_modules
+
+console/node_modules: console/package-lock.json
+	cd console && npm ci --no-audit --no-fund
+	touch $@
 
 $(BIN)/python:
 	scripts/make-venv $(VENV)
