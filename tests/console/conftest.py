@@ -1,0 +1,64 @@
+"""A console with the demo, and browser pages that fail their test on any script error or policy violation."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Iterator
+
+import pytest
+
+from tests.console.ui_process import CHROMIUM, DEMO, ROOT, UiProcess, ui_process
+from tests.support.waiting import TIMEOUT
+
+
+def _require(is_available: object, reason: str) -> None:
+    if not is_available:
+        (pytest.fail if os.environ.get("CRDKIT_REQUIRE_BROWSER") else pytest.skip)(reason)
+
+
+@pytest.fixture(scope="module")
+def ui() -> Iterator[UiProcess]:
+    with ui_process(DEMO) as ui:
+        yield ui
+
+
+@pytest.fixture(scope="module")  # Playwright's event loop must be gone before asynchronous tests run.
+def browser():
+    _require(CHROMIUM, "needs Chromium or Chrome on the PATH")
+    from playwright.sync_api import expect, sync_playwright
+
+    expect.set_options(timeout=TIMEOUT * 1000)
+    with sync_playwright() as playwright, playwright.chromium.launch(executable_path=CHROMIUM) as browser:
+        yield browser
+
+
+@pytest.fixture
+def page(browser):
+    problems = []
+
+    def check_message(message) -> None:  # The browser logs CSP violations as errors.
+        if message.type == "error" and not message.text.startswith("Failed to load resource"):
+            problems.append(message.text)
+
+    with browser.new_context(viewport={"width": 1400, "height": 900}) as context:
+        page = context.new_page()
+        page.on("console", check_message)
+        page.on("pageerror", lambda error: problems.append(error.stack))
+        page.on("request", lambda request: request.url.startswith("http://127.0.0.1:") or problems.append(request.url))
+        yield page
+    assert problems == []
+
+
+@pytest.fixture
+def visit(page, ui):
+    """Return a function that opens a route, such as ``crds?tab=lint``, as the administrator."""
+    page.add_init_script(f"localStorage.setItem('crdkit.session', {json.dumps(ui.sign_in())})")
+    return lambda route: page.goto(f"{ui.url}#/{route}")
+
+
+@pytest.fixture
+def axe_source() -> str:
+    path = ROOT / "console/node_modules/axe-core/axe.min.js"
+    _require(path.exists(), "needs axe-core, which `make console-check` installs")
+    return path.read_text()

@@ -1,0 +1,154 @@
+"""The three views in Chromium, with the demo."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.console.screenshots import OBJECT, OLD_OBJECT
+from tests.console.ui_process import DEMO, ui_process
+
+ORDERS = "objects?resource=databases.demo.example.com&object=shop/orders"
+PLAYGROUND = "playground?name=databases.demo.example.com"
+PAGES = {
+    "crds?field=.spec.users": "54.5%",
+    "crds?tab=compare": "breaking",
+    PLAYGROUND: "Create accepted",
+    ORDERS: "Field managers",
+}
+"""Routes, each with a string that appears once it has loaded."""
+
+
+def editor(page, name: str):
+    return page.get_by_role("textbox", name=name, exact=True)
+
+
+def test_schema_tree_by_keyboard(page, visit) -> None:
+    visit("crds")
+    selected = page.get_by_role("treeitem", selected=True)
+    for key in ("ArrowDown", "ArrowRight", "ArrowLeft", "ArrowDown"):  # spec, backup, collapse it, next field
+        page.get_by_role("tree").press(key)
+    expect(selected).to_contain_text("enum: postgres, mysql")
+    page.reload()
+    expect(page.get_by_label("Field details")).to_contain_text("the engine is immutable")
+    page.keyboard.type("/cron")
+    expect(page.locator(".field-name")).to_have_text(["Database", "spec", "backup", "schedule"])
+    page.keyboard.type("xyz")
+    expect(page.get_by_text("No matching fields")).to_be_visible()
+
+
+def test_costs_lint_and_versions(page, visit) -> None:
+    visit("crds?tab=costs")
+    expect(page.get_by_role("meter", name="rule budget").first).to_have_attribute("aria-valuenow", "54")
+    page.get_by_role("link", name="spec.users[*] rule 1").click()
+    expect(page.get_by_role("treeitem", selected=True)).to_contain_text("users")
+    page.go_back()
+    page.get_by_role("tab", name="Rule costs", selected=True).press("ArrowRight")
+    expect(page.get_by_text("conversion-loses-fields")).to_be_visible()
+    page.keyboard.press("ArrowRight")
+    expect(page.locator(".card", has_text='Unsupported value: "sqlite"')).to_contain_text("breaking")
+    page.keyboard.press("Home")
+    page.get_by_label("Version", exact=True).select_option("v1alpha1")
+    expect(page.get_by_role("treeitem")).to_have_count(5)
+
+
+def test_playground_follows_edits(page, visit) -> None:
+    visit(PLAYGROUND)
+    result = page.get_by_label("Result", exact=True)
+    expect(result).to_contain_text("Create accepted")
+    page.get_by_label("Test an update").check()
+    editor(page, "Old object").fill(OLD_OBJECT)
+    editor(page, "Object").fill(OBJECT)
+    expect(page.locator("[data-label*='volumes cannot shrink']")).to_have_text("storageGiB: 100")
+    expect(page.locator("[data-label=pruned]")).to_have_text("region: eu-west")
+    page.get_by_label("Kubernetes").select_option("1.33")
+    expect(result).to_contain_text('Invalid value: "integer": volumes cannot shrink')
+
+    page.reload()
+    for line in (7, 9):
+        page.get_by_role("button", name=f"Object, line {line}").click()
+        page.keyboard.press("Backspace")
+        page.keyboard.type("99" if line == 7 else "3")
+    expect(result).to_contain_text("Update accepted")
+    page.get_by_role("tab", name="Resulting object").click()
+    expect(page.locator("[data-label=defaulted]")).to_have_text("backup:")
+
+    page.once("dialog", lambda dialog: dialog.accept())
+    page.get_by_role("button", name="Reset").click()
+    expect(result).to_contain_text("Create accepted")
+    page.get_by_role("button", name="Full").click()
+    expect(editor(page, "Object")).to_contain_text("retentionDays")
+
+
+def test_objects_follow_an_operator(page, visit, ui) -> None:
+    visit(ORDERS)
+    expect(page.get_by_role("columnheader")).to_have_text(["Name", "Namespace", "Engine", "Replicas", "Phase", "Age"])
+    ui.run_demo_operator()
+    page.get_by_label("All columns").check()
+    expect(page.get_by_role("row", name="orders")).to_contain_text("orders.shop.svc")
+    expect(page.locator("[data-label=autoscaler]")).to_have_text("replicas: 5")
+    expect(page.locator(".cm-line.manager-0", has_text="role: owner")).to_be_visible()
+    page.get_by_role("tab", name="Changes").click()
+    expect(page.locator(".diff div", has_text="replicas")).to_have_text(["- replicas: 3", "+ replicas: 5"])
+    page.get_by_role("tab", name="Events").click()
+    expect(page.get_by_role("article")).to_contain_text(["Accepting connections at orders.shop.svc"])
+    page.get_by_role("tab", name="Ownership").click()
+    page.get_by_role("link", name="ConfigMap orders").click()
+    page.get_by_role("link", name="Database orders").click()
+    expect(page.get_by_role("heading", name="Database")).to_be_visible()
+    page.keyboard.press("Escape")
+    expect(page.get_by_role("tablist")).to_be_hidden()
+
+
+def test_sign_in_as_a_restricted_user(page, ui) -> None:
+    page.goto(ui.link)
+    page.get_by_role("button", name="Sign out").click()
+    assert "code" not in page.url
+    page.get_by_label("Bearer token").fill("wrong")
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("alert")).to_contain_text("does not accept")
+    page.get_by_label("Bearer token").fill(token := ui.viewer_token("viewer"))
+    page.keyboard.press("Enter")
+    expect(page.get_by_text('cannot list resource "customresourcedefinitions"')).to_be_visible()
+    assert token not in str(page.context.storage_state())
+
+    page.get_by_role("link", name="Objects").click()
+    expect(page.get_by_text("If you have access to one namespace")).to_be_visible()
+    page.get_by_label("Namespace").fill("default")
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("link", name="kube-root-ca.crt")).to_be_visible()
+    ui.api.delete("/api/v1/namespaces/default/serviceaccounts/viewer").raise_for_status()
+    expect(page.get_by_label("Bearer token")).to_be_visible()
+
+
+def test_invalid_crd_is_fixed_in_the_playground(page, tmp_path) -> None:
+    (tmp_path / "crd.yaml").write_text((DEMO / "crd.yaml").read_text().replace(">= oldSelf", ">= oldSel"))
+    with ui_process(tmp_path) as ui:
+        page.goto(ui.link)
+        page.get_by_role("link", name="Show the problems").click()
+        page.get_by_role("link", name="Fix in playground").click()
+        page.get_by_role("button", name="CRD, line").click()
+        page.keyboard.type("f")
+        page.get_by_role("button", name="Minimal").click()
+        expect(page.get_by_text("Create accepted")).to_be_visible()
+    editor(page, "Object").fill("")
+    expect(page.get_by_text("Cannot reach the server")).to_be_visible()
+
+
+@pytest.mark.parametrize(("theme", "width"), [("light", 1400), ("dark", 400)])
+def test_accessibility(page, visit, axe_source, theme, width) -> None:
+    page.emulate_media(color_scheme=theme)
+    page.set_viewport_size({"width": width, "height": 900})
+    page.add_init_script(axe_source)
+    for route, loaded in PAGES.items():
+        visit(route)
+        page.get_by_text(loaded).first.wait_for()
+        violations = page.evaluate("axe.run({preload: false}).then(results => results.violations)")
+        assert [(route, node["html"], node["failureSummary"]) for each in violations for node in each["nodes"]] == []
+        assert page.evaluate("document.documentElement.scrollWidth") == width
+
+
+def test_chosen_theme_is_remembered(page, visit) -> None:
+    visit("playground")
+    page.get_by_label("Switch theme").click()
+    page.reload()
+    expect(page.get_by_text("Create accepted")).to_be_visible()
+    expect(page.locator("html")).to_have_css("color-scheme", "dark")

@@ -1,0 +1,94 @@
+"""``crdkit ui`` and ``crdkit serve --ui``."""
+
+import json
+import socket
+import subprocess
+import sys
+
+import httpx2
+import psutil
+import pytest
+
+from tests.console.ui_process import DEMO, bearer, ui_process
+from tests.support.server_process import server_process
+from tests.support.waiting import TIMEOUT, wait_until
+
+MANIFESTS = """\
+apiVersion: v1
+kind: Pod
+metadata:
+  name: exported
+  namespace: new
+  ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: gone, uid: gone}]
+spec: {containers: [{name: app, image: app}]}
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: INVALID}}
+---
+{apiVersion: other.example/v1, kind: Unknown, metadata: {name: a}}
+---
+{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: a}}
+---
+not an object
+"""
+
+
+def test_every_object_is_applied_or_reported(tmp_path) -> None:
+    (tmp_path / "mixed.yaml").write_text(MANIFESTS)
+    with ui_process(tmp_path, DEMO, "--kube-version", "1.33") as ui:
+        assert "Applied 7 of 11 objects.\nServing Kubernetes 1.33" in ui.output
+        for location in ("6: warning", "9: error", "11: warning", "13: warning", "15: error"):
+            assert f"mixed.yaml:{location}" in ui.output
+        assert ui.api.get("/api/v1/namespaces/new/pods/exported").status_code == 200
+        for token, visible in ((ui.token, 5), (ui.viewer_token("viewer"), 0)):
+            assert (
+                len(ui.http.get("/console/session", headers=bearer(ui.sign_in(token))).json()["fileProblems"])
+                == visible
+            )
+
+
+def test_browser_gets_its_own_link_and_exit_cleans_up(tmp_path) -> None:
+    opened = tmp_path / "opened"
+    with ui_process(browser_command=f"sh -c 'echo $0 > {opened}' %s") as ui:
+        link = wait_until(lambda: opened.exists() and opened.read_text().strip())
+        assert link != ui.link
+        ui.http.post("/console/tools", headers=bearer(ui.sign_in(link.partition("#code=")[2])))
+        (worker,) = psutil.Process(ui.process.pid).children()
+        ui.process.terminate()
+        ui.process.wait(TIMEOUT)
+        assert not worker.is_running()
+        assert not ui.kubeconfig.parent.exists()
+
+
+def test_console_of_an_exposed_server_stays_private(tmp_path) -> None:
+    with server_process(tmp_path, "--memory", "--ui", "--host", "0.0.0.0") as server:
+        sockets = [each.laddr for each in psutil.Process(server.pid).net_connections() if each.status == "LISTEN"]
+        assert [address.ip for address in sockets if address.port != server.port] == ["127.0.0.1"]
+
+
+def test_console_needs_a_token_even_without_rbac(tmp_path) -> None:
+    with server_process(tmp_path, "--memory", "--ui", "--authorization-mode", "AlwaysAllow") as server:
+        url, _, code = json.loads(server.ready_file.read_text())["console"].partition("#code=")
+        with httpx2.Client(base_url=url, trust_env=False, timeout=TIMEOUT) as client:
+            assert client.post("/console/session").status_code == 401
+            assert client.post("/console/session", headers=bearer(code)).status_code == 201
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        ("ui missing.yaml", "the path missing.yaml does not exist"),
+        ("ui --port {taken}", "choose another with --port"),
+        ("serve --ui-port 1", "--ui-port needs --ui"),
+    ],
+)
+def test_start_up_errors(arguments, message) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        command = [sys.executable, "-m", "crdkit", *arguments.format(taken=taken.getsockname()[1]).split()]
+        result = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert result.returncode != 0
+    assert message in result.stderr
+
+
+def test_serve_does_not_import_the_console() -> None:
+    code = "import sys, crdkit.cli.commands.serve, crdkit.server.process; sys.exit('crdkit.console' in sys.modules)"
+    assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
