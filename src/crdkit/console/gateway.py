@@ -15,8 +15,8 @@ from crdkit.gocompat import json
 from crdkit.meta.status import StatusError, bad_request, failure
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import SUPPORTED, KubeVersion
-from crdkit.server import filters
 from crdkit.server.endpoints.messages import Handler, HttpRequest, HttpResponse
+from crdkit.server.endpoints.responses import error_response
 
 _BODY_TIMEOUT_SECONDS: Final = 30
 _USE_TOOLS: Final[JsonObject] = {
@@ -40,7 +40,10 @@ class Gateway:
 
     async def handle(self, request: HttpRequest) -> HttpResponse:
         """Return the response to a request, with security headers."""
-        response = await filters.handle_errors(self._route, request)
+        try:
+            response = await self._route(request)
+        except StatusError as error:
+            response = await error_response(request, error)
         response.headers = list((RESPONSE_HEADERS | dict(response.headers)).items())
         response.cache_control = "no-store"  # keeps Secrets out of the browser's disk cache
         return response
