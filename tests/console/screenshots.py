@@ -33,7 +33,7 @@ def show_playground(page: Page, ui: UiProcess) -> None:
 
 
 def show_objects(page: Page, ui: UiProcess) -> None:
-    page.get_by_role("link", name="Objects").click()
+    page.get_by_role("link", name="Objects", exact=True).click()
     page.get_by_role("link", name="orders").click()
     ui.run_demo_operator()
     page.get_by_role("button", name="autoscaler").wait_for()

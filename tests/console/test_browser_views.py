@@ -63,10 +63,10 @@ def test_playground_follows_edits(page, visit) -> None:
     expect(result).to_contain_text('Invalid value: "integer": volumes cannot shrink')
 
     page.reload()
-    for line in (7, 9):
+    for line, digits in ((9, "3"), (7, "99")):
         page.get_by_role("button", name=f"Object, line {line}").click()
         page.keyboard.press("Backspace")
-        page.keyboard.type("99" if line == 7 else "3")
+        page.keyboard.type(digits)
     expect(result).to_contain_text("Update accepted")
     page.get_by_role("tab", name="Resulting object").click()
     expect(page.locator("[data-label=defaulted]")).to_have_text("backup:")

@@ -10,12 +10,21 @@ import { EditorView, highlightSpecialChars, keymap, lineNumbers } from "@codemir
 import { classHighlighter } from "@lezer/highlight";
 import { lineMarks } from "./annotations";
 
+/** Replaces a selection with typed text. Left to itself, Chromium adds inline styles, which the CSP forbids. */
+const typeOverSelection = EditorView.domEventHandlers({
+  beforeinput({ inputType, data }, view) {
+    if (inputType !== "insertText" || data === null || view.state.selection.main.empty) return false;
+    view.dispatch(view.state.replaceSelection(data), { userEvent: "input.type", scrollIntoView: true });
+    return true;
+  },
+});
+
 /** Returns the extensions of a YAML editor. Tab is left unbound, so that it moves the focus. */
 export function yamlExtensions(label: string, editable: boolean): Extension {
   return [
     EditorView.cspNonce.of(document.querySelector<HTMLElement>("link[nonce]")?.nonce ?? ""),
     EditorView.contentAttributes.of({ "aria-label": label, tabindex: "0" }),
-    editable ? [history(), lintGutter()] : EditorState.readOnly.of(true),
+    editable ? [history(), lintGutter(), typeOverSelection] : EditorState.readOnly.of(true),
     lineNumbers(),
     foldGutter(),
     highlightSpecialChars(),

@@ -1,6 +1,6 @@
 /** The Playground view: loads a draft, and offers the settings that it is validated with. */
 
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { CRDS_PATH } from "../api/crds";
 import { listMetadata } from "../api/kubernetes";
 import type { Session } from "../api/session";
@@ -8,7 +8,7 @@ import { Checkbox, Select } from "../components/controls";
 import { Await, Banner } from "../components/states";
 import { useAsync } from "../lib/hooks";
 import { navigate, type Params } from "../lib/route";
-import { discardDraft, draftKey, loadDraft, saveDraft, type Draft } from "./draft";
+import { draftKey, loadEdits, newDraft, saveEdits, type Draft } from "./draft";
 import { Workbench } from "./Workbench";
 
 interface Props {
@@ -23,19 +23,15 @@ export function PlaygroundView(props: Props) {
 
 function Playground({ session, params }: Props) {
   const crds = useAsync(() => listMetadata(CRDS_PATH), []);
-  const initial = useAsync(() => loadDraft(params, session), []);
-  const [edits, setEdits] = useState<Partial<Draft>>({});
+  const initial = useAsync(() => newDraft(params, session), []);
+  const [edits, setEdits] = useState(() => loadEdits(params));
   const [isSaved, setSaved] = useState(true);
   const draft = initial.pending ? undefined : initial.value && { ...initial.value, ...edits };
-
-  function edit(changes: Partial<Draft>) {
-    setEdits((previous) => ({ ...previous, ...changes }));
-    setSaved(saveDraft(params, { ...draft!, ...changes }));
-  }
+  const edit = (changes: Partial<Draft>) => setEdits((previous) => ({ ...previous, ...changes }));
+  useLayoutEffect(() => setSaved(saveEdits(params, edits)), [edits]);
 
   function reset() {
     if (!confirm("Discard your edits and start again?")) return;
-    discardDraft(params);
     setEdits({});
     initial.retry();
   }

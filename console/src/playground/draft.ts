@@ -25,24 +25,26 @@ export function draftKey({ name, version, problem }: Params): string {
   return `crdkit.draft${queryString({ name, version, problem })}`;
 }
 
-/** Saves an edited draft. Returns false if the browser's storage is full. */
-export function saveDraft(params: Params, draft: Draft): boolean {
+/**
+ * Saves the parts of a draft that the user changed. An unedited CRD thus comes from the server again next time.
+ *
+ * Returns false if the browser's storage is full.
+ */
+export function saveEdits(params: Params, edits: Partial<Draft>): boolean {
   try {
-    sessionStorage.setItem(draftKey(params), JSON.stringify(draft));
+    sessionStorage.setItem(draftKey(params), JSON.stringify(edits));
     return true;
   } catch {
     return false;
   }
 }
 
-export function discardDraft(params: Params) {
-  sessionStorage.removeItem(draftKey(params));
+export function loadEdits(params: Params): Partial<Draft> {
+  return JSON.parse(sessionStorage.getItem(draftKey(params)) ?? "{}");
 }
 
-/** Returns the saved draft, or a new one with a generated sample. */
-export async function loadDraft(params: Params, { kubeVersion, fileProblems }: Session): Promise<Draft> {
-  const saved = sessionStorage.getItem(draftKey(params));
-  if (saved) return JSON.parse(saved);
+/** Returns a draft with the CRD that the URL names and a generated sample. */
+export async function newDraft(params: Params, { kubeVersion, fileProblems }: Session): Promise<Draft> {
   const crd = params.name
     ? toYaml(toManifest(await getCrd(params.name)))
     : (fileProblems[Number(params.problem)]?.crd ?? STARTER_CRD);

@@ -39,7 +39,7 @@ function Console({ session }: { session: Session }) {
   const View = VIEWS[view];
   return (
     <>
-      <Header session={session} current={view} />
+      <Header session={session} current={view} crd={params.name} />
       <main>
         {error ? <ErrorState error={error} retry={clearError} /> : <View session={session} params={params} />}
       </main>

@@ -14,8 +14,8 @@ const MAIN_VIEWS = [
   ["objects", "table"],
 ] as const;
 
-/** The link to a view leads back to where the user left it. */
-export function Header({ session, current }: { session: Session; current: View }) {
+/** The link to a view leads back to where the user left it, or at first to the `crd` that is being shown. */
+export function Header({ session, current, crd }: { session: Session; current: View; crd?: string }) {
   const lastVisited = useRef(new Map<View, string>()).current.set(current, linkWith({}));
   const problems = session.fileProblems.flatMap(({ findings }) => findings).length;
   return (
@@ -26,7 +26,11 @@ export function Header({ session, current }: { session: Session; current: View }
       </span>
       <nav aria-label="Views">
         {MAIN_VIEWS.map(([view, icon]) => (
-          <a key={view} href={lastVisited.get(view) ?? linkTo(view)} aria-current={view === current && "page"}>
+          <a
+            key={view}
+            href={lastVisited.get(view) ?? linkTo(view, view === "objects" ? { resource: crd } : { name: crd })}
+            aria-current={view === current && "page"}
+          >
             <Icon name={icon} />
             {TITLES[view]}
           </a>

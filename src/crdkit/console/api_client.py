@@ -37,8 +37,6 @@ class ApiClient:
         """Return the name of the token's user. Raises `StatusError` (401) if there is none."""
         status = await self._review("authentication.k8s.io/v1", "SelfSubjectReview", {})
         name: str = status["userInfo"].get("username", "")
-        if name == ANONYMOUS.name:
-            raise unauthorized()
         return name
 
     async def is_allowed(self, spec: JsonObject) -> bool:
@@ -50,7 +48,10 @@ class ApiClient:
         """Create a review object and return its status."""
         body = json.encode({"apiVersion": api_version, "kind": kind, **fields})
         path = f"/apis/{api_version}/{kind.lower()}s"
-        response = await self._handler(HttpRequest("POST", path, NO_QUERY, Headers(self._headers), body))
+        request = HttpRequest("POST", path, NO_QUERY, Headers(self._headers), body)
+        response = await self._handler(request)
+        if request.authenticated_user == ANONYMOUS:
+            raise unauthorized()
         if response.status is not None:
             raise StatusError(response.status)
         assert isinstance(response.body, bytes)
