@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from playwright.sync_api import Page, sync_playwright
 
+from tests.console.editors import retype
 from tests.console.ui_process import CHROMIUM, DEMO, ROOT, UiProcess, ui_process
 
 OLD_OBJECT = """\
@@ -27,8 +28,8 @@ def show_crds(page: Page, ui: UiProcess) -> None:
 def show_playground(page: Page, ui: UiProcess) -> None:
     page.get_by_role("link", name="Try in playground").click()
     page.get_by_label("Test an update").check()
-    page.get_by_role("textbox", name="Old object").fill(OLD_OBJECT)
-    page.get_by_role("textbox", name="Object", exact=True).fill(OBJECT)
+    retype(page, "Old object", OLD_OBJECT)
+    retype(page, "Object", OBJECT)
     page.get_by_text("spec.region", exact=True).click()
 
 

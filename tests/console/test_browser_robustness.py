@@ -6,6 +6,7 @@ import json
 import pytest
 from playwright.sync_api import expect
 
+from tests.console.editors import retype
 from tests.console.ui_process import ui_process
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -56,9 +57,7 @@ def test_hostile_strings_and_large_integers_are_shown_verbatim(page, visit, ui) 
     )
     check("crds?name=traps.test.io&field=.spec", f"about {HOSTILE}", str(MAX_INT64), "of the rule budget")
     check("playground?name=traps.test.io&tab=object", f"__proto__: {HOSTILE}", f'"no": {HOSTILE}', f"big: {MAX_INT64}")
-    page.get_by_role("textbox", name="Object", exact=True).fill(
-        "apiVersion: test.io/v1\nkind: Trap\nmetadata: {name: a}\nspec: {'no': x}"
-    )
+    retype(page, "Object", "apiVersion: test.io/v1\nkind: Trap\nmetadata: {name: a}\nspec: {'no': x}")
     check("playground?name=traps.test.io", f"Invalid value: {HOSTILE}")
 
     route = "objects?resource=traps.test.io&object=a"

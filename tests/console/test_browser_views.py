@@ -3,6 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
+from tests.console.editors import editor, retype
 from tests.console.screenshots import OBJECT, OLD_OBJECT
 from tests.console.ui_process import DEMO, ui_process
 
@@ -15,10 +16,6 @@ PAGES = {
     ORDERS: "Field managers",
 }
 """Routes, each with a string that appears once it has loaded."""
-
-
-def editor(page, name: str):
-    return page.get_by_role("textbox", name=name, exact=True)
 
 
 def test_schema_tree_by_keyboard(page, visit) -> None:
@@ -55,8 +52,8 @@ def test_playground_follows_edits(page, visit) -> None:
     result = page.get_by_label("Result", exact=True)
     expect(result).to_contain_text("Create accepted")
     page.get_by_label("Test an update").check()
-    editor(page, "Old object").fill(OLD_OBJECT)
-    editor(page, "Object").fill(OBJECT)
+    retype(page, "Old object", OLD_OBJECT)
+    retype(page, "Object", OBJECT)
     expect(page.locator("[data-label*='volumes cannot shrink']")).to_have_text("storageGiB: 100")
     expect(page.locator("[data-label=pruned]")).to_have_text("region: eu-west")
     page.get_by_label("Kubernetes").select_option("1.33")
@@ -129,7 +126,7 @@ def test_invalid_crd_is_fixed_in_the_playground(page, tmp_path) -> None:
         page.keyboard.type("f")
         page.get_by_role("button", name="Minimal").click()
         expect(page.get_by_text("Create accepted")).to_be_visible()
-    editor(page, "Object").fill("")
+    retype(page, "Object", "a: b")
     expect(page.get_by_text("Cannot reach the server")).to_be_visible()
 
 
