@@ -29,7 +29,10 @@ NO_OPINION: Final = Decision(allowed=False)
 
 @record
 class Permissions:
-    """A user's rules in a namespace. ``evaluation_error`` explains why the list may be incomplete."""
+    """Everything that a user may do in a namespace, as RBAC rules.
+
+    If some rules could not be looked up, ``evaluation_error`` says why.
+    """
 
     rules: Sequence[PolicyRule]
     evaluation_error: str = ""

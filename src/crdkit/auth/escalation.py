@@ -35,9 +35,10 @@ class EscalationChecker:
         role: JsonObject,
         old: JsonObject | None,
     ) -> None:
-        """Raise `StatusError` (403) unless the user holds all of a role's rules or the ``escalate`` verb.
+        """Raise `StatusError` (403) if a user writes a role that grants permissions which the user does not have.
 
-        An aggregationRule can collect any rule, so it requires all permissions.
+        Users with the ``escalate`` permission are exempt. A role with an aggregationRule counts as granting
+        everything.
         """
         escalate = ResourceAttributes("escalate", request.group, request.resource, request.namespace, request.name)
         if MASTERS in user.groups or self._authorizer.authorize(user, escalate).allowed:
@@ -56,7 +57,10 @@ class EscalationChecker:
     async def check_binding(
         self, user: User, group_resource: GroupResource, binding: JsonObject, namespace: str
     ) -> None:
-        """Raise `StatusError` unless the user holds all rules of the referenced role or the ``bind`` verb on it."""
+        """Raise `StatusError` if a user binds a role that grants permissions which the user does not have.
+
+        Users with the ``bind`` permission on that role are exempt.
+        """
         role = binding.get("roleRef") or {}
         kind, name = role.get("kind") or "", role.get("name") or ""
         if MASTERS in user.groups or kind not in _ROLE_RESOURCES:  # validation rejects other kinds

@@ -41,7 +41,10 @@ def string_cost(size: int) -> int:
 
 
 def regex_cost(size: int) -> int:
-    """Return the multiplier that a regular expression of ``size`` characters applies to the CEL cost of a match."""
+    """Return the CEL cost factor for a regular expression of ``size`` characters.
+
+    A match costs this factor times the cost of scanning the input string.
+    """
     return scale(size, PATTERN_FACTOR)
 
 
@@ -79,7 +82,10 @@ ONE: Final = Interval(1, 1)
 
 
 class Operand(Protocol):
-    """What is known about an argument of a CEL call when its cost is estimated. In ``x.f(y)``, ``x`` is the first."""
+    """The compile-time facts about one argument of a CEL call, from which the call's cost is estimated.
+
+    In a method call such as ``x.f(y)``, ``x`` counts as the first argument.
+    """
 
     @property
     def size(self) -> Interval:
@@ -132,8 +138,10 @@ def fixed(cost: int) -> Cost:
 def by_sizes(rule: Callable[..., int], *, dynamic: bool = True, inline: str | None = None) -> Cost:
     """Return the cost formula for a CEL function whose cost depends on the lengths of its arguments.
 
-    ``rule`` takes one length per argument and must not decrease as they grow. ``inline`` is the same formula as
-    Python source, for generated code. Without ``dynamic``, a call whose overload is chosen only at run time costs 1.
+    ``rule`` computes the cost from those lengths. It must never give a lower cost for a longer argument. ``inline``
+    is the same formula as Python source, for expressions that are compiled to Python.
+
+    With ``dynamic=False``, a call costs just 1 if the type checker could not determine which overload it uses.
     """
 
     def estimate(site: CallSite) -> Interval:
@@ -149,9 +157,10 @@ def by_sizes(rule: Callable[..., int], *, dynamic: bool = True, inline: str | No
 
 
 def traversal(position: int, factor: float = STRING_FACTOR, *, dynamic: bool = True) -> Cost:
-    """Return the cost formula for a CEL function that scans the argument at ``position``: its length times ``factor``.
+    """Return the cost formula for a CEL function that scans one of its arguments, such as a string.
 
-    Without ``dynamic``, a call whose overload is chosen only at run time costs 1.
+    The cost is ``factor`` times the length of the argument at index ``position``. With ``dynamic=False``, a call
+    costs just 1 if the type checker could not determine which overload it uses.
     """
 
     def estimate(site: CallSite) -> Interval:

@@ -1,4 +1,4 @@
-"""Errors raised while compiling, planning and evaluating CEL expressions."""
+"""The exceptions raised while CEL expressions are compiled and evaluated."""
 
 from __future__ import annotations
 

@@ -30,9 +30,10 @@ T = TypeVar("T")
 
 
 class _Budget:
-    """The CPU time and memory that one CEL evaluation may use. ``inline`` selects the lower event loop limits.
+    """The CPU time and memory that one CEL evaluation may use.
 
-    The CPU clock is slow to read, so timing starts only at the first check, which most evaluations never reach.
+    ``inline`` means that the evaluation runs on the event loop, where the limits are lower. The CPU clock is slow to
+    read, so timing starts only at the first periodic check. Most evaluations finish before then.
     """
 
     __slots__ = ("bytes", "next_check", "seconds", "started")
@@ -71,8 +72,9 @@ _budget: Final[ContextVar[_Budget | None]] = ContextVar("cel_budget", default=No
 def run_limited(cost_limit: int, evaluate: Callable[..., T], *arguments: object) -> T:
     """Call ``evaluate(*arguments)`` under the CPU time and memory limits for one CEL expression.
 
-    A ``cost_limit`` below Kubernetes' own (1,000,000) selects much lower limits. Callers use that for a first
-    attempt on the event loop, and repeat the evaluation in a worker thread if it raises `CostLimitExceeded`.
+    Callers first try an expression on the event loop, with a ``cost_limit`` below Kubernetes' limit of 1,000,000.
+    Such an attempt gets much less time and memory. If it raises `CostLimitExceeded`, the caller tries again in a
+    worker thread.
     """
     token = _budget.set(_Budget(cost_limit < PER_CALL_LIMIT))
     try:

@@ -35,7 +35,7 @@ Names = tuple[str, str]
 
 
 class MacroError(Exception):
-    """A macro was called with an invalid argument, which is ``node``."""
+    """Raised when a CEL macro has an invalid argument, as in ``has(1)``. ``node`` is that argument's syntax node."""
 
     def __init__(self, node: Node, message: str) -> None:
         super().__init__(message)

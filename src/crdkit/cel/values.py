@@ -152,13 +152,21 @@ class MapValue(ABC):
 
 
 class ConcatList(list[Value]):
-    """Marks a list produced by CEL's ``+``, because kube-apiserver converts such lists to JSON differently."""
+    """A list produced by CEL's ``+`` operator.
+
+    It has its own class because a mutating admission policy may nest such a list inside another list, whereas
+    kube-apiserver fails to convert a nested list literal to JSON.
+    """
 
     __slots__ = ()
 
 
 class StringList(list[Value]):
-    """Marks a list from CEL's ``split`` or ``findAll``, because kube-apiserver converts those to JSON differently."""
+    """A list produced by CEL's ``split`` or ``findAll``.
+
+    It has its own class because kube-apiserver leaves such a list as a Go ``[]string``, instead of converting it to
+    JSON, in the result of a mutating admission policy.
+    """
 
     __slots__ = ()
 
@@ -178,8 +186,8 @@ _NUMERIC_KEY_FALLBACKS: Final[dict[type, tuple[type, ...]]] = {int: (Uint,), Uin
 class GenericMap(MapValue):
     """A CEL map whose keys need not be strings.
 
-    Unlike in a ``dict``, the int ``1``, the uint ``1u`` and ``true`` are different keys. If a number is not found,
-    the same number is looked up as an int or a uint.
+    Unlike a ``dict``, it can hold the int ``1``, the uint ``1u`` and ``true`` as separate keys. A lookup without an
+    exact match falls back to an equal int or uint, so ``{1: 'a'}[1u]`` finds ``'a'``.
     """
 
     __slots__ = ("_entries",)

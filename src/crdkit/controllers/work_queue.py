@@ -1,4 +1,4 @@
-"""A deduplicating work queue. One worker handles a key at a time; failures are retried with exponential backoff."""
+"""The queue of objects that a controller has to reconcile, with deduplication and retries as in client-go."""
 
 from __future__ import annotations
 

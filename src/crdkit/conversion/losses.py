@@ -14,7 +14,7 @@ _ANY: Final = Structural(preserve_unknown_fields=True)
 
 
 class Loss(NamedTuple):
-    """A field whose data did not survive version conversion or pruning: it was ``removed``, or else it changed."""
+    """A field that version conversion or pruning removed or changed. ``removed`` is False if it was only changed."""
 
     path: str
     removed: bool
@@ -36,9 +36,10 @@ def find_losses(before: Json, after: Json, at: FieldPath = ROOT) -> Iterator[Los
 
 
 def find_pruned_fields(source: Structural, target: Structural, at: FieldPath = ROOT) -> Iterator[str]:
-    """Yield the outermost fields that the ``source`` schema keeps and ``target`` prunes.
+    """Yield the paths of the fields that pruning would remove if an object moved from schema ``source`` to ``target``.
 
-    In the paths, ``[*]`` stands for list items and ``*`` for fields that ``source`` allows without naming them.
+    The children of a removed field are not listed. In a path, ``[*]`` stands for any list item, and ``*`` for any
+    map key or preserved unknown field.
     """
     if target is _ANY:
         return

@@ -1,4 +1,4 @@
-"""Conversion from apiextensions.k8s.io/v1beta1, which is no longer served but is still used for CRDs in etcd."""
+"""Converts CRDs from apiextensions.k8s.io/v1beta1 to v1, because kube-apiserver stores them in etcd as v1beta1."""
 
 from __future__ import annotations
 

@@ -29,8 +29,8 @@ _JSON_SPECIAL: Final = re.compile('["\\\\\x00-\x1f<>&\u2028\u2029\ud800-\udfff]'
 class Typed:
     """A value to show in an error message, together with its spelling as a Go literal.
 
-    Depending on its release, kube-apiserver prints an invalid value as JSON or in Go syntax. ``value`` is used for
-    the former, such as ``["v2"]``, and ``go`` is the latter, such as ``[]string{"v2"}``.
+    Newer Kubernetes releases print ``value`` as JSON, such as ``["v2"]``. Older ones print the string ``go``, such
+    as ``[]string{"v2"}``.
     """
 
     value: Any

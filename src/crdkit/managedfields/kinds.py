@@ -74,13 +74,14 @@ class SingleVersion(NamedTuple):
         return self.type
 
     async def convert(self, obj: JsonObject, api_version: str) -> None:
-        """Return None, meaning that ``api_version`` does not exist, because this kind has no other version."""
+        """Return None to tell the caller that this kind has no other API version to convert to."""
 
 
 def custom(version: CRDVersion, versions: CRDVersions, *, subresource: str = "") -> FieldManager:
     """Return the object that handles server-side apply and managedFields for a CRD version or its /status.
 
-    ``versions`` has the schemas and conversion of all API versions, for field managers that used a different one.
+    ``versions`` provides the schemas of all the CRD's versions and converts between them. It is needed because each
+    managedFields entry may have been written through a different version.
     """
     return FieldManager(
         api_version=version.api_version,
@@ -113,9 +114,12 @@ def builtin(
 ) -> FieldManager:
     """Return the object that handles server-side apply and managedFields for a built-in kind or a subresource.
 
-    ``reset`` lists the fields that writes to this endpoint cannot change, such as ``status``, as dotted paths.
-    ``empty`` is how Go serializes an object with nothing set; a create does not own those fields. ``versions``
-    provides schemas and conversion if the kind has several API versions.
+    ``reset`` lists the dotted paths of the fields that this endpoint cannot change, such as ``status``.
+
+    ``empty`` has the fields that Go outputs even for an object with nothing set. A client that creates an object
+    does not become their owner unless it changes them.
+
+    ``versions`` provides schemas and conversion if the kind has several API versions.
     """
     return FieldManager(
         api_version=kind.api_version,

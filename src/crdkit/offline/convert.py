@@ -26,7 +26,10 @@ class InvalidInput(Exception):
 
 
 class ConversionResult(NamedTuple):
-    """A converted object, or None if conversion failed, with a message for each error and lost field."""
+    """The outcome of converting one custom resource to another version.
+
+    ``object`` is None if the conversion failed. ``problems`` has a message for each error and each lost field.
+    """
 
     object: JsonObject | None
     problems: list[str]

@@ -1,4 +1,4 @@
-"""The rules that a kind contributes to the generic registry, modelled on Kubernetes' REST strategies."""
+"""Defines the hooks through which each kind customizes create, update and delete, like Kubernetes' REST strategies."""
 
 from __future__ import annotations
 
@@ -156,6 +156,6 @@ def copy_field(target: JsonObject, source: JsonObject, name: str) -> None:
 
 
 def equal_except(first: JsonObject, second: JsonObject, *ignored: str) -> bool:
-    """Return whether two objects are strictly equal apart from the ``ignored`` top-level fields."""
+    """Return whether two objects are equal apart from the ``ignored`` top-level fields. ``1`` and ``1.0`` differ."""
     blanks = dict.fromkeys(ignored)
     return deep_equal(first | blanks, second | blanks)

@@ -196,9 +196,9 @@ class Registry:
         raise StatusError(failure(503, "ServiceUnavailable", message))
 
     def check_read(self, request: Request) -> None:
-        """Raise `StatusError` if a list or watch has invalid query parameters and that takes precedence over a 406.
+        """Raise `StatusError` if a list or watch has invalid query parameters, but only for older Kubernetes releases.
 
-        Older Kubernetes releases check these parameters before the Accept header. In newer ones this does nothing.
+        Call this before rejecting a request's Accept header, because those releases report parameter errors first.
         """
         if request.verb in ("list", "watch") and not self.kube.has(Feature.NEGOTIATE_BEFORE_LIST_OPTIONS):
             list_options(request, self.kube)

@@ -55,7 +55,10 @@ def _decode(metadata: Json, kube: KubeVersion) -> Metadata:
 
 
 def _reencode(value: Json) -> Json:
-    """Sort keys and turn ``1.0`` into ``1``: kube-apiserver encodes the metadata as JSON again before decoding it."""
+    """Return a copy of a value with sorted keys, and with whole floats such as ``1.0`` turned into integers.
+
+    This imitates kube-apiserver, which writes parsed metadata back to JSON before decoding it as ObjectMeta.
+    """
     if isinstance(value, dict):
         return {name: _reencode(value[name]) for name in sorted(value)}
     if isinstance(value, list):

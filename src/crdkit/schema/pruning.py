@@ -54,7 +54,11 @@ class _Pruner:
     def visit(
         self, schema: Structural, value: Json, at: _Location, preserve: bool = False, is_resource: bool = False
     ) -> None:
-        """Prune any value. List items inherit ``preserve`` from their list; properties and map values do not."""
+        """Prune a JSON value and everything nested in it, in place.
+
+        ``preserve`` means that the value is an item of a list that preserves unknown fields, so it keeps its own
+        too.
+        """
         if type(value) is dict:
             self._visit_object(schema, value, at, preserve, is_resource)
         elif type(value) is list:

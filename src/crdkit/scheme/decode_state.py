@@ -42,7 +42,8 @@ class Decoder(ABC):
 class FieldStep(NamedTuple):
     """One field in the path to the value being decoded, with the Go names that error messages need.
 
-    ``struct`` is the Go struct that has the field. ``embedded_in`` lists the embedded structs it is inherited from.
+    ``struct`` names the Go struct that has the field. If the field comes from embedded structs, as ``kind`` comes
+    from TypeMeta, ``embedded_in`` names them.
     """
 
     struct: str
@@ -55,11 +56,13 @@ PathStep: TypeAlias = FieldStep | str | int
 
 
 class DecodeState:
-    """The options, current field path and errors while one JSON document is decoded into a built-in type.
+    """Tracks the current field path and the errors while JSON is decoded into a built-in type.
 
-    As in Go, decoding continues after a type mismatch and reports the first one at the end, whereas a malformed
-    timestamp or quantity is raised at once. ``duplicates`` holds the parser's "duplicate field" messages.
-    ``keep_empty`` keeps empty lists and maps, and ``as_stored`` treats them as null, as protobuf storage does.
+    As in Go, decoding continues after a type mismatch, and the first mismatch is raised at the end. A malformed
+    timestamp or quantity raises an error at once.
+
+    ``duplicates`` holds the parser's "duplicate field" messages. With ``keep_empty``, empty lists and maps are kept.
+    With ``as_stored``, they are treated as null, as they are after kube-apiserver has stored them as protobuf.
     """
 
     def __init__(
@@ -84,9 +87,10 @@ class DecodeState:
         return decoded
 
     def run_nested(self, decoder: Decoder, value: Json) -> Json:
-        """Decode part of a document on its own, as Go does for types with a custom UnmarshalJSON method.
+        """Decode a nested value whose Go type has its own UnmarshalJSON method, which changes how errors are handled.
 
-        Unknown fields in that part are not reported, and a wrong type in it aborts decoding of the whole document.
+        Unknown fields inside the value are not reported. A type mismatch is raised at once, instead of after the
+        rest of the enclosing object has been decoded.
         """
         try:
             return DecodeState(self.kube, keep_empty=self.keep_empty).run(decoder, value)
@@ -141,9 +145,10 @@ class DecodeState:
 
 
 def _match_step(offset: int, messages: frozenset[str], step: PathStep) -> tuple[int, frozenset[str]]:
-    """Select the "duplicate field" messages whose field path continues with ``step`` at character ``offset``.
+    """Narrow down "duplicate field" messages by matching one more component, ``step``, of their field paths.
 
-    Returns the offset after the step, and the selected messages.
+    For example, once ``spec`` has matched, the step ``ports`` keeps ``duplicate field "spec.ports"``. ``offset`` is
+    the number of characters matched so far. Returns the new offset and the messages that still match.
     """
     quoted = fmt.quote(_format_step(step))[1:-1]
     if offset == _DUPLICATE_PATH_OFFSET:

@@ -15,7 +15,10 @@ _GO_STRUCT: Final = (
 
 
 def read_type_meta(value: Json, error_type: type[Exception]) -> tuple[str, str]:
-    """Return a document's kind and apiVersion, each empty if absent. Raises ``error_type`` if they are malformed."""
+    """Return the kind and apiVersion of parsed JSON or YAML, with "" for a missing field.
+
+    Raises ``error_type`` if either is malformed, or if ``value`` is not an object or null.
+    """
     if value is None:
         return "", ""
     if type(value) is not dict:
@@ -30,5 +33,5 @@ def read_type_meta(value: Json, error_type: type[Exception]) -> tuple[str, str]:
 
 
 def not_an_object(value: Json) -> str:
-    """Return the error message for a document that is an array or a scalar, and so has no kind."""
+    """Return kube-apiserver's error message for a JSON array or scalar that was sent in place of an object."""
     return NO_TYPE_META + cannot_unmarshal(value, "value", _GO_STRUCT)

@@ -27,7 +27,10 @@ class Observer(Protocol):
     """Records finished requests, such as for metrics or a log."""
 
     def observe(self, request: HttpRequest, response: HttpResponse, seconds: float) -> None:
-        """Record a request when its response is ready or its watch starts. Must not block or raise."""
+        """Record a request that took ``seconds`` to handle. This must not block or raise.
+
+        It is called when the response is ready, which for a watch is when the stream starts.
+        """
         ...
 
 
@@ -52,7 +55,10 @@ def authenticate(authenticator: Authenticator, request: HttpRequest) -> None:
 
 
 def needs_current_state(request: HttpRequest) -> bool:
-    """Return whether a request must see all committed writes. Reads with a resourceVersion may see an older state."""
+    """Return whether this server must catch up with other servers' writes to etcd before it handles a request.
+
+    That applies to all resource requests, except reads whose resourceVersion parameter allows stale data.
+    """
     return request.info.is_resource and not (
         request.info.verb in ("get", "list", "watch")
         and request.query.first("resourceVersion")

@@ -61,10 +61,10 @@ async def _connect(etcd: EtcdSettings, kube: KubeVersion, ttl: TimeToLive | None
 def create_controllers(
     registry: Registry, driver: Driver, *, grace: float, root_ca: str | None, simulate: bool
 ) -> ControllerManager | ElectedControllers:
-    """Return the manager of the built-in controllers, under leader election if other servers share the etcd.
+    """Create the manager that runs the built-in controllers. With etcd, they run only on the elected leader.
 
-    ``grace`` is the seconds to wait before emptying a deleted namespace. ``root_ca`` is the CA bundle to publish in
-    every namespace, if any. ``simulate`` makes workloads get pods and become ready.
+    ``grace`` is the number of seconds to wait before emptying a deleted namespace. ``root_ca`` is the CA bundle to
+    publish in every namespace, if any. With ``simulate``, workloads get pods and become ready.
     """
     create = partial(ControllerManager, registry, grace=grace, root_ca=root_ca, simulate=simulate)
     if isinstance(driver, SharedDriver):

@@ -171,10 +171,10 @@ class Cache:
         return Page([entry for part in slices for entry in part.entries], self._revision, remaining > 0, remaining)
 
     def slices(self, prefix: str, *, after: str = "", limit: int = 0) -> tuple[Sequence[ChunkSlice], int]:
-        """Select the same entries as `list`, but return them as slices of the cache's own chunks instead of copying.
+        """List the entries under ``prefix`` without copying them, and count how many more there are beyond ``limit``.
 
-        The second result is the number of further entries beyond ``limit``. The slices are valid only until the next
-        await, since a write may change the chunks.
+        The cache keeps its entries in sorted chunks, and the returned slices point into those chunks. Use them
+        before the next await, since a write may change the chunks.
         """
         return self._sorted.slices(prefix, after, limit)
 

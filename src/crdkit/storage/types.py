@@ -46,7 +46,7 @@ class Change:
 
 @record
 class ChangeBatch:
-    """The changes that a watch on etcd delivered together, which bring the reader up to ``revision``.
+    """The changes from one response of an etcd watch. A cache that applies them is up to date as of ``revision``.
 
     ``changes`` is empty if only keys that this server ignores were written.
     """

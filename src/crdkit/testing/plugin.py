@@ -77,9 +77,10 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, object, object]:
-    """Point clients at the test server during the teardown of a shared fixture that uses `apiserver_session`.
+    """Make sure that the teardown code of a fixture that uses `apiserver_session` connects to the test server.
 
-    The teardown may run after an unrelated test, for which clients are not redirected.
+    A session- or module-scoped fixture may be torn down after a test that does not use the server. Its Kubernetes
+    clients would otherwise load the user's real kubeconfig.
     """
     server = request.config.stash.get(_SERVER, None)
     if server is None or request.scope == "function" or "apiserver_session" not in request.fixturenames:
@@ -94,7 +95,7 @@ def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, obje
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_teardown(item: pytest.Item) -> Generator[None]:
-    """Restore the configuration of Kubernetes clients after the test's fixtures have been torn down."""
+    """Stop pointing Kubernetes clients at the test server, once the test's fixtures have been torn down."""
     with item.stash.get(_REDIRECTION, ExitStack()):
         return (yield)
 

@@ -14,7 +14,10 @@ POLL_SECONDS: Final = 0.02
 
 
 def attempts(timeout: float) -> Iterator[None]:
-    """Yield at once, and then at short intervals until ``timeout`` seconds have passed."""
+    """Drive a polling ``for`` loop that ends after ``timeout`` seconds.
+
+    The first iteration starts immediately, and each later one follows a short sleep.
+    """
     deadline = time.monotonic() + timeout
     yield
     while time.monotonic() < deadline:
@@ -47,7 +50,7 @@ def _has_status_condition(obj: JsonObject, condition: str) -> bool:
 
 
 def describe(obj: JsonObject | None, events: Iterable[JsonObject]) -> str:
-    """Format the last state of an object, without managedFields, and its events."""
+    """Format an object and its Events for the error message of a wait that timed out. managedFields is left out."""
     lines = []
     if obj is not None:
         metadata = {name: value for name, value in obj["metadata"].items() if name != "managedFields"}

@@ -54,9 +54,9 @@ class Substitutions:
         self._steps_left = max_steps
 
     def assign(self, targets: Sequence[Type], types: Sequence[Type]) -> bool:
-        """Return whether ``types`` and ``targets`` are pairwise compatible.
+        """Return whether each CEL type in ``types`` is compatible with the type at the same index in ``targets``.
 
-        If they are, any type parameters inferred on the way are remembered, such as ``T = int``.
+        On success, the inferred type parameters are saved: matching ``list(int)`` with ``list(T)`` sets ``T = int``.
         """
         self._undo = {}
         assignable = self._assignable_all(targets, types)

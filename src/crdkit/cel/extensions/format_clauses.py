@@ -113,9 +113,10 @@ def _parse_precision(digits: str) -> tuple[str, int]:
 def interpolate(template: str, count: int, render: Render, *, evaluating: bool = True) -> tuple[str, int]:
     """Replace each ``%`` placeholder in a format string with ``render(placeholder, argument_index)``.
 
-    Returns the result and the number of placeholders. Raises `FormatError` if one is malformed or there are more
-    than ``count``. ``evaluating`` is False for the compile-time check, which words the error for a trailing ``%``
-    differently.
+    Returns the new string and the number of placeholders. ``count`` is the number of arguments available. Raises
+    `FormatError` if a placeholder is malformed or has no argument.
+
+    Pass ``evaluating=False`` at compile time, when cel-go reports a different error for a string that ends in ``%``.
     """
     parts: list[str] = []
     index = 0

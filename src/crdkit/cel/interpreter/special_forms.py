@@ -42,9 +42,10 @@ def _logical(*operands: Plan, short_circuit_on: bool) -> Plan:
 
 
 def _not_strictly_false(operand: Plan) -> Plan:
-    """Return a function that decides whether an ``all`` or ``exists`` loop continues: unless ``operand`` is false.
+    """Return a function that decides whether a CEL ``all`` or ``exists`` loop goes on to the next element.
 
-    The loop also continues after an error, because a later element may still decide the result.
+    The loop stops only if ``operand`` evaluates to false. It continues after an error, because a later element may
+    still decide the result.
     """
     argument = evaluator(operand)
 

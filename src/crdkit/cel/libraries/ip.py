@@ -37,7 +37,7 @@ def is_ip(string: str) -> bool:
 
 @LIBRARY.function("ip.isCanonical", (STRING,), BOOL, cost=traversal(0, 0.2))
 def is_canonical(string: str) -> bool:
-    """Return whether an address is in canonical form: ``!ip.isCanonical('2001:DB8::1')``."""
+    """Return whether an IP address has its canonical spelling: ``2001:db8::1`` does, but ``2001:DB8::1`` does not."""
     return str(ip(string)) == string
 
 

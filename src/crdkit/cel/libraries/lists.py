@@ -42,9 +42,10 @@ def _sum_from(zero: Value) -> Implementation:
 
 
 def _extremum(name: str, better: Callable[[int], bool]) -> Implementation:
-    """Return the function behind CEL's ``list.min()`` or ``list.max()``.
+    """Return the function that implements CEL's ``list.min()`` or ``list.max()``.
 
-    ``better`` receives -1, 0 or 1 from comparing an element with the best so far, and says whether it replaces it.
+    Each element is compared with the best one so far, giving -1, 0 or 1. If ``better`` returns True for that number,
+    the element becomes the new best.
     """
 
     def impl(values: Value) -> Value:

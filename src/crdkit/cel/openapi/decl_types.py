@@ -203,7 +203,10 @@ class DeclTypeProvider:
         return None if child is None else child.type
 
     def json_name(self, type_name: str, field: str) -> str | None:
-        """Return the JSON property that holds a field, or None if the type is unknown."""
+        """Return the JSON name of a field from its escaped CEL name, such as ``a-b`` for ``a__dash__b``.
+
+        Returns None if the schema has no object type called ``type_name``.
+        """
         found = self._objects.get(type_name)
         if found is None:
             return None
@@ -214,9 +217,9 @@ class DeclTypeProvider:
         return underlying_json(value)
 
     def size_of(self, path: tuple[str, ...]) -> Interval | None:
-        """Return the bounds on ``size()`` of the value at a path such as ``("self", "ports")``, or None if unknown.
+        """Return the range of possible lengths of the field at a path like ``("self", "ports")``, or None if unknown.
 
-        As in kube-apiserver, the variable name that starts the path is ignored: it always means the root type.
+        As in kube-apiserver, the path's first item is taken to mean the schema's root, whichever variable it names.
         """
         if not path:
             return None

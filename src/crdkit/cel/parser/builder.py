@@ -69,7 +69,11 @@ class Builder:
             return self.error(error.node.offset, str(error))
 
     def balanced(self, function: str, terms: Sequence[Node], offsets: Sequence[int]) -> Node:
-        """Create a balanced tree for a chain of ``&&`` or ``||``, given the offsets of the operators."""
+        """Create the syntax tree for a chain of ``&&`` or ``||``, grouping the operands to keep the tree shallow.
+
+        For example, ``a && b && c && d`` becomes ``(a && b) && (c && d)``. ``offsets`` are the positions of the
+        operators in the source.
+        """
         if not offsets:
             return terms[0]
         middle = len(offsets) // 2

@@ -1,6 +1,7 @@
-"""A recursive descent parser for the grammar in https://github.com/google/cel-spec/blob/master/doc/langdef.md#syntax.
+"""A recursive descent parser for CEL expressions.
 
-After a syntax error, a rule returns what it has parsed or a placeholder, so that later errors are found too.
+Parsing continues after a syntax error, so that later errors are reported too. For the grammar, see
+https://github.com/google/cel-spec/blob/master/doc/langdef.md#syntax.
 """
 
 from __future__ import annotations
@@ -146,7 +147,10 @@ class _Parser(RecoveringParser):
         return node
 
     def _prefix_operators(self) -> int:
-        """Consume a run of ``!`` or of ``-`` and return its length. A single ``-`` before a number is its sign."""
+        """Consume the ``!`` or ``-`` operators before an operand and return how many there were: 2 for ``!!x``.
+
+        The ``-`` in ``-5`` is not consumed, because it is part of the number.
+        """
         count = 0
         while self.accept(Kind.EXCLAM):
             self.sync_loop(EXPRESSION)
@@ -263,7 +267,8 @@ class _Parser(RecoveringParser):
     def _items(self, state: str, first: Kinds, parse_item: Callable[[], T], closing: Kind) -> list[T]:
         """Parse the comma-separated items of a list, map or object literal, including its brackets.
 
-        ``first`` holds the kinds of token that can start an item. ``state`` labels this place for error recovery.
+        ``first`` holds the kinds of token that can start an item. ``state`` is a name for this position in the
+        grammar, which the parser uses when it recovers from a syntax error.
         """
         self.advance()
         items, end = [], frozenset({Kind.COMMA, closing})

@@ -71,8 +71,7 @@ LIBRARY.declare("matches").precompile = precompile_matches
 def validate_pattern(call: Call, _types: Mapping[int, Type]) -> Iterator[tuple[Node, str]]:
     """Yield a compile error if the literal pattern in ``s.matches('...')`` is not a valid regular expression.
 
-    Like cel-go, this always checks the first argument, even though in ``matches(s, pattern)`` that is not the
-    pattern.
+    For the form ``matches(s, pattern)``, this checks ``s`` instead of the pattern, to reproduce a quirk of cel-go.
     """
     argument = call.arguments[0] if call.arguments else None
     if not isinstance(argument, Literal) or argument.value.__class__ is not str:

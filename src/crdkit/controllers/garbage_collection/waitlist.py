@@ -16,7 +16,7 @@ class CRDWaitlist:
         return len(self._groups)
 
     def add(self, group: str, key: str) -> None:
-        """Put the object stored at ``key`` on hold until any CRD in an API group changes."""
+        """Record that the garbage collector must recheck the object at ``key`` when a CRD in ``group`` changes."""
         self._keys.setdefault(group, {})[key] = None
         self._groups.setdefault(key, set()).add(group)
 

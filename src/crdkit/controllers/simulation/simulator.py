@@ -1,4 +1,4 @@
-"""The base class of the controllers that simulate one kind each."""
+"""The base class of the controllers that make workloads, such as Deployments, appear to run."""
 
 from __future__ import annotations
 
@@ -144,7 +144,7 @@ class Simulator(Controller):
         return self.get(key_of(kind, obj, obj["metadata"]["name"])) or await self.create(kind, obj)
 
     async def update(self, kind: BuiltinKind, obj: JsonObject, subresource: str = "") -> None:
-        """Save ``obj`` if it differs from the stored object, and update it in place with the server's response."""
+        """Write ``obj`` to the server if it differs from the stored object, and copy the response into ``obj``."""
         stored = self.get(key_of(kind, obj, obj["metadata"]["name"]))
         if stored and not semantic_equal(kind.type_name, obj, stored, self.registry.kube):
             obj.update(await self.client.write("update", kind, obj, USER, subresource))

@@ -63,18 +63,19 @@ def decode(data: bytes) -> tuple[Any, list[str]]:
 
 
 def _differs_in_yaml(data: bytes) -> bool:
-    """Return whether a YAML parser might read a JSON document differently than a JSON parser does.
+    """Return whether YAML that looks like JSON must still go through the slower YAML parser.
 
-    The signs are bytes other than printable ASCII, a space before a colon, and escaped surrogates.
+    The two parsers may disagree if the text has bytes other than printable ASCII, a space before a colon, or an
+    escaped UTF-16 surrogate.
     """
     return bool(data.translate(None, _PRINTABLE_ASCII) or b" :" in data or _ESCAPED_SURROGATE.search(data))
 
 
 def _normalize_json(container: Any, depth: int) -> bool:
-    """Adjust decoded JSON in place to the result of decoding it as YAML, where ``1.0`` becomes ``1``.
+    """Turn whole floats such as ``1.0`` into integers in place, so that parsed JSON matches the YAML parser's output.
 
-    Returns False if it has such long keys or deep nesting that the YAML parser might reject it. The caller must then
-    run that parser.
+    Returns False if the data has very long keys or deep nesting. The YAML parser might reject such input, so the
+    caller must parse it again as YAML.
     """
     if depth > _SAFE_DEPTH:
         return False
@@ -109,7 +110,8 @@ def read(data: bytes, *, strict_merges: bool = True) -> Document:
 def _syntax_message(error: pyyaml.YAMLError) -> str:
     """Reword a PyYAML syntax error as Go reports it: ``yaml: line 3: ...``.
 
-    Go counts lines from 1 for scanner errors but from 0 for parser errors, and leaves out line 0.
+    This reproduces Go's inconsistent line numbers, which start at 1 for tokenizer errors and at 0 for grammar
+    errors. An error on the first line has no line number.
     """
     problem = getattr(error, "problem", None) or getattr(error, "reason", None) or str(error)
     if problem == "exceeded maximum nesting depth":

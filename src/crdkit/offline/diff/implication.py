@@ -1,8 +1,8 @@
 """Proves that a newly added CEL rule is harmless, because the old schema and rules already guarantee it.
 
-The proof is a case analysis. Each case is a set of assumptions, such as "``self.a`` is set and equals 3". A
-condition that cannot be analyzed is assumed in turn to be true, false and an error. The new rule is implied if it
-holds in every case in which the old rules hold. Failing to prove that does not mean that it is breaking.
+The proof divides all possible objects into cases, such as "``self.a`` is set and equals 3". A condition that cannot
+be analyzed gets three cases: true, false and error. The new rule is harmless if it holds in every case in which the
+old rules hold. A rule may be harmless even if no proof is found.
 """
 
 from __future__ import annotations
@@ -78,7 +78,10 @@ def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterat
 
 
 def _for_any_item(loop: Term) -> Term:
-    """Turn a CEL loop such as ``self.all(x, x > 0)`` into its condition, with a placeholder for any list item."""
+    """Return the condition inside a CEL loop, such as the ``x > 0`` of ``self.all(x, x > 0)``.
+
+    The loop variable is replaced by a placeholder that means "an arbitrary item of this collection".
+    """
     _, collection, variable, predicate = loop
     return substitute(predicate, variable, ("item", collection, variable[1]))
 
@@ -96,9 +99,9 @@ class _Case:
         self._assumptions = assumptions
 
     def truth(self, term: Term) -> Any:
-        """Evaluate a CEL condition to True, False or `_ERROR` from what is assumed about the object.
+        """Evaluate a CEL condition to True, False or `_ERROR` under assumptions such as "``self.a`` equals 3".
 
-        Raises `_Undecided` if that needs a further assumption.
+        Raises `_Undecided` if the assumptions made so far do not determine the result.
         """
         value = self._evaluate(term)
         return self._assume(term, (True, False, _ERROR)) if value is _UNKNOWN else value
@@ -198,9 +201,10 @@ class _Case:
         return defaulted or name in parent.schema.required or self._assume(("set", operand, name), (True, False))
 
     def _enumerate(self, term: Term) -> Any:
-        """Return the value that this case assumes for a boolean or enum field; each possible value gets its own case.
+        """Return the value that is currently assumed for a boolean or enum field, such as ``self.enabled``.
 
-        Returns `_ERROR` for an unset field, and `_UNKNOWN` for any other CEL expression.
+        If there is none yet, raises `_Undecided` so that each possible value is tried. Returns `_ERROR` if the field
+        is assumed to be unset, and `_UNKNOWN` if ``term`` is not such a field.
         """
         node = self._resolve(term)
         if not isinstance(node, Node):
@@ -220,10 +224,10 @@ class _Case:
         return _UNKNOWN
 
     def _represent(self, term: Term, function: str) -> Any:
-        """Return the value that this case assumes for a field, or its size, which a rule compares with a constant.
+        """Return the sample value being tried for ``term``, a field or field size that is compared with a constant.
 
-        A few values cover all possibilities: for ``self.a > 5``, one below 5, 5 itself and one above. ``function``
-        is the comparison operator.
+        A few samples cover every outcome: for ``self.a > 5``, it is enough to try 4, 5 and 6. ``function`` is the
+        comparison operator. Returns `_ERROR` for an unset field, and `_UNKNOWN` if ``term`` cannot be sampled.
         """
         is_size = term[0] == "size"
         node = self._resolve(term[1] if is_size else term)

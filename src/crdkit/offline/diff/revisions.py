@@ -16,10 +16,11 @@ from crdkit.offline.manifests.documents import STDIN, Document, DocumentError, I
 
 
 class Revision:
-    """One side of ``crdkit diff``: the CRDs read from files, a git revision or a cluster.
+    """The old or the new set of CRDs that ``crdkit diff`` compares, read from files, git or a cluster.
 
-    ``other`` is the source of the other side. It supplies the path if ``source`` is a bare git revision, as in
-    ``crdkit diff main crds/``. Raises `NoInput` if the source is unreadable or malformed.
+    ``source`` is the command-line argument for this set, and ``other`` is the argument for the opposite set. Both
+    are needed because in ``crdkit diff main crds/``, ``main`` means ``main:crds/``. Raises `NoInput` if the source
+    is unreadable or malformed.
     """
 
     def __init__(self, source: str, other: str, kube: KubeVersion) -> None:
@@ -43,7 +44,7 @@ class Revision:
                 raise NoInput(f"{document.file}:{document.line()}: the CRD has no name")
 
     def load(self, name: str) -> CRD:
-        """Validate and return the CRD with this name, which must be in this revision. Raises `NoInput` if invalid."""
+        """Validate and return the CRD with this name, which must exist. Raises `NoInput` if the CRD is invalid."""
         if name not in self._loaded:
             document = self.documents[name]
             # An exported CRD has server-set metadata, which a create may not have.
@@ -56,7 +57,7 @@ class Revision:
 
 
 def parsed(inputs: Iterable[Input]) -> Iterator[Document]:
-    """Yield the documents, and raise `NoInput` at the first that is malformed."""
+    """Yield the parsed manifests in ``inputs``. Raises `NoInput` on reaching one that could not be parsed."""
     for file, document in inputs:
         if isinstance(document, DocumentError):
             raise NoInput(f"{file}:{document.line}: {document}")
@@ -74,7 +75,10 @@ def _read(source: str, other: str) -> list[Input]:
 
 
 def compared_names(old: Revision, new: Revision) -> list[str]:
-    """Return the names of the CRDs to compare: all in either revision, but only those in files if one is a cluster."""
+    """Return the sorted names of the CRDs that exist in ``old``, in ``new`` or in both.
+
+    When files are compared with a cluster, CRDs that exist only in the cluster are left out.
+    """
     files = [revision for revision in (old, new) if not revision.is_cluster]
     return sorted({name for revision in files or (old, new) for name in revision.documents})
 

@@ -63,13 +63,18 @@ class _Comparison:
         self.altered.update(self._field_name())
 
     def _field_name(self) -> set[str]:
-        """Return the last field name in the current path as a set: ``{"ports"}`` for ``spec.ports[*]``, or empty."""
+        """Return a set that holds the name of the field being compared, such as ``{"ports"}`` for ``spec.ports[*]``.
+
+        The set is empty at the root of the schema.
+        """
         return set([step for step in self.path if isinstance(step, str)][-1:])
 
     def _observer(self, names: set[str]) -> int | None:
-        """Find the outermost schema, from the root down to this one, whose validation may read a field in ``names``.
+        """Return the depth of the outermost schema whose validation may depend on one of the fields in ``names``.
 
-        That can be through a CEL rule or a keyword such as ``oneOf``. Returns its depth (0 for the root), or None.
+        For example, a CEL rule or ``oneOf`` on ``spec`` that mentions ``replicas`` gives 1, and one on the root
+        gives 0. Only the current schema and its ancestors are searched. Returns None if none of them depends on the
+        fields.
         """
         for depth, node in enumerate((*self.ancestors, self.new)):
             only_elements = all(isinstance(step, Element) for step in self.path[depth:])
@@ -82,19 +87,19 @@ class _Comparison:
         return self._observer(self._field_name()) is not None
 
     def _probe(self, changed: Node | None = None, hints: Hints | None = None) -> Probe:
-        """Return instructions for finding an example value that this field's new schema rejects.
+        """Define a search for a value that this field's new schema rejects, to prove that a change is breaking.
 
-        ``changed`` is the old schema with just one change applied. If given, it must reject the value too, which
-        shows that this change is the cause.
+        To blame one particular change, pass the old schema with only that change applied as ``changed``. The value
+        must then be rejected by that schema too.
         """
         nodes = [changed, self.new] if changed else [self.new]
         return Probe(self.path, lambda value, _: not any(node.accepts(value) for node in nodes), hints or Hints())
 
     def _observer_probe(self, names: set[str]) -> Probe | None:
-        """Return instructions for finding an example that a change to the named fields breaks indirectly.
+        """Define a search for an object that becomes invalid as a side effect of changing the fields in ``names``.
 
-        A new default, for instance, can violate a CEL rule or ``oneOf`` of an enclosing object. Returns None if
-        nothing of that sort reads the fields.
+        For example, a field's new default can violate a CEL rule or ``oneOf`` of its parent. Returns None if no such
+        validation depends on the fields.
         """
         depth = self._observer(names)
         if depth is None:

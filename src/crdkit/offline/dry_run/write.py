@@ -81,10 +81,9 @@ class DryRunWrite:
         return ValidationResult(200 if old else 201, obj, [], self.warnings, self.unknown_fields)
 
     async def _build(self, ctx: WriteContext, old: JsonObject | None) -> JsonObject:
-        """Prepare the submitted object for validation, and return it.
+        """Prune and default the submitted object, fill in its namespace, and return it ready for validation.
 
-        It is pruned and defaulted, and gets a namespace, plus a placeholder for its generated name or
-        resourceVersion.
+        Fixed placeholders stand in for the random suffix of a generated name and for an update's resourceVersion.
         """
         self._decode(ctx)
         meta = metadata.metadata_of(self.obj)

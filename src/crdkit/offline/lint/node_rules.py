@@ -104,7 +104,7 @@ def object_without_fields(node: Node) -> Iterator[Violation]:
     severity=Severity.NOTE,
 )
 def list_without_type(node: Node) -> Iterator[Violation]:
-    """Report lists without x-kubernetes-list-type, once per schema."""
+    """Report lists without x-kubernetes-list-type. All such lists in a CRD version are combined into one finding."""
     if not node.is_root:
         return
     lists = (child for child in node.walk() if child.schema.get("type") == "array")

@@ -14,7 +14,10 @@ Target = TypeVar("Target")
 
 
 class Violation(NamedTuple):
-    """A rule violation. ``path`` is relative to the CRD version, or to the CRD for rules that inspect a whole CRD."""
+    """A problem that a lint rule found in a CRD.
+
+    ``path`` locates it within an item of ``spec.versions``, or within the whole CRD if the rule checks whole CRDs.
+    """
 
     path: str
     message: str
@@ -72,7 +75,7 @@ class Node:
 
     @property
     def is_root(self) -> bool:
-        """Whether this node describes the whole object."""
+        """Whether this node is the top-level schema of the custom resource."""
         return self.parent is None
 
     @property

@@ -35,7 +35,7 @@ class NoInput(Exception):
 
 
 class DocumentError(ValueError):
-    """A document is not a Kubernetes object. ``line`` is its 1-based line in the file."""
+    """Part of a manifest file could not be read as a Kubernetes object. ``line`` is the 1-based line in the file."""
 
     def __init__(self, message: str, line: int) -> None:
         super().__init__(message)
@@ -48,7 +48,7 @@ class DocumentSyntaxError(DocumentError):
 
 @record(frozen=False)
 class DuplicateKey:
-    """The error message and line of a repeated key."""
+    """A key that appears twice in the same YAML or JSON mapping, with the error message and line number to report."""
 
     message: str
     line: int
@@ -92,7 +92,7 @@ ScanResult = Document | DocumentError
 
 
 class Input(NamedTuple):
-    """A document or parse error, with the name of its file."""
+    """One item read from a manifest file: either a Kubernetes object or the error from trying to parse it."""
 
     file: str
     document: ScanResult
@@ -108,7 +108,7 @@ def expand_paths(paths: Iterable[str], exclude: Sequence[str] = ()) -> list[str]
 
 
 def is_excluded(file: str, patterns: Sequence[str]) -> bool:
-    """Return whether any exclude pattern matches a file or one of its directories, as ``vendor`` or ``*.json`` may."""
+    """Return whether a file or one of its parent directories matches a glob pattern like ``*.json`` or ``vendor``."""
     path = f"/{Path(file).as_posix()}/"
     return any(
         fnmatchcase(path, f"*/{Path(variant).as_posix().strip('/')}/*")

@@ -91,9 +91,12 @@ class Generator:
         return self.repair(node, parent, path)
 
     def variants(self, node: Node, hints: Hints) -> Iterator[Json]:
-        """Yield distinct values for a schema, valid or not: the minimal one, then those one edit away, and so on.
+        """Yield candidate values for a schema, without repeats.
 
-        ``hints`` supplies the fields to edit and the constants to try. The sequence may be infinite.
+        They may be invalid, and the sequence may be infinite.
+
+        The simplest value comes first, followed by copies of it with one change, then with two, and so on. ``hints``
+        supplies the fields to change and the constants to try.
         """
         pending = deque([self.minimal(node)])
         seen = {repr(pending[0])}
@@ -121,10 +124,11 @@ class Generator:
         attempts: int = _MAX_REPAIR_ATTEMPTS,
         condition: Callable[[Json], bool] | None = None,
     ) -> Json:
-        """Return an edited value that ``node`` accepts, or the original if ``attempts`` edits do not produce one.
+        """Try to make an invalid example ``value`` satisfy the schema ``node`` through a series of small changes.
 
-        The search continues from the edits with the fewest errors. Edits must leave the part at the path ``keep``
-        unchanged and satisfy ``condition``.
+        Returns the first valid candidate, or the original value if ``attempts`` candidates fail. Each step builds on
+        the candidate with the fewest errors. A candidate is skipped if it changes the field at the path ``keep`` or
+        if ``condition`` returns False for it.
         """
         if not node.relates_children or node.accepts(value):
             return value

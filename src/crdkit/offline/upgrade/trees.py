@@ -13,5 +13,5 @@ def fields(value: Any) -> Any:
 
 
 def objects(value: Any) -> list[Any]:
-    """Return the mappings in a list, or an empty list for any other value."""
+    """Return the items of a YAML list that are mappings. If ``value`` is not a list, return an empty list."""
     return [item for item in value if isinstance(item, CommentedMap)] if isinstance(value, list) else []

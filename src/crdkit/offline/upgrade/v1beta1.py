@@ -66,7 +66,10 @@ def _pop_preserve_unknown_fields(spec: Any, notes: Notes) -> bool:
 
 
 def _versions(spec: Any, notes: Notes) -> Any:
-    """Remove spec.version and return spec.versions, creating it if necessary."""
+    """Replace a v1beta1 CRD's single ``spec.version`` with the ``spec.versions`` list, and return the list's items.
+
+    If the CRD already lists its versions, that list is kept.
+    """
     name, versions = spec.get("version"), objects(spec.get("versions"))
     if versions:
         if name is not None:
@@ -90,9 +93,10 @@ def _versions(spec: Any, notes: Notes) -> Any:
 
 
 def _move_to_versions(spec: Any, name: str, version_field: str, versions: Any, indent: int) -> None:
-    """Move the CRD-wide field ``spec.<name>`` into each version that lacks its own, as ``version_field``.
+    """Move a field that v1beta1 allows in ``spec``, such as ``subresources``, into each item of ``spec.versions``.
 
-    Its YAML comments are indented by ``indent`` more columns to match.
+    The field is renamed from ``name`` to ``version_field``. A version that already has it keeps its own value. YAML
+    comments in the moved value are shifted right by ``indent`` columns.
     """
     if name not in spec:
         return

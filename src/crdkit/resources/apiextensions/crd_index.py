@@ -99,10 +99,7 @@ class CRDIndex:
         return state.resources[version]
 
     def active_resources(self) -> list[CustomResource]:
-        """Return the REST resources created so far for the current CRDs.
-
-        A CRD version gets one when it is first used.
-        """
+        """Return the objects that serve custom resources, one for each CRD version that has been used so far."""
         return [resource for state in self._serving.values() for resource in state.resources.values()]
 
     def converter(self, crd: CRD) -> Converter:

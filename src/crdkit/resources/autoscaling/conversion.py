@@ -157,10 +157,11 @@ def _change_initials(value: Json, change: Callable[[str], str], depth: int = 4) 
 
 
 def _convert_metrics(metrics: Json, role: str, convert: Callable[[str, JsonObject, str], JsonObject]) -> Json:
-    """Convert a list of HPA metrics between v1 and v2 by calling ``convert`` on each source, such as ``pods``.
+    """Convert a list of HPA metrics between autoscaling/v1 and v2.
 
-    ``role`` is ``target`` for metrics in the spec and ``current`` for those in the status. Malformed input is
-    returned unchanged, to be rejected when it is decoded.
+    ``convert`` is called on the type-specific field of each metric, such as ``pods`` or ``resource``. ``role`` is
+    ``"target"`` for metrics in the spec and ``"current"`` for those in the status. Malformed input is returned
+    unchanged, to be rejected when it is decoded.
     """
     if not isinstance(metrics, list) or not all(isinstance(metric, dict) for metric in metrics):
         return metrics
@@ -172,10 +173,11 @@ def _convert_metrics(metrics: Json, role: str, convert: Callable[[str, JsonObjec
 
 
 def _source_fields(source_name: str, role: str) -> Iterator[tuple[str, str, str, str | None]]:
-    """Yield how each field of an HPA metric source, such as ``pods``, maps between autoscaling/v1 and v2.
+    """Yield the autoscaling/v1 and v2 names of each field in one type of HPA metric, such as ``pods``.
 
-    Each tuple is (v1 name, v2 parent field or "", v2 name, default if absent), such as ``("metricName", "metric",
-    "name", None)``. ``role`` is ``target`` in the spec and ``current`` in the status.
+    For example, ``("metricName", "metric", "name", None)`` means that v1's ``metricName`` is v2's ``metric.name``
+    and has no default. The second item is "" if the v2 field is not nested. ``role`` is ``"target"`` for metrics in
+    the spec and ``"current"`` for those in the status.
     """
     for pattern, path in _SOURCE_FIELDS[source_name].items():
         name, (parent, _, leaf) = pattern.format(role), path.format(role).rpartition(".")

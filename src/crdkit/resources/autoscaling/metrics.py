@@ -28,10 +28,10 @@ SOURCES: Final = {
 
 
 class _TargetRule(NamedTuple):
-    """Says which fields of an HPA metric's ``target`` can hold its value, for one type of metric.
+    """Specifies which ``target`` fields, such as ``averageValue``, one type of HPA metric requires.
 
-    At least one of ``fields`` must be set. ``missing`` is the (field, message) of the error if none is. ``both`` is
-    the same for the error if two are, or None if that is allowed.
+    If none of ``fields`` is set, the error ``missing`` is reported. If two are set, the error ``both`` is reported,
+    unless it is None. Each error is a ``(field, message)`` pair.
     """
 
     fields: tuple[str, ...]
@@ -86,7 +86,10 @@ def validate_api_version(
 
 
 def validate_metric(metric: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate a MetricSpec, which must have exactly the source that its type names."""
+    """Validate one item of an HPA's ``spec.metrics``.
+
+    Only the field that matches its type may be set, and that field is required: ``pods`` for ``type: Pods``.
+    """
     if not metric["type"]:
         yield errors.required(path / "type", "must specify a metric source type")
     type_errors = list(enum_field(metric, path, "type", sorted(SOURCES)))

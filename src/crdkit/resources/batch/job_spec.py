@@ -39,7 +39,7 @@ def drop_disabled_job_fields(spec: JsonObject, old: JsonObject) -> None:
 def validate_job_spec(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
     """Validate the JobSpec of a Job or CronJob, apart from its selector and most of its pod template.
 
-    Fields that a Job defaults may be absent, as they are in a CronJob's jobTemplate.
+    Fields such as ``backoffLimit`` may be absent, because they are not defaulted in a CronJob's jobTemplate.
     """
     yield from non_negative(spec, path, *_COUNTS, *_PER_INDEX_COUNTS)
     if "maxFailedIndexes" in spec and "backoffLimitPerIndex" not in spec:

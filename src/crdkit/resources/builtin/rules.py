@@ -1,6 +1,6 @@
-"""Validation as tables: small checks that combine into the rules of a struct.
+"""Building blocks for declaring how the fields of built-in kinds are validated.
 
-A check receives a decoded value, its path and a `Scope`. Absent fields cost one lookup::
+A check is a function that takes a value, its field path and a `Scope`, and returns errors. Checks can be combined::
 
     PORT = struct(name=Required(DNS_LABEL), protocol=one_of("TCP", "UDP"))
     SPEC = struct(_validate_across_fields, ports=all_of(each(PORT), unique("name")))
@@ -207,7 +207,10 @@ def with_version(validate: Callable[[Json, FieldPath, KubeVersion], Iterable[Fie
 
 
 def since(feature: Feature, check: Check, before: Check | None = None) -> Check:
-    """Return a check that runs ``check`` in Kubernetes releases that have ``feature``, and ``before`` in older ones."""
+    """Return a check that depends on the Kubernetes release being emulated.
+
+    If the release has ``feature``, it runs ``check``. Otherwise it runs the check passed as ``before``, if any.
+    """
     fallback = before or all_of()
     return lambda value, path, scope: (check if scope.kube.has(feature) else fallback)(value, path, scope)
 

@@ -35,9 +35,9 @@ from crdkit.scheme.kinds import BuiltinKind
 
 
 class MetadataRules(NamedTuple):
-    """Selects the ObjectMeta checks that a kind runs in addition to those that run for every kind.
+    """Selects the extra metadata checks that kube-apiserver runs for some kinds but not for others.
 
-    kube-apiserver's kinds differ in this. Where checks overlap, clients see the same error more than once.
+    Some of them repeat a check that runs for every kind. Clients then see the error twice, as on a real cluster.
     """
 
     update_checks: bool = True
@@ -83,9 +83,9 @@ class BuiltinStrategy(Strategy):
         """Set or clear the fields of a new object that the server controls. The status is already reset."""
 
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
-        """Set or restore, in ``new``, the fields that the server controls.
+        """Set or restore the server-controlled fields of ``new`` before an update is validated.
 
-        The status is already copied from ``old``.
+        If the kind has /status, the caller has already copied the status from ``old``.
         """
 
     def changes_generation(self, new: JsonObject, old: JsonObject) -> bool:
@@ -110,7 +110,7 @@ class BuiltinStrategy(Strategy):
     def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
         """Set or clear fields of ``new`` before a write to /status is validated.
 
-        Its spec is already reset to ``old``'s.
+        The caller has already discarded any changes to the spec.
         """
 
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
@@ -175,7 +175,7 @@ class BuiltinStrategy(Strategy):
 
     @cached_property
     def _empty_status(self) -> JsonObject:
-        """An object with only the ``status`` field of the kind's zero value, if that has one."""
+        """The blank status for a new object, such as ``{"status": {"loadBalancer": {}}}``, or ``{}`` if it has none."""
         empty = normalize(self.kind.type_name, {}, kube=self.kube)
         return {"status": empty["status"]} if "status" in empty else {}
 
@@ -220,7 +220,10 @@ class SubresourceStrategy(Strategy):
         self.allow_unconditional_update = parent.allow_unconditional_update
 
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
-        """Set or clear fields of ``new`` before validation. Those that the subresource ignores are already restored."""
+        """Set or clear fields of ``new`` before a write to this subresource is validated.
+
+        The caller has already discarded changes to the fields that this subresource ignores.
+        """
 
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         """Validate an update, apart from its metadata."""

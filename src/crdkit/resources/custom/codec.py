@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 class CustomCodec(Codec):
     """Decodes, prunes and defaults the custom resources that clients send to one CRD version or its /status.
 
-    ``versions`` has the server-side apply schemas of the CRD's versions and converts objects between them.
+    The ``versions`` argument lets server-side apply work with the CRD's other versions.
     """
 
     def __init__(self, version: CRDVersion, versions: field_managers.CRDVersions, subresource: str = "") -> None:
@@ -65,9 +65,10 @@ class CustomCodec(Codec):
 
     @override
     def decode_applied(self, obj: JsonObject) -> AppliedValues:
-        """Default the result of a server-side apply in place. Nulls are not pruned, so validation can reject them.
+        """Normalize the metadata of an object that server-side apply has merged, and apply defaults, in place.
 
-        The result records the metadata, and any embedded resources, as they were before being normalized.
+        Nulls are not pruned, so validation can reject them. Returns a record of the values that normalizing dropped
+        or changed, such as ``labels: {}``, so that they can be put back before the object is stored.
         """
         schema = self._version.compiled
         applied = {} if self._subresource else {"metadata": obj.get("metadata")}

@@ -77,8 +77,8 @@ class NumberConstraint:
     ) -> tuple[float, float]:
         """Return ``(value, bound)`` as two integers or two floats, whichever kube-apiserver would compare.
 
-        ``bound`` is the schema's minimum, maximum or multipleOf. If it does not fit the schema's own type and
-        format, an error that calls it ``subject`` is added to ``report``.
+        ``bound`` is the schema's minimum, maximum or multipleOf. If the bound itself does not fit the schema's type
+        and format, such as int32, an error is added to ``report``. ``subject`` is the bound's name in that error.
         """
         if self._check_fits(float(bound), subject, location, report) and type(value) is int:
             return value, to_int64(float(bound))

@@ -76,7 +76,7 @@ class Dispatcher:
             raise
 
     async def _read_body(self, request: HttpRequest, api_request: Request) -> None:
-        """Set the content type and body of ``api_request``. A deletion need not have a body."""
+        """Read the HTTP request's body and content type into ``api_request``. The body of a DELETE is optional."""
         verb = api_request.verb
         if verb in ("delete", "deletecollection") and not await request.read_body():
             return

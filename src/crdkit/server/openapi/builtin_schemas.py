@@ -1,4 +1,4 @@
-"""The published schemas of built-in types: those of `crdkit.scheme.openapi` with descriptions added."""
+"""Adds description texts to the schemas of built-in types, for the ``/openapi`` endpoints."""
 
 from __future__ import annotations
 

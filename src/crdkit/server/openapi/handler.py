@@ -32,7 +32,7 @@ _VARY_ACCEPT: Final = ("Vary", "Accept")
 
 @record(frozen=False)
 class EncodedDocument:
-    """The bytes of a document, and their gzip form once a client has requested it."""
+    """A cached OpenAPI document as JSON or protobuf. ``compressed`` is filled in when it is first sent with gzip."""
 
     body: bytes
     compressed: bytes | None = None
@@ -164,7 +164,10 @@ class OpenAPIHandler:
 
 
 async def _respond(request: HttpRequest, document: EncodedDocument, etag: str, content_type: str) -> HttpResponse:
-    """Return a document, compressed if possible, or 304 if the client already has it."""
+    """Return the HTTP response for an OpenAPI document, or 304 if the client's If-None-Match header has ``etag``.
+
+    A large document is compressed if the client accepts gzip.
+    """
     headers = (_VARY_ACCEPT, ("ETag", f'"{etag}"'))
     if request.headers.get(b"if-none-match") == f'"{etag}"':
         return HttpResponse(b"", 304, content_type, headers=headers, encoded=True)

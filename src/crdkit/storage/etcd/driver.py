@@ -94,8 +94,8 @@ class EtcdDriver(SharedDriver):
         """Connect to etcd and check its version and our permissions. Raises `StorageError`.
 
         ``decoder`` converts values that kube-apiserver wrote, such as protobuf, to JSON. ``ttl`` makes some keys
-        expire, and ``retention`` says how much history compaction keeps. ``key_root`` starts every key that callers
-        use.
+        expire, and ``retention`` limits how long old revisions are kept. ``key_root`` is the prefix of the keys that
+        callers pass to the driver; in etcd, it is replaced with ``settings.root``.
         """
         keyspace = Keyspace(settings.root, key_root, decoder)
         driver = cls(settings, keyspace, CompactionSchedule(retention, clock=clock), ttl)

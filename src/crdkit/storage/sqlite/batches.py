@@ -40,9 +40,10 @@ class _Rejection:
 
 
 class Batch:
-    """Writes that will be committed in one SQLite transaction, with the revisions that follow ``revision``.
+    """A group of writes that will be committed in one SQLite transaction.
 
-    ``revisions`` is the driver's map from each key to its current revision. Adding a write updates it in place.
+    The writes are numbered from ``revision + 1``. The ``revisions`` dict maps every stored key to its current
+    revision. The batch updates that dict as writes are added, so each write is checked against the earlier ones.
     """
 
     def __init__(self, revisions: dict[str, Revision], revision: Revision) -> None:
@@ -85,9 +86,9 @@ class Batch:
             self._size += len(value)
 
     def conflicting_revisions(self) -> list[Revision]:
-        """Return the revisions of the already stored values that rejected writes in this batch conflicted with.
+        """Return the revisions that the caller must read from the database to report this batch's conflicts.
 
-        The caller must read those values from the database, because a `Conflict` error includes the current value.
+        A rejected write gets a `Conflict` error, which includes the current value of the conflicting key.
         """
         return [rejection.actual for rejection in self._rejections if ABSENT < rejection.actual <= self._revision]
 
@@ -112,9 +113,10 @@ class Batch:
         return Entry(rejection.key, value, actual)
 
     def fail(self, error: Exception) -> None:
-        """After a failed commit, undo the batch's changes to the key revisions and fail every write with ``error``.
+        """Fail every write with ``error`` after a failed commit, and roll back the in-memory revision of each key.
 
-        Writes that conflicted get ``error`` too, since the write that they conflicted with may now be undone.
+        A write that was rejected as a conflict gets ``error`` too, since the conflict may have been with a write
+        that is now rolled back.
         """
         for _, key, actual, *_ in reversed(self.rows):
             if actual == ABSENT:

@@ -1,7 +1,8 @@
-"""The database schema and its queries.
+"""The SQLite tables and the queries on them.
 
-Every commit, including a deletion, is a row keyed by revision. The state at a revision is each key's last row up to
-it. ``previous`` is the revision that a row replaced (0 for a creation), so compaction needs no search.
+Every write or deletion adds a row with a new revision number. A key's value at revision N is in its newest row that
+is not newer than N. Each row's ``previous`` column has the revision of the row that it replaced (0 for a new key),
+which tells compaction which rows to delete.
 """
 
 from __future__ import annotations

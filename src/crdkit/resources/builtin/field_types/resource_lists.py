@@ -100,7 +100,10 @@ def is_extended(name: str) -> bool:
 
 
 def can_overcommit(name: str) -> bool:
-    """Return whether a resource's request may be lower than its limit, unlike huge pages and extended resources."""
+    """Return whether a container's request for a resource may be lower than its limit.
+
+    This is true for CPU and memory, for example, but not for huge pages or extended resources.
+    """
     return is_native(name) and not name.startswith(HUGE_PAGES)
 
 
@@ -142,7 +145,7 @@ def validate_resource_quantity(name: str, value: str, path: FieldPath) -> Iterat
 
 
 def quantity_struct(value: str) -> fmt.Typed:
-    """Wrap a quantity for the field errors in which older releases print a Go struct, ``resource.Quantity{...}``."""
+    """Wrap a quantity so that a field error prints it as ``resource.Quantity{...}`` in older Kubernetes releases."""
     parsed = quantity(value)
     amount = f"i:resource.int64Amount{{value:{parsed.number}, scale:{parsed.exponent}}}"
     rest = f'd:resource.infDecAmount{{Dec:(*inf.Dec)(nil)}}, s:"{value}", Format:"{parsed.format}"'

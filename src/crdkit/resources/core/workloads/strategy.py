@@ -25,9 +25,10 @@ TEMPLATE: Final = SPEC / "template"
 
 
 class WorkloadStrategy(BuiltinStrategy):
-    """The base for kinds with a pod template, such as Deployment. It defaults the template and warns about it.
+    """The base class for kinds with a pod template, such as Deployment.
 
-    Subclasses implement `validate_spec` and call `validate_pod_template` from there.
+    It sets the template's defaults and warns about deprecated or ineffective pod settings. Subclasses implement
+    `validate_spec` and call `validate_pod_template` from there.
     """
 
     tracks_generation = True
@@ -53,7 +54,7 @@ class WorkloadStrategy(BuiltinStrategy):
         )
 
     def spec_warnings(self, obj: JsonObject) -> Iterable[str]:
-        """Return the API warnings for a workload that is created or whose spec changes: by default, its template's."""
+        """Return the API warnings for a new or changed workload spec. By default, only the pod template is checked."""
         return template_warnings(self.pod_template(obj), self.template_path, self.kube)
 
     @override

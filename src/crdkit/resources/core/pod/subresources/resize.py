@@ -108,14 +108,17 @@ def _amounts(holder: JsonObject, section: str) -> ResourceList:
 
 
 def _shrunk_sections(new: JsonObject, old: JsonObject) -> list[str]:
-    """Return those of ``requests`` and ``limits`` from which a resize of a container or pod removes a resource."""
+    """Return which of ``"requests"`` and ``"limits"`` lose an entry in a resize of a container or pod.
+
+    For example, removing ``limits.cpu`` gives ``["limits"]``.
+    """
     return [section for section in _SECTIONS if _amounts(old, section).keys() - _amounts(new, section).keys()]
 
 
 def _fixed_resources(holder: JsonObject) -> object:
-    """Return the claims of a container or pod spec, and its requests and limits other than CPU and memory.
+    """Return the parts of a container's or pod's ``resources`` that a resize may not change, for comparison.
 
-    A resize may not change these, so the results for the old and the new object must be equal.
+    These are ``claims``, and all requests and limits other than CPU and memory.
     """
     amounts = {
         (section, name): milli_value(value)

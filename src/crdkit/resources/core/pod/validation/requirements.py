@@ -119,7 +119,7 @@ def _exceeding(resources: ResourceList, bounds: ResourceList) -> list[str]:
 
 
 def validate_pod_resources(resources: JsonObject, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
-    """Validate pod-level resources, which must cover those of the containers (KEP-2837)."""
+    """Validate a pod's ``spec.resources``, which must be large enough for its containers' resources (KEP-2837)."""
     if scope.os == "windows":
         yield errors.forbidden(path, "may not be set for a windows pod")
         return
