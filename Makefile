@@ -42,7 +42,7 @@ docs: $(VENV)/.docs ## Build the documentation site in build/site; a broken link
 	@echo "Open build/site/index.html"
 
 quick-starts: $(STAMP) ## Follow each quick start in a fresh copy of the repository, including installation
-	CRDKIT_DOCS_INSTALL=1 $(BIN)/$(PYTEST) tests/docs -k quick-starts
+	CRDKIT_DOCS_INSTALL=1 PIP_COMPILE=0 $(BIN)/$(PYTEST) tests/docs -k quick-starts
 
 console: console/node_modules ## Format and rebuild the web console's front end; needs Node
 	cd console && npm run --silent format && npm run --silent build
