@@ -11,6 +11,7 @@ extensions = ["myst_parser", "sphinx.ext.autodoc", "sphinx_click", "sphinx_copyb
 include_patterns = ["docs/**", "benchmarks/README.md", "README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"]
 exclude_patterns = [".*", "build", "**/node_modules"]
 external_toc_path = "docs/navigation.yaml"
+myst_enable_extensions = ["html_image"]
 myst_heading_anchors = 4
 smartquotes = False  # They would turn --option into a dash.
 

@@ -19,6 +19,7 @@ subtrees:
   - file: docs/guides/admission
 - caption: Checking CRDs and manifests
   entries:
+  - file: docs/guides/console
   - file: docs/guides/validate
   - file: docs/guides/lint
   - file: docs/guides/rules

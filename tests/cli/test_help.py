@@ -41,7 +41,10 @@ def test_top_level_help_groups_the_commands() -> None:
         ("serve --mem", ["plain,--memory"]),
         ("serve --kube-version 1.34", ["plain,1.34"]),
         ("validate -o s", ["plain,sarif"]),
-        *((f"{words} ex", ["file,ex"]) for words in ("lint", "test", "diff a", "validate --crds", "cel --schema")),
+        *(
+            (f"{words} ex", ["file,ex"])
+            for words in ("ui", "lint", "test", "diff a", "validate --crds", "cel --schema")
+        ),
     ],
 )
 def test_completion(line: str, expected: list[str]) -> None:

@@ -43,7 +43,12 @@ def terminal(tmp_path: Path) -> Iterator[Terminal]:
         shutil.copytree(ROOT / "examples", clone / "examples", ignore=shutil.ignore_patterns("__pycache__"))
     private = ("XDG_", "KUBECONFIG", "KUBERNETES_", "PYTEST_", "GIT_")
     environment = {name: value for name, value in os.environ.items() if not name.startswith(private)}
-    environment |= {"HOME": str(home), "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}", "BROWSER": "true"}
+    environment |= {
+        "HOME": str(home),
+        "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
+        "BROWSER": "true",
+        "TMPDIR": str(tmp_path),
+    }
     if shutil.which("go"):
         environment |= json.loads(subprocess.check_output(["go", "env", "-json", "GOENV", "GOPATH", "GOCACHE"]))
     with open_terminal(clone, environment, tmp_path) as terminal:

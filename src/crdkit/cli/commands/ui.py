@@ -23,7 +23,7 @@ from crdkit.server.settings import LOOPBACK, Settings
 
 
 @click.command(epilog=options.examples("ui config/crd config/samples", "ui cluster:", "ui --no-browser --port 8080"))
-@click.argument("paths", nargs=-1, metavar="[PATH]...")
+@click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
 @options.exclude
 @click.option("--render/--no-render", default=True, show_default=True, help="Render kustomizations and Helm charts.")
 @click.option("--port", default=0, type=click.IntRange(0, 65535), help="Port of the console.  [default: a free one]")
