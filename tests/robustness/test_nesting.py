@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import logging
+import subprocess
+import sys
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -84,3 +87,28 @@ def test_schema_beyond_the_limit_is_rejected(server: Server) -> None:
     response = server.request("POST", CRDS, body)
     assert response.code == 400
     assert "json parse error: exceeded max depth" in response.body["message"]
+
+
+ON_A_SMALL_STACK = """
+import threading
+from crdkit.testing import Server
+from tests.robustness.conftest import CRDS, crd
+
+threading.stack_size(1920 * 1024)
+schema, value = {"type": "string", "maxLength": 1}, "too long"
+for _ in range(490):
+    schema = {"type": "array", "items": {"type": "object", "additionalProperties": schema}}
+    value = [{"a": value}]
+with Server() as server:
+    assert server.request("POST", CRDS, crd({"type": "object", "properties": {"spec": schema}}, "wells", "Well")).code == 201
+    path = "/apis/example.com/v1/namespaces/default/wells/a?fieldManager=me"
+    obj = {"apiVersion": "example.com/v1", "kind": "Well", "metadata": {"name": "a"}, "spec": value}
+    while (response := server.request("PATCH", path, obj, content_type="application/apply-patch+yaml")).code == 404:
+        pass
+    print(response.code, server.request("GET", "/openapi/v3/apis/example.com/v1").code)
+"""
+
+
+def test_the_deepest_schema_fits_the_stack_size_of_windows() -> None:
+    output = subprocess.check_output([sys.executable, "-c", ON_A_SMALL_STACK], cwd=Path(__file__).parents[2], text=True)
+    assert output.split() == ["422", "200"]

@@ -51,7 +51,7 @@ def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
                 certificate=etcd_certfile,
                 key=etcd_keyfile,
                 username=etcd_username,
-                password=etcd_password_file.read_text().rstrip("\r\n") if etcd_password_file else "",
+                password=etcd_password_file.read_text(encoding="utf-8").rstrip("\r\n") if etcd_password_file else "",
             )
         if (etcd_certfile is None) != (etcd_keyfile is None):
             raise click.UsageError("--etcd-certfile and --etcd-keyfile must be used together")

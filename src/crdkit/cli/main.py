@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import importlib
-from typing import Final
+import io
+import sys
+from typing import Any, Final
 
 import click
 from click.shell_completion import CompletionItem
@@ -44,8 +46,20 @@ COMMANDS: Final = {name: summary for section in SECTIONS.values() for name, summ
 """The summary of each command. Command NAME is the function NAME in ``crdkit.cli.commands.NAME``."""
 
 
+def _configure_output() -> None:
+    """Write UTF-8 to files and pipes in every locale, and escape the characters that a terminal cannot encode."""
+    for stream in (sys.stdout, sys.stderr):
+        if isinstance(stream, io.TextIOWrapper):
+            stream.reconfigure(encoding=None if stream.isatty() else "utf-8", errors="backslashreplace")
+
+
 class _LazyGroup(click.Group):
     """A command group that lists its commands without importing them."""
+
+    def main(self, *args: Any, **kwargs: Any) -> Any:
+        _configure_output()
+        # On Windows, click would expand the wildcards in --exclude patterns and CEL expressions too.
+        return super().main(*args, **kwargs | {"windows_expand_args": False})
 
     def list_commands(self, ctx: click.Context) -> list[str]:
         return sorted(COMMANDS)

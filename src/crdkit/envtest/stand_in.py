@@ -51,7 +51,10 @@ class StandIn:
             os.write(self._log, line.encode(errors="replace"))
             return
         for path in ("/dev/tty", f"/proc/{self._parent}/fd/2"):
-            with contextlib.suppress(OSError), open(path, "a", opener=_open_existing) as output:
+            with (
+                contextlib.suppress(OSError),
+                open(path, "a", encoding="utf-8", errors="replace", opener=_open_existing) as output,
+            ):
                 output.write(line)
                 return
 

@@ -13,7 +13,8 @@ MAX_DEPTH: Final = 1_024
 _FRAMES: Final = 12_000
 """The recursion limit, which allows about twelve Python frames per level of nesting.
 
-An 8 MiB thread stack holds about 15,000 of the largest frames, those of nested generators.
+Calls between Python functions use no native stack, but generators and callbacks from C do. The smallest supported
+stack, the 2 MB of Python 3.11 on Windows, holds three generators or one callback for each level of nesting.
 """
 
 

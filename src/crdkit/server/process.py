@@ -66,11 +66,12 @@ async def _serve(settings: Settings, on_ready: Callable[[Address], object], exte
 
 def _handle_signals(stop: asyncio.Event) -> None:
     loop = asyncio.get_running_loop()
-    for number in (signal.SIGINT, signal.SIGTERM):
-        try:
-            loop.add_signal_handler(number, stop.set)
-        except NotImplementedError:  # Windows
+    if sys.platform == "win32":  # where Ctrl-Break is how one process asks another to stop
+        for number in (signal.SIGINT, signal.SIGBREAK):
             signal.signal(number, lambda *_: loop.call_soon_threadsafe(stop.set))
+    else:
+        for number in (signal.SIGINT, signal.SIGTERM):
+            loop.add_signal_handler(number, stop.set)
 
 
 async def _warm_up_and_tune_gc(settings: Settings) -> None:

@@ -152,7 +152,7 @@ class Server:
         await self.registry.start(self._crd_controllers)
         on_close(self.registry.stop)
         if settings.client_ca_file is not None:
-            ca_bundle = settings.client_ca_file.read_text(errors="replace")
+            ca_bundle = settings.client_ca_file.read_text(encoding="utf-8", errors="replace")
             await publish_client_ca(self._cache, self.registry.resource_of(CONFIG_MAP), ca_bundle)
         await self._start_controllers()
         on_close(self._stop_controllers)

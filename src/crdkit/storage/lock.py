@@ -34,7 +34,7 @@ class DirectoryLock:
         # The pid only improves an error message, so a full disk must not prevent a start.
         with contextlib.suppress(OSError):
             pid_file.touch(mode=0o600)
-            pid_file.write_text(str(os.getpid()))
+            pid_file.write_text(str(os.getpid()), encoding="utf-8")
 
     def release(self) -> None:
         """Unlock the directory."""
@@ -44,6 +44,6 @@ class DirectoryLock:
 
 def _read_pid(path: Path) -> str:
     try:
-        return path.read_text(errors="replace") or "unknown"
+        return path.read_text(encoding="utf-8", errors="replace") or "unknown"
     except OSError:
         return "unknown"

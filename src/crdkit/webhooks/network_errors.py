@@ -70,7 +70,7 @@ def _tls_message(error: Exception) -> str:
 def _name_server() -> str:
     """Return the address of the system's first DNS server, which Go names in lookup errors."""
     try:
-        match = _NAMESERVER.search(_RESOLV_CONF.read_text())
+        match = _NAMESERVER.search(_RESOLV_CONF.read_text(encoding="utf-8"))
     except (OSError, UnicodeError):
         match = None
     server = match[1] if match else "127.0.0.1"

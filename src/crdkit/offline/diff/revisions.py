@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
@@ -12,7 +11,7 @@ from crdkit.offline.diff.changes import Change, Verdict
 from crdkit.offline.diff.crds import diff_crds
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
 from crdkit.offline.manifests import git, sources
-from crdkit.offline.manifests.documents import STDIN, Document, DocumentError, Input, NoInput
+from crdkit.offline.manifests.documents import STDIN, Document, DocumentError, Input, NoInput, relative_path
 
 
 class Revision:
@@ -70,7 +69,7 @@ def _read(source: str, other: str) -> list[Input]:
     if ":" in source:
         return git.read_revision(source)
     if Path(other).exists() and git.is_revision(source):
-        return git.read_revision(f"{source}:./{Path(os.path.relpath(other)).as_posix()}")
+        return git.read_revision(f"{source}:./{Path(relative_path(other)).as_posix()}")
     raise NoInput(f"the path {source} does not exist")
 
 

@@ -107,6 +107,14 @@ def expand_paths(paths: Iterable[str], exclude: Sequence[str] = ()) -> list[str]
     return [file for file in found.values() if not is_excluded(file, exclude)]
 
 
+def relative_path(path: str) -> str:
+    """Return a path relative to the working directory, or unchanged if it is on another Windows drive."""
+    try:
+        return os.path.relpath(path)
+    except ValueError:
+        return path
+
+
 def is_excluded(file: str, patterns: Sequence[str]) -> bool:
     """Return whether a file or one of its parent directories matches a glob pattern like ``*.json`` or ``vendor``."""
     path = f"/{Path(file).as_posix()}/"

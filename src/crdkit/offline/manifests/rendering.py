@@ -124,7 +124,7 @@ def _trace_resources(rendered: list[Document], kustomization: Path) -> Iterator[
     for document in rendered:
         match originals.get(object_key(document.value, namespaced=False)):
             case [original]:
-                file = original.file if kustomization.is_absolute() else os.path.relpath(original.file)
+                file = original.file if kustomization.is_absolute() else documents.relative_path(original.file)
                 yield Input(file, replace(document, file=file, source=original.source, list_path=original.list_path))
             case _:
                 yield _at_start_of(kustomization, document)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import os
 from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import replace
@@ -101,7 +102,7 @@ def _github(report: Report) -> str:
 def _annotation(finding: Finding) -> str:
     advice = "".join(f"\n{text}" for text in (finding.why, finding.fix) if text)
     title = _escape_property(finding.subject.name or "crdkit")
-    location = f"file={_escape_property(finding.file)},line={finding.line},title={title}"
+    location = f"file={_escape_property(finding.file.replace(os.sep, '/'))},line={finding.line},title={title}"
     command = "notice" if finding.severity is Severity.NOTE else finding.severity
     return f"::{command} {location}::{_escape_data(finding.text + advice)}"
 
