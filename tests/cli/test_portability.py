@@ -34,13 +34,13 @@ def fsync(file):  # Windows flushes only writable descriptors, which excludes di
     assert fcntl.fcntl(file, fcntl.F_GETFL) & os.O_ACCMODE != os.O_RDONLY
 os.fsync = fsync
 
-from crdkit.cli.commands import serve
+from crdkit.cli import shell
 from crdkit.cli.main import main
 from crdkit.server import process
 from crdkit.server.http import sockets
 from crdkit.storage.sqlite import connections
 
-serve.sys = process.sys = sockets.sys = connections.sys = types.SimpleNamespace(platform="win32")
+shell.sys = process.sys = sockets.sys = connections.sys = types.SimpleNamespace(platform="win32")
 main()
 """
 
@@ -68,7 +68,7 @@ def test_port_is_bound_exclusively_on_windows(monkeypatch: pytest.MonkeyPatch) -
     monkeypatch.setattr(sockets, "sys", WINDOWS)
     monkeypatch.setattr(socket, "SO_EXCLUSIVEADDRUSE", socket.SO_KEEPALIVE, raising=False)
     with sockets.bind("127.0.0.1", 0) as sock:
-        assert sock.getsockopt(socket.SOL_SOCKET, socket.SO_EXCLUSIVEADDRUSE)
+        assert sock.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE)
         assert not sock.getsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR)
 
 

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import base64
 import json
+import ssl
 import sys
+import tempfile
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -16,6 +19,8 @@ from lightkube import ConfigError
 from crdkit.cli.main import main
 from crdkit.remote import client
 from crdkit.remote.kubeconfig import default_paths, load_context
+from crdkit.server.directories import CERTIFICATE_FILE
+from crdkit.server.http import certificates
 from crdkit.testing.server import Server
 
 Json = Any
@@ -212,6 +217,22 @@ def exec_user(directory: Path, script: str, version: str = "v1", **settings: Jso
     plugin.write_text(f"#!{sys.executable}\nimport json, os, sys\n{script}")
     plugin.chmod(0o700)
     return {"exec": {"apiVersion": f"client.authentication.k8s.io/{version}", "command": "./plugin", **settings}}
+
+
+def test_embedded_certificates_are_not_read_from_open_files(tmp_path, server, cluster, monkeypatch):
+    monkeypatch.delattr(tempfile, "NamedTemporaryFile")  # Windows cannot open these a second time
+    certificates.generate(tmp_path / "tls", ["ann"])
+    pem = base64.b64encode((tmp_path / "tls" / CERTIFICATE_FILE).read_bytes()).decode()
+    user = {"token": server.token, "client-certificate-data": pem, "client-key-data": pem}
+    assert run(server, "--kubeconfig", str(kubeconfig(tmp_path, cluster, user))) == (0, "nothing to migrate\n", "")
+
+
+def test_certificates_are_verified_without_the_strict_checks_of_python_3_13(server, monkeypatch):
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # trusts no CA
+    context.verify_flags |= ssl.VERIFY_X509_STRICT
+    monkeypatch.setattr(ssl, "create_default_context", lambda **_: context)
+    assert "certificate verify failed" in run(server)[2]
+    assert not context.verify_flags & ssl.VERIFY_X509_STRICT
 
 
 def test_token_file_is_relative_to_the_kubeconfig(tmp_path, server, cluster):

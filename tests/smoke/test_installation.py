@@ -9,17 +9,17 @@ import base64
 import json
 import re
 import shutil
-import signal
 import ssl
 import subprocess
 import sys
 import sysconfig
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
-from http.client import HTTPSConnection
+from http.client import HTTPConnection, HTTPSConnection
 from importlib.metadata import version
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 import pytest
 
@@ -69,6 +69,9 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     directory.mkdir()
     monkeypatch.chdir(directory)
     files = {"crd": CRD, "new": CRD.replace("a-z", "a-f"), "kite": KITE, "invalid": INVALID_KITE, "service": SERVICE}
+    files["kites.test"] = (
+        "crd: crd.yaml\ncases: [{name: a, object: {spec: {lines: 5}}, expect: {errors: [lines must]}}]\n"
+    )
     for name, content in files.items():
         Path(f"{name}.yaml").write_text(content, encoding="utf-8", newline="\r\n")
 
@@ -82,20 +85,19 @@ def crdkit(arguments: str, status: int = 0) -> str:
 
 @contextmanager
 def running(arguments: str) -> Iterator[dict[str, str]]:
-    """Run ``crdkit serve``, yield the details that it prints, and check that it stops gracefully."""
+    """Run ``crdkit serve`` and yield the connection details that it prints."""
     command = [PROGRAM, "serve", "--port=0", "--json", *arguments.split()]
-    flags = subprocess.CREATE_NEW_PROCESS_GROUP if WINDOWS else 0
-    with subprocess.Popen(command, stdout=subprocess.PIPE, creationflags=flags) as process:
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as process:
         try:
             yield json.loads(process.stdout.readline())
-            process.send_signal(signal.CTRL_BREAK_EVENT if WINDOWS else signal.SIGTERM)
-            assert process.wait(30) == 0
+            process.terminate()
+            assert process.wait(30) == (1 if WINDOWS else 0)  # Windows has no SIGTERM
         finally:
             process.kill()
 
 
 def request(server: dict[str, str], path: str, body: str = "") -> tuple[int, Any]:
-    """Send a GET, or a POST if there is a body. Return the status code and the first JSON document of the response."""
+    """Send a GET, or a POST if there is a body. Return the status code and the first JSON document received."""
     kubeconfig = Path(server["kubeconfig"]).read_text(encoding="utf-8")
     ca_bundle = re.search(r"certificate-authority-data\W+([\w+/=]+)", kubeconfig)[1]
     context = ssl.create_default_context(cadata=base64.b64decode(ca_bundle).decode())
@@ -141,6 +143,7 @@ def test_serve_back_up_and_restore() -> None:
         ("lint crd.yaml", 0, "0 errors"),
         ("cost crd.yaml --all", 0, "self.lines <= 4"),
         ("diff crd.yaml new.yaml", 1, "spec.color"),
+        ("test kites.test.yaml", 0, "1 passed"),
         ("sample crd.yaml --full", 0, "color:"),
         ("convert crd.yaml kite.yaml --to v1", 0, "kind: Kite"),
         ("upgrade crd.yaml", 0, MESSAGE),
@@ -157,3 +160,24 @@ def test_pytest_fixture(apiserver: Server) -> None:
     assert apiserver.get("Service", "web")["spec"]["ports"][0]["protocol"] == "TCP"
     with pytest.raises(Rejected, match=MESSAGE):
         apiserver.apply(INVALID_KITE)
+    assert MESSAGE in crdkit("validate invalid.yaml --crds cluster:", 1)
+
+
+def test_console() -> None:
+    def fetch(method: str, path: str, credential: str = "", body: str | None = None) -> bytes:
+        host = urlsplit(server["console"]).netloc
+        with closing(HTTPConnection(host)) as connection:
+            connection.request(
+                method, path, body, {"Authorization": f"Bearer {credential}", "Origin": f"http://{host}"}
+            )
+            response = connection.getresponse()
+            assert response.status in (200, 201), (path, response.read())
+            return response.read()
+
+    with running("--memory --ui --data-dir=data") as server:
+        assets = re.findall(r'(?:src|href)="(/[^"]+)"', fetch("GET", "/").decode())
+        assert "/app.js" in assets
+        assert all(fetch("GET", path) for path in [*assets, "/vendor.js", "/THIRD_PARTY_NOTICES.txt"])
+        session = json.loads(fetch("POST", "/console/session", server["token"]))["id"]
+        body = json.dumps({"tool": "analyze", "crd": CRD, "kubeVersion": "1.36"})
+        assert b"self.lines" in fetch("POST", "/console/tools", session, body)

@@ -2,8 +2,13 @@
 
 from __future__ import annotations
 
+import base64
+import copy
+import ssl
+import tempfile
 from collections.abc import Iterator
 from http import HTTPStatus
+from pathlib import Path
 from typing import Final
 from urllib.parse import urlencode
 
@@ -31,14 +36,31 @@ class Unreachable(Exception):
     """The server did not send a response."""
 
 
+def _http_client(config: SingleConfig) -> httpx2.Client:
+    """Return an HTTP client with the server address, certificates and credentials of a kubeconfig context."""
+    cluster, user = copy.copy(config.cluster), copy.copy(config.user)
+    params = client_adapter.ConnectionParams(timeout=httpx2.Timeout(_TIMEOUT_SECONDS))
+    # lightkube would put embedded certificates in temporary files that it keeps open, which Windows cannot read.
+    with tempfile.TemporaryDirectory() as directory:
+        for entry, field in ((cluster, "certificate_auth"), (user, "client_cert"), (user, "client_key")):
+            if data := getattr(entry, f"{field}_data", None):
+                path = Path(directory, field)
+                path.write_bytes(base64.b64decode(data))
+                setattr(entry, field, str(path))
+                setattr(entry, f"{field}_data", None)
+        arguments = params.httpx_params(config._replace(cluster=cluster, user=user))
+    # From Python 3.13 the default is to reject certificates that kubectl accepts, such as those without key IDs.
+    arguments["verify"].verify_flags &= ~ssl.VERIFY_X509_STRICT
+    return httpx2.Client(**arguments)
+
+
 class Client:
     """A thread-safe client for one cluster. Raises lightkube's `ConfigError` if the credentials are unusable."""
 
     def __init__(self, config: SingleConfig) -> None:
         self._config = config
-        params = client_adapter.ConnectionParams(timeout=httpx2.Timeout(_TIMEOUT_SECONDS))
         try:
-            self._http = client_adapter.Client(config, params)
+            self._http = _http_client(config)
         except (OSError, TypeError, ValueError, httpx2.InvalidURL) as error:
             raise ConfigError(f"cannot use context {config.context_name!r}: {error}") from error
 

@@ -310,3 +310,7 @@ def test_malformed_documents_are_reported_and_unchanged(text: bytes, malformed: 
 )
 def test_mistyped_fields_are_reported_by_validation(odd: dict[str, Any]) -> None:
     assert upgraded(**odd)[2] != []
+
+
+def test_crlf_file_keeps_its_line_endings_and_layout() -> None:
+    assert manifests.upgrade(OLD.replace("\n", "\r\n").encode()).data.decode() == NEW.replace("\n", "\r\n")

@@ -8,7 +8,6 @@ import errno
 import gc
 import json
 import shlex
-import sys
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -17,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import click
 
-from crdkit.cli import options
+from crdkit.cli import options, shell
 from crdkit.cli.cluster_flags import cluster_flags
 from crdkit.cli.etcd import etcd_options
 from crdkit.server.directories import ADMIN_TOKEN, CERTIFICATES, default_data_directory, write_private
@@ -292,14 +291,6 @@ def _announce(
         write_private(ready_file, f"{line}\n".encode())
 
 
-def _export_command(name: str, value: str) -> str:
-    """Return the command that sets an environment variable in a POSIX shell, or in PowerShell on Windows."""
-    if sys.platform == "win32":
-        escaped = value.replace("'", "''")
-        return f"$env:{name} = '{escaped}'"
-    return f"export {name}={shlex.quote(value)}"
-
-
 def _banner(address: Address, settings: Settings, console: Console | None) -> str:
     sign_in = ""
     if console:
@@ -307,7 +298,7 @@ def _banner(address: Address, settings: Settings, console: Console | None) -> st
 
         sign_in = web_console.instructions(console, settings.directory)
     if settings.certificate or not settings.rbac:
-        next_steps = f"""  {_export_command("KUBECONFIG", str(address.kubeconfig))}
+        next_steps = f"""  {shell.export("KUBECONFIG", address.kubeconfig)}
   kubectl apply -f your-crd.yaml
   kubectl get crds"""
     else:

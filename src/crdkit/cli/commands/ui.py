@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 import tempfile
 import threading
 import webbrowser
@@ -10,7 +9,7 @@ from pathlib import Path
 
 import click
 
-from crdkit.cli import options, reporting, web_console
+from crdkit.cli import options, reporting, shell, web_console
 from crdkit.console.run import Console
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.manifests.documents import Input, NoInput
@@ -88,6 +87,6 @@ def _announce(console: Console, address: Address, settings: Settings) -> None:
     click.echo(f"""Serving Kubernetes {settings.kube} on {address.url}, storing objects in memory.
 
 {web_console.instructions(console, settings.directory)}For kubectl or an operator:
-  export KUBECONFIG={shlex.quote(str(address.kubeconfig))}
+  {shell.export("KUBECONFIG", address.kubeconfig)}
 
 Press Ctrl-C to stop.""")

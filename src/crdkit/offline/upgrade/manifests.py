@@ -81,7 +81,7 @@ def upgrade(data: bytes, *, kube: KubeVersion = DEFAULT, prune: bool = False) ->
 def _upgrade_document(data: bytes, line: int, rewritten: list[Rewritten], *, kube: KubeVersion, prune: bool) -> bytes:
     if not _mentions_v1beta1(data):
         return data
-    text = data.decode("utf-8", "replace")
+    text = data.decode("utf-8", "replace").replace("\r\n", "\n")
     writer = _writer(text)
     try:
         document = writer.load(text)
@@ -98,8 +98,10 @@ def _upgrade_document(data: bytes, line: int, rewritten: list[Rewritten], *, kub
         name = str(fields(crd.get("metadata")).get("name"))
         rewritten.append(Rewritten(name, line + crd.lc.line, notes.notes))
     if text.lstrip().startswith("{"):
-        return (standard_json.dumps(document, indent=2, ensure_ascii=False) + "\n").encode()
-    return _dump(writer, document)
+        upgraded = (standard_json.dumps(document, indent=2, ensure_ascii=False) + "\n").encode()
+    else:
+        upgraded = _dump(writer, document)
+    return upgraded.replace(b"\n", b"\r\n") if b"\r\n" in data else upgraded
 
 
 def _objects(document: Any) -> list[Any]:
