@@ -30,7 +30,7 @@ def show_playground(page: Page, ui: UiProcess) -> None:
     page.get_by_label("Test an update").check()
     retype(page, "Old object", OLD_OBJECT)
     retype(page, "Object", OBJECT)
-    page.get_by_text("spec.region", exact=True).click()
+    page.get_by_text("not in the schema").click()
 
 
 def show_objects(page: Page, ui: UiProcess) -> None:

@@ -153,6 +153,15 @@ def test_hidden_tab_releases_its_connection_and_catches_up(page, visit, ui) -> N
     expect(page.get_by_role("article")).to_contain_text(["Modified", "Added"])
 
 
+def test_live_update_keeps_the_scroll_position(page, visit, ui) -> None:
+    ui.create(f"{DEFAULT}/configmaps", "long", data={f"key{number:03}": "old" for number in range(300)})
+    visit("objects?resource=configmaps&object=default/long")
+    page.locator(".cm-scroller").evaluate("scroller => scroller.scrollTo(0, 3000)")
+    expect(page.get_by_text("key160: old")).to_be_in_viewport()
+    ui.patch(f"{DEFAULT}/configmaps/long", data={"key160": "new", "key299": "new"})
+    expect(page.get_by_text("key160: new")).to_be_in_viewport()
+
+
 def test_table_follows_new_printer_columns(page, visit, ui) -> None:
     (version,) = create_crd(ui, "Shape", object_schema({"color": {"type": "string"}}))["spec"]["versions"]
     ui.create("/apis/test.io/v1/shapes", "a", apiVersion="test.io/v1", kind="Shape", spec={"color": "red"})

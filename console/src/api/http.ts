@@ -18,6 +18,7 @@ export class ApiError extends Error {
   }
 }
 
+/** Returns whether an error is a failed request with the given HTTP status. */
 export function hasCode(error: unknown, code: number): boolean {
   return error instanceof ApiError && error.code === code;
 }

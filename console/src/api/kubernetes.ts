@@ -7,6 +7,7 @@ import { request } from "./http";
 const DISCOVERY = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
 const METADATA_LIST = "application/json;g=meta.k8s.io;v=v1;as=PartialObjectMetadataList";
 
+/** An object of any kind. Only the metadata that the console uses is declared. */
 export interface KubeObject extends JsonObject {
   apiVersion: string;
   kind: string;

@@ -47,6 +47,7 @@ type WatchEvent =
 /** How much of its object each row includes. */
 type Include = "Object" | "Metadata";
 
+/** The rows that `kubectl get` prints for the collection at `path`, and the writes observed since they were listed. */
 export class LiveTable {
   columns: Column[] = [];
   /** The most recent changes, newest first. */
@@ -137,6 +138,7 @@ export class LiveTable {
 /** Recently shown tables, oldest first, so that their changes survive a visit to another page. */
 const recentTables = new Map<string, LiveTable>();
 
+/** Returns the remembered table of a collection, or a new one that displaces the least recently shown. */
 function tableFor(path: string, include: Include): LiveTable {
   const key = `${include} ${path}`;
   const table = recentTables.get(key) ?? new LiveTable(path, include);

@@ -5,6 +5,7 @@ import type { Finding } from "./tools";
 
 const SESSION_PATH = "/console/session";
 
+/** The signed-in user, and what the console needs to know about the server. */
 export interface Session {
   user: string;
   /** The Kubernetes version that the server emulates, and all that the playground can. */

@@ -24,6 +24,7 @@ export interface Cost {
   error: string;
 }
 
+/** The cost of one rule or messageExpression, over all its `evaluations` for one object. */
 export interface RuleCost extends Cost {
   /** The location of the expression in the CRD. */
   path: string;
@@ -35,11 +36,13 @@ export interface RuleCost extends Cost {
   advice: string[];
 }
 
+/** The total cost of the CEL expressions in one version of a CRD. */
 export interface VersionCosts extends Cost {
   version: string;
   rules: RuleCost[];
 }
 
+/** The lint findings and CEL rule costs of a CRD. An invalid CRD has errors, and no served versions. */
 export interface Analysis {
   servedVersions: string[];
   findings: Finding[];

@@ -4,11 +4,6 @@ import type { ComponentChildren } from "preact";
 import type { Finding } from "../api/tools";
 import { Icon } from "./Icon";
 
-/** Returns the message of a finding, after its field path if the server would print one. */
-export function findingText({ field, message, rule }: Finding): string {
-  return field && !rule && !message.startsWith("unknown field") ? `${field}: ${message}` : message;
-}
-
 /** Shows a finding with its advice. The children say where it is. */
 export function FindingItem({ finding, children }: { finding: Finding; children?: ComponentChildren }) {
   return (
@@ -17,7 +12,8 @@ export function FindingItem({ finding, children }: { finding: Finding; children?
         <Icon name={finding.severity} />
       </span>
       <div>
-        <p class={finding.message.includes("\n") ? "message mono" : "message"}>{findingText(finding)}</p>
+        {!finding.rule && <code class="path">{finding.field}</code>}
+        <p class={finding.message.includes("\n") ? "message mono" : "message"}>{finding.message}</p>
         {finding.why && (
           <p class="muted">
             {finding.why} {finding.fix}

@@ -10,6 +10,7 @@ function formatShare(share: number): string {
   return share > 0 && share < 0.001 ? "<0.1%" : `${(share * 100).toFixed(1)}%`;
 }
 
+/** Draws a cost as a share of its budget: amber above half of it, and red above all of it. */
 function CostBar({ cost: { cost, limit, unbounded, error }, label }: { cost: Cost; label: string }) {
   if (error) return <pre class="error-text">{error}</pre>;
   const share = Number(cost) / limit;

@@ -10,6 +10,7 @@ import { toYaml } from "../lib/yaml";
 /** The tone of each verdict, from worst to best. */
 const VERDICTS = { breaking: "error", review: "warning", compatible: "success" } as const;
 
+/** Compares the version `to` with `from`, which defaults to the first other version. */
 export function CompareTab({
   input,
   versions,

@@ -10,7 +10,7 @@ import { useAsync } from "../lib/hooks";
 import { linkTo, useDefaultParam, type Params } from "../lib/route";
 import { CrdPage } from "./CrdPage";
 
-/** URL parameters: `name`, `version`, `tab`, `field`, and `from` for the version to compare with. */
+/** Shows the CRD in the URL parameter `name`. The others are `version`, `tab`, `field` and `from` (a version). */
 export function CrdsView({ session, params }: { session: Session; params: Params }) {
   const table = useLiveTable(CRDS_PATH, "Metadata");
   // Discovery supplies the kinds, which saves downloading every schema.

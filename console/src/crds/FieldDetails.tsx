@@ -28,10 +28,11 @@ export function FieldDetails({ field, costs }: { field: Field; costs: RuleCost[]
   );
 }
 
+/** Shows the description, constraints and CEL rules of one schema node. */
 function NodeDetails({ node: { schema, crdPath }, costs }: { node: SchemaNode; costs: RuleCost[] }) {
   return (
     <>
-      {schema.description && <p class="message">{unwrap(schema.description)}</p>}
+      {schema.description && <Description source={schema.description} />}
       <Keywords pairs={constraints(schema)} />
       {schema["x-kubernetes-validations"]?.map(({ rule, ...options }, index) => {
         const cost = costs.find(({ path }) => path === `${crdPath}.x-kubernetes-validations[${index}].rule`);
@@ -47,9 +48,10 @@ function NodeDetails({ node: { schema, crdPath }, costs }: { node: SchemaNode; c
   );
 }
 
-/** Joins the lines of a description that was wrapped as a Go comment. Paragraphs, lists and indented lines remain. */
-function unwrap(description: string): string {
-  return description.replace(/(?<=.{50})\n(?=[a-z("`])/gi, " ");
+/** Shows a description that came from a Go comment: wrapped lines are joined, and `quoted` words are set as code. */
+function Description({ source }: { source: string }) {
+  const parts = source.replace(/(?<=.{50})\n(?=[a-z("`])/gi, " ").split(/`([^`\n]+)`/);
+  return <p class="message">{parts.map((part, index) => (index % 2 ? <code>{part}</code> : part))}</p>;
 }
 
 function Keywords({ pairs }: { pairs: [string, unknown][] }) {

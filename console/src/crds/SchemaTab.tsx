@@ -15,7 +15,7 @@ const SMALL_SCHEMA = 40;
 
 const pathsOf = (fields: Field[]) => fields.map(({ path }) => path);
 
-/** `path` is that of the selected field. */
+/** Shows the `fields` of one CRD version, with the one at `path` selected. */
 export function SchemaTab({ fields, path, costs }: { fields: Field[]; path?: string; costs: RuleCost[] }) {
   const selected = fields.find((field) => field.path === path) ?? fields[0]!;
   const [query, setQuery] = useState("");

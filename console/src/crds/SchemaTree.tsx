@@ -55,6 +55,7 @@ export function SchemaTree(props: Props) {
   );
 }
 
+/** Moves the selection, or expands or collapses the selected field, in response to a key. */
 function handleKey(event: KeyboardEvent, { rows, expanded, selected, onSelect, onToggle }: Props) {
   const move = (step: number) => onSelect(rows[Math.max(0, Math.min(rows.indexOf(selected) + step, rows.length - 1))]!);
   const isOpen = selected.children.length > 0 && expanded.has(selected.path);

@@ -9,6 +9,7 @@ import { EmptyState } from "../components/states";
 /** Returns the URL of the field that contains a path in the CRD, if the path is inside a schema. */
 type FieldLink = (crdPath: string) => string | undefined;
 
+/** Lists the CEL rules of one version with their estimated costs. */
 export function CostsTab({ costs, fieldLink }: { costs?: VersionCosts; fieldLink: FieldLink }) {
   if (!costs || !(costs.rules.length || costs.error)) {
     return (
@@ -27,6 +28,7 @@ export function CostsTab({ costs, fieldLink }: { costs?: VersionCosts; fieldLink
   );
 }
 
+/** Lists the lint findings of all versions, with likely bugs before notes on style. */
 export function LintTab({ findings, fieldLink }: { findings: Finding[]; fieldLink: FieldLink }) {
   if (!findings.length)
     return (

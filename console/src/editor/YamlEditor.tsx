@@ -1,6 +1,8 @@
 /** CodeMirror as a component. */
 
+import type { ChangeSpec } from "@codemirror/state";
 import { EditorView } from "@codemirror/view";
+import { diffLines } from "diff";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Finding } from "../api/tools";
 import { useLatest } from "../lib/hooks";
@@ -39,9 +41,19 @@ export function YamlEditor({ label, value, onChange, marks, findings, jumpTo }: 
   return <div class="editor" ref={container} />;
 }
 
+/** Replaces only the lines that differ, so that a live update keeps the scroll position, selection and folds. */
 function replaceContent(view: EditorView, content: string) {
-  const { doc } = view.state;
-  if (content !== doc.toString()) view.dispatch({ changes: { from: 0, to: doc.length, insert: content } });
+  const current = view.state.doc.toString();
+  if (content === current) return;
+  const parts = diffLines(current, content, { maxEditLength: 200 });
+  const changes: ChangeSpec[] = parts ? [] : [{ from: 0, to: current.length, insert: content }];
+  let from = 0;
+  for (const { added, removed, value } of parts ?? []) {
+    if (removed) changes.push({ from, to: from + value.length });
+    if (added) changes.push({ from, insert: value });
+    else from += value.length;
+  }
+  view.dispatch({ changes });
 }
 
 function focusLine(view: EditorView, number: number) {

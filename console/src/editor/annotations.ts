@@ -4,7 +4,6 @@ import { setDiagnostics, type Diagnostic } from "@codemirror/lint";
 import { StateEffect, StateField, type Line } from "@codemirror/state";
 import { Decoration, EditorView, type DecorationSet } from "@codemirror/view";
 import type { Finding } from "../api/tools";
-import { findingText } from "../components/FindingItem";
 
 /** A highlight on a 1-based line. `className` sets its color, and `label` is shown beside it. */
 export interface LineMark {
@@ -27,7 +26,7 @@ export const lineMarks = StateField.define<DecorationSet>({
 export function annotate(view: EditorView, marks: LineMark[], findings: Finding[]) {
   const errors = findings
     .filter(({ severity }) => severity === "error")
-    .map(({ line, message }) => ({ line, className: "tone-error label-below", label: message }));
+    .map(({ line, message }) => ({ line, className: "tone-error label-below", label: shorten(message) }));
   const onePerLine = new Map([...marks, ...errors.reverse()].map((mark) => [mark.line, mark]));
   const decorations = [...onePerLine.values()].map(({ line, className, label }) => {
     const attributes = label ? { "data-label": label } : undefined;
@@ -39,12 +38,18 @@ export function annotate(view: EditorView, marks: LineMark[], findings: Finding[
   });
 }
 
+/** Reduces an error to one line, without the dump of the rule that precedes a CEL compilation error. */
+function shorten(message: string): string {
+  const start = Math.max(0, message.indexOf("compilation failed: "));
+  return message.slice(start).split("\n")[0]!;
+}
+
 function toDiagnostic(finding: Finding, line: Line): Diagnostic {
   return {
     from: line.to - line.text.trimStart().length,
     to: line.to,
     severity: finding.severity === "note" ? "info" : finding.severity,
-    message: findingText(finding),
+    message: finding.message,
     source: finding.rule,
   };
 }

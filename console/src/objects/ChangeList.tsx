@@ -12,6 +12,7 @@ import { displayYaml } from "./display";
 const MAX_EDIT_LENGTH = 1000;
 const LINE_CLASSES: Record<string, string> = { "+": "tone-success", "-": "tone-error", "⋯": "muted" };
 
+/** Shows a diff for each change. `reveal` shows the values of Secrets. */
 export function ChangeList({ changes, reveal }: { changes: Change[]; reveal: boolean }) {
   if (!changes.length) {
     return (
@@ -41,6 +42,7 @@ function ChangeCard({ change, reveal }: { change: Change; reveal: boolean }) {
         <span class="muted">seen at {change.observedAt.toLocaleTimeString()}</span>
       </div>
       <div class="diff mono">
+        {!lines.length && <div>Only managedFields, resourceVersion or generation changed.</div>}
         <ShowMore items={lines} step={200}>
           {(line) => (
             <div class={LINE_CLASSES[line[0]!]}>
@@ -55,6 +57,11 @@ function ChangeCard({ change, reveal }: { change: Change; reveal: boolean }) {
 
 /** Returns the lines of a unified diff, with an ellipsis between hunks. */
 function diffLines({ before, after }: Change, reveal: boolean): string[] {
+  if (before && after) {
+    // The counters change with most writes, and would bury the real difference.
+    const { resourceVersion, generation } = after.metadata;
+    before = { ...before, metadata: { ...before.metadata, resourceVersion, generation } };
+  }
   const oldYaml = before ? displayYaml(before, reveal) : "";
   const newYaml = after ? displayYaml(after, reveal, before) : "";
   const patch = structuredPatch("", "", oldYaml, newYaml, "", "", { context: 2, maxEditLength: MAX_EDIT_LENGTH });

@@ -11,6 +11,7 @@ import { managersAt } from "./managedFields";
 /** The number of manager-N classes in styles/theme.css. */
 const COLORS = 6;
 
+/** Shows the YAML below a legend of field managers. `reveal` shows the values of a Secret. */
 export function ManagedYaml({ object, reveal }: { object: KubeObject; reveal: boolean }) {
   const [only, setOnly] = useState<string>();
   const entries = Map.groupBy(object.metadata.managedFields ?? [], ({ manager }) => manager ?? "");

@@ -72,6 +72,7 @@ export function ObjectsView({ params }: { params: Params }) {
   );
 }
 
+/** Watches one resource, and shows its table beside the panel that the URL names. */
 function ResourcePage({ resource, catalog, params }: { resource: Resource; catalog: Catalog; params: Params }) {
   const table = useLiveTable(collectionPath(resource, params.namespace), "Object");
   const allNamespaces = resource.namespaced && !params.namespace;

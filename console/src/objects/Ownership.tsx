@@ -50,6 +50,7 @@ export function Ownership({ object, resources }: { object: KubeObject; resources
   );
 }
 
+/** Resolves the owner references of an object to the resources that serve their kinds. */
 function ownersOf({ metadata }: KubeObject, resources: Resource[]): Related[] {
   return (metadata.ownerReferences ?? []).map((reference) => {
     const group = reference.apiVersion.split("/").at(-2) ?? "";

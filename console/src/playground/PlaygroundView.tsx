@@ -21,6 +21,7 @@ export function PlaygroundView(props: Props) {
   return <Playground key={draftKey(props.params)} {...props} />;
 }
 
+/** Holds the user's edits, and lays them over the draft that the URL names. */
 function Playground({ session, params }: Props) {
   const crds = useAsync(() => listMetadata(CRDS_PATH), []);
   const initial = useAsync(() => newDraft(params, session), []);

@@ -30,6 +30,7 @@ export function problemsOf({ analysis, write }: Validation): Finding[] {
   );
 }
 
+/** Shows whether the write is accepted, above tabs with the details. `verb` is "Create" or "Update". */
 export function Result({ validation, verb, tab, onJump }: Props & { verb: string; tab?: string }) {
   const { write, analysis } = validation;
   const tone = write?.accepted ? "success" : "error";
@@ -84,6 +85,7 @@ function Summary({ validation, onJump }: Props) {
   );
 }
 
+/** Lists the fields that the server added as defaults, and those that it dropped. */
 function Mutations({ write: { defaulted, pruned } }: { write: Write }) {
   return (
     <>

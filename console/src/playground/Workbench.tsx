@@ -62,6 +62,7 @@ interface EditorPaneProps extends DraftProps {
   children?: ComponentChildren;
 }
 
+/** Shows one of the three editors, with the findings that belong to it on their lines. */
 function EditorPane({ name, draft, onEdit, validation, jumpTo, children }: EditorPaneProps) {
   const annotations = useMemo(() => {
     const pruned = name === "object" ? validation?.write?.pruned : [];

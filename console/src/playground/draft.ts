@@ -13,6 +13,7 @@ export type EditorName = "crd" | "object" | "oldObject";
 
 export const EDITOR_TITLES = { crd: "CRD", object: "Object", oldObject: "Old object" };
 
+/** The YAML in the playground's editors, and its settings. `strict` makes unknown fields errors. */
 export interface Draft extends ToolInput {
   object: string;
   oldObject: string;
@@ -50,7 +51,7 @@ export async function newDraft(params: Params, { kubeVersion, fileProblems }: Se
     : (fileProblems[Number(params.problem)]?.crd ?? STARTER_CRD);
   const object = await sample({ crd, kubeVersion }, params.version).catch((error) => {
     if (hasCode(error, 400))
-      return "# No sample could be generated. Write an object,\n# or fix the CRD and choose Minimal or Full.\n";
+      return "# No sample could be generated.\n# Write an object, or fix the CRD\n# and choose Minimal or Full.\n";
     throw error;
   });
   return { crd, kubeVersion, object, oldObject: "", isUpdate: false, strict: false };

@@ -29,6 +29,7 @@ export function App() {
   );
 }
 
+/** Renders the view that the URL names, or the error if rendering it fails. */
 function Console({ session }: { session: Session }) {
   const { view, params } = useRoute();
   const [error, clearError] = useErrorBoundary((error) => reportError(error));

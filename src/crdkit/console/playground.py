@@ -82,11 +82,11 @@ def _reason(field: str, value: Json, unknown_fields: set[str]) -> str:
     """Explain why the server dropped a field."""
     if field in unknown_fields:
         return "not in the schema"
+    if field.startswith("metadata."):
+        return "empty, or set by the server"
     if value is None:
         return "not nullable"
-    return {"status": "ignored by this write", "metadata": "empty, or set by the server"}.get(
-        field.partition(".")[0], "not in the storage version"
-    )
+    return "ignored by this write" if field.partition(".")[0] == "status" else "not in the storage version"
 
 
 def _walk(value: Json, path: _Path = ()) -> Iterator[tuple[_Path, Json]]:
