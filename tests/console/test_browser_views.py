@@ -97,6 +97,7 @@ def test_objects_follow_an_operator(page, visit, ui) -> None:
 
 def test_sign_in_as_a_restricted_user(page, ui) -> None:
     page.goto(ui.link)
+    expect(page.get_by_role("tree")).to_be_visible()
     page.get_by_role("button", name="Sign out").click()
     assert "code" not in page.url
     page.get_by_label("Bearer token").fill("wrong")
@@ -108,6 +109,9 @@ def test_sign_in_as_a_restricted_user(page, ui) -> None:
     assert token not in str(page.context.storage_state())
 
     page.get_by_role("link", name="Objects").click()
+    expect(page.get_by_role("heading", name="Database")).to_be_visible()  # the CRD that the URL still names
+    page.get_by_role("link", name="ConfigMap").click()
+    expect(page.get_by_text('cannot list resource "configmaps"')).to_be_visible()
     expect(page.get_by_text("If you have access to one namespace")).to_be_visible()
     page.get_by_label("Namespace").fill("default")
     page.keyboard.press("Enter")
