@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from typing import Final
 
+import orjson
+
 from crdkit.gocompat import json
+from crdkit.meta.types import Json
 from crdkit.storage.types import Entry
 
 _NO_LABELS: Final[Mapping[str, str]] = {}
@@ -27,10 +31,19 @@ class LabelCache:
         """Return the labels of a stored object."""
         cached = self._labels.get(entry.key)
         if cached is None or cached[0] != entry.revision:
-            labels = json.decode(entry.value)["metadata"].get("labels") if b'"labels"' in entry.value else None
-            cached = self._labels[entry.key] = (entry.revision, labels or _NO_LABELS)
+            cached = self._labels[entry.key] = (entry.revision, _decode_labels(entry.value) or _NO_LABELS)
         return cached[1]
 
     def forget(self, key: str) -> None:
         """Evict the labels of a deleted object."""
         self._labels.pop(key, None)
+
+
+def _decode_labels(value: bytes) -> Json:
+    """Return the labels in an object's JSON, or None. They usually precede managedFields, so the rest is skipped."""
+    if b'"labels"' not in value:
+        return None
+    if (end := value.find(b',"managedFields":[')) >= 0:
+        with suppress(orjson.JSONDecodeError, KeyError):
+            return orjson.loads(value[:end] + b"}}")["metadata"]["labels"]
+    return json.decode(value)["metadata"].get("labels")
