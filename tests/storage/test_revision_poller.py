@@ -6,6 +6,7 @@ import asyncio
 
 import pytest
 
+from crdkit.storage import revision_poller
 from crdkit.storage.errors import Unavailable
 from crdkit.storage.revision_poller import RevisionPoller
 from crdkit.storage.types import Revision
@@ -42,3 +43,21 @@ async def test_failure_and_cancellation_do_not_affect_later_callers() -> None:
     later = poller.poll()
     (await queries.get()).set_result(Revision(3))
     assert await later == 3
+
+
+@pytest.mark.parametrize("write_finishes", [True, False])
+async def test_query_waits_for_a_write_but_not_forever(monkeypatch: pytest.MonkeyPatch, write_finishes: bool) -> None:
+    queries, writes = Queries(), Queries()
+    poller = RevisionPoller(queries.send)
+    write = writes.send()
+    writing = asyncio.create_task(poller.defer_during(write))
+    polled = poller.poll()
+    if write_finishes:
+        monkeypatch.setattr(revision_poller, "MAX_DEFERRAL_SECONDS", 3600)
+        for _ in range(20):
+            await asyncio.sleep(0)
+        assert queries.empty()
+        write.set_result(Revision(1))
+    (await queries.get()).set_result(Revision(2))
+    assert await polled == 2
+    writing.cancel()

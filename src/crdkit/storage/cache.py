@@ -246,7 +246,7 @@ class Cache:
         Before raising `Conflict`, wait for the conflicting write to reach the cache, so that a retry sees it.
         """
         try:
-            revision = await write
+            revision = await (self._poller.defer_during(write) if self.shared else write)
         except Conflict as conflict:
             fencing.check(conflict)
             if conflict.current is None:

@@ -4,9 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from typing import Final
 
 from crdkit.storage.gathering import call_when_gathered
 from crdkit.storage.types import Revision
+
+MAX_DEFERRAL_SECONDS: Final = 0.01
+"""The longest time that a query waits for this server's own writes to finish."""
 
 
 class RevisionPoller:
@@ -20,6 +24,8 @@ class RevisionPoller:
         self._waiting: list[asyncio.Future[Revision]] = []
         """The callers for which no query has been sent yet."""
         self._busy = False
+        self._writes = 0
+        self._deferral: asyncio.TimerHandle | None = None
         self._reading: asyncio.Task[None] | None = None
 
     def poll(self) -> Awaitable[Revision]:
@@ -32,12 +38,34 @@ class RevisionPoller:
         self._schedule_read()
         return future
 
+    async def defer_during(self, write: Awaitable[Revision]) -> Revision:
+        """Await a write to etcd, holding back the next query until it ends or `MAX_DEFERRAL_SECONDS` pass.
+
+        The requests that arrive meanwhile then proceed together, so etcd commits their writes as a group.
+        """
+        self._writes += 1
+        try:
+            return await write
+        finally:
+            self._writes -= 1
+            if not self._writes and self._deferral is not None:
+                self._deferral.cancel()
+                self._deferral = None
+                call_when_gathered(self._waiting, self._start_read)
+
     def _schedule_read(self) -> None:
         if self._waiting and not self._busy:
             self._busy = True
-            call_when_gathered(self._waiting, self._start_read)
+            call_when_gathered(self._waiting, self._start_unless_writing)
+
+    def _start_unless_writing(self) -> None:
+        if self._writes:
+            self._deferral = asyncio.get_running_loop().call_later(MAX_DEFERRAL_SECONDS, self._start_read)
+        else:
+            self._start_read()
 
     def _start_read(self) -> None:
+        self._deferral = None
         self._reading = asyncio.create_task(self._read(), name="storage revision")
 
     async def _read(self) -> None:
