@@ -14,8 +14,9 @@ from typing import Any
 from urllib.parse import quote
 
 from crdkit.meta.version import KubeVersion
+from crdkit.offline.manifests import documents
 from crdkit.offline.manifests.sources import read_source
-from crdkit.offline.validate.validator import Settings, validate_text
+from crdkit.offline.validate.validator import Settings, validate
 from crdkit.remote.client import ApiError, Client
 from crdkit.remote.kubeconfig import default_paths, load_context
 from crdkit.scheme.kinds import find_kind
@@ -62,7 +63,8 @@ def main() -> None:
     kube = KubeVersion.parse(client.call("GET", "/version")["gitVersion"])
     originals = [item.document.value for item in read_source(options.manifests)]
     objects = [mutation(random, random.choice(originals)) for _ in range(options.count)]
-    report = validate_text("\n".join(map(json.dumps, objects)), Settings(kube, server_side=options.server_side))
+    inputs = documents.parse("\n".join(map(json.dumps, objects)).encode(), "<input>")
+    report = validate(inputs, Settings(kube, server_side=options.server_side))
     same_result = same_messages = rejected = 0
     for line, obj in enumerate(objects, 1):
         ours = [finding.message for finding in report.findings if (finding.line, finding.severity) == (line, "error")]

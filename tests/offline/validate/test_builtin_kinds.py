@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.meta.version import V1_34
 from crdkit.offline.manifests.sources import read_source
-from crdkit.offline.validate.validator import Settings, validate, validate_text
+from crdkit.offline.validate.validator import Settings, validate
 from tests.fuzz.mutations import mutate_json
 from tests.offline.crontabs import crontab, make_crd
 from tests.offline.public_crds import DIRECTORY
@@ -69,24 +69,27 @@ def settings(request: pytest.FixtureRequest) -> Settings:
     ],
 )
 def test_errors_have_lines(settings: Settings, old: str, new: str, line: int, message: str) -> None:
-    (finding,) = validate_text(DEPLOYMENT.replace(old, new), settings).findings
+    (finding,) = validate(inputs(DEPLOYMENT.replace(old, new)), settings).findings
     assert (finding.severity, finding.line) == ("error", line)
     assert message in finding.message
 
 
 def test_updates_keep_generated_fields_and_check_immutable_ones(settings: Settings) -> None:
-    assert validate_text(JOB, settings, against=JOB).findings == []
-    (finding,) = validate_text(DEPLOYMENT.replace("a: b", "a: c"), settings, against=DEPLOYMENT).findings
+    assert validate(inputs(JOB), settings, against=inputs(JOB)).findings == []
+    (finding,) = validate(inputs(DEPLOYMENT.replace("a: b", "a: c")), settings, against=inputs(DEPLOYMENT)).findings
     assert (finding.field, finding.message.endswith("field is immutable")) == ("spec.selector", True)
 
 
 def test_update_recomputes_defaults() -> None:
-    assert validate_text(DEPLOYMENT + "  strategy: {type: Recreate}", Settings(), against=DEPLOYMENT).findings == []
+    assert (
+        validate(inputs(DEPLOYMENT + "  strategy: {type: Recreate}"), Settings(), against=inputs(DEPLOYMENT)).findings
+        == []
+    )
 
 
 def test_update_of_an_exported_object(settings: Settings) -> None:
     service = "{apiVersion: v1, kind: Service, metadata: {name: a}, spec: {clusterIP: 172.20.0.9, ports: [{port: 1}]}}"
-    (exported,) = validate_text(service, settings).objects.values()
+    (exported,) = validate(inputs(service), settings).objects.values()
     exported["metadata"] |= {"uid": "u", "resourceVersion": "99"}
     assert validate(inputs(service), settings, against=inputs(exported)).findings == []
     report = validate(inputs(service.replace(".9", ".8")), settings, against=inputs(exported))

@@ -11,7 +11,7 @@ from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.manifests import documents
 from crdkit.offline.manifests.documents import Input
 from crdkit.offline.report.findings import Report
-from crdkit.offline.validate.validator import Settings, validate, validate_text
+from crdkit.offline.validate.validator import Settings, validate
 from tests.offline.crontabs import crontab, make_crd, schema, version
 
 
@@ -105,13 +105,13 @@ def test_null_is_rejected_only_by_server_side_apply() -> None:
 
 def test_overriding_a_merged_key_is_not_a_duplicate() -> None:
     text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, labels: &l {a: p, b: q}}\ndata: {<<: *l, b: r}\n"
-    report = validate_text(text, Settings())
+    report = validate(inputs(text), Settings())
     assert report.findings == []
     assert [obj["data"] for obj in report.objects.values()] == [{"a": "p", "b": "r"}]
 
 
-def test_text_in_memory_yields_lines_and_the_stored_object() -> None:
-    report = validate_text(OBJECT.replace("  replicas: 0\n", ""), Settings(), crds=[make_crd()])
+def test_report_has_lines_and_the_stored_object() -> None:
+    report = validate(inputs(OBJECT.replace("  replicas: 0\n", "")), Settings(), against=inputs(make_crd()))
     assert [(finding.line, finding.field) for finding in report.findings] == [(6, "spec.color")]
     assert [obj["spec"] for obj in report.objects.values()] == [{"schedule": "* *", "replicas": 1}]
 

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from typing import Final
 
-from crdkit.gocompat import json
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
@@ -16,7 +15,6 @@ from crdkit.offline.dry_run.cluster import Cluster, start_cluster, without_metad
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.manifests import documents
 from crdkit.offline.manifests.documents import Input
 from crdkit.offline.manifests.identity import GroupKind, ObjectKey, defined_kind, string_at
 from crdkit.offline.report.findings import Finding, Report, Severity
@@ -96,19 +94,6 @@ async def validate_in(
     return report
 
 
-def validate_text(text: str, settings: Settings, *, against: str = "", crds: Iterable[JsonObject] = ()) -> Report:
-    """Validate the manifests in a YAML or JSON string, given the existing objects in ``against`` and extra ``crds``.
-
-    Findings give their file name as ``<input>``, ``<against>`` or ``<crd N>``.
-    """
-    return validate(
-        documents.parse(text.encode(errors="replace"), "<input>"),
-        settings,
-        against=documents.parse(against.encode(errors="replace"), "<against>"),
-        library=CRDLibrary((f"<crd {number}>", json.encode(crd)) for number, crd in enumerate(crds, 1)),
-    )
-
-
 class _Validator:
     """Applies manifests one by one to an in-memory cluster, and reports the errors and warnings that it returns."""
 
@@ -150,7 +135,7 @@ class _Validator:
             return "cases for crdkit test"
         kind = step.key.group_kind
         if self._settings.store and _is_unsafe_to_store(kind):
-            return "the webhook would be called for other objects"
+            return "its webhook server is not running"
         if problem := self._unusable_crds.get(kind):
             return f"the CRD for {kind} {problem}"
         if self._settings.strict_kinds or not unknown_kinds.may_have_crd(step.document.value, self._kinds):
