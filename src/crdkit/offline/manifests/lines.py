@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from typing import Any, Final
 
+from crdkit.gocompat.yaml.scalars import resolve
+
 _INDEX: Final = re.compile(r"\[(\d+)\]")
 _VALIDATED: Final = re.compile(r'"([^"]+)" must validate')
 _STRUCT_FIELD: Final = re.compile(r"Go struct field (\w*)\.([\w.]+)")
@@ -56,10 +58,17 @@ def _field(node: Any, rest: str) -> tuple[int, Any, str] | None:
     rest = rest.removeprefix(".")
     best: tuple[int, Any, str] | None = None
     for key, value in node.value:
-        after = _after(str(key.value), rest)
+        after = _after(_key_name(key), rest)
         if after is not None and (best is None or len(after) <= len(best[2])):
             best = int(key.start_mark.line), value, after
     return best
+
+
+def _key_name(key: Any) -> str:
+    """Return the field name that a key node becomes in JSON: an unquoted ``y`` is ``true``, and ``010`` is ``8``."""
+    name = str(key.value)
+    is_unquoted = key.id == "scalar" and not key.style
+    return str(value).lower() if is_unquoted and isinstance(value := resolve(name), int) else name
 
 
 def _after(name: str, rest: str) -> str | None:
@@ -78,6 +87,8 @@ def error_path(path: str, message: str) -> str:
     """Return the field path that a validation error refers to, extracting it from the message if ``path`` is empty."""
     if path not in ("", "<nil>"):
         return path
+    if "Checked value must be of type " in message:
+        return message.partition(" in ")[2]
     if named := _VALIDATED.search(message) or _APPLIED_FIELD.search(message):
         return named[1]
     if field := _STRUCT_FIELD.search(message):
