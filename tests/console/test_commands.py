@@ -1,6 +1,8 @@
 """``crdkit ui`` and ``crdkit serve --ui``."""
 
 import json
+import os
+import signal
 import socket
 import subprocess
 import sys
@@ -57,6 +59,23 @@ def test_browser_gets_its_own_link_and_exit_cleans_up(tmp_path) -> None:
         ui.process.wait(TIMEOUT)
         assert not worker.is_running()
         assert not ui.kubeconfig.parent.exists()
+
+
+@pytest.mark.parametrize("name", ["SIGINT", "SIGHUP"])
+def test_signal_interrupts_applying_and_cleans_up(tmp_path, name) -> None:
+    items = [{"metadata": {"name": f"item-{number}"}} for number in range(5000)]
+    (path := tmp_path / "many.json").write_text(json.dumps({"apiVersion": "v1", "kind": "SecretList", "items": items}))
+    command = [sys.executable, "-m", "crdkit", "ui", "--no-browser", path]
+    previous = signal.signal(signal.SIGHUP, signal.SIG_DFL)  # in case the tests run under nohup
+    with subprocess.Popen(command, stdout=subprocess.PIPE, env=os.environ | {"TMPDIR": str(tmp_path)}) as process:
+        signal.signal(signal.SIGHUP, previous)
+        try:
+            wait_until(lambda: list(tmp_path.glob("*/kubeconfig")))
+            process.send_signal(signal.Signals[name])
+            assert (process.wait(TIMEOUT), process.stdout.read()) == (0, b"")
+        finally:
+            process.kill()
+    assert list(tmp_path.iterdir()) == [path]
 
 
 def test_console_of_an_exposed_server_stays_private(tmp_path) -> None:

@@ -7,7 +7,7 @@ import gc
 import signal
 import sys
 from collections.abc import Callable
-from contextlib import AbstractAsyncContextManager, nullcontext
+from contextlib import AbstractAsyncContextManager, nullcontext, suppress
 from typing import Final
 
 from crdkit.server.run import Address, Server
@@ -40,7 +40,7 @@ def new_event_loop() -> asyncio.AbstractEventLoop:
 
 
 def run(settings: Settings, on_ready: Callable[[Address], object], extension: Extension | None = None) -> None:
-    """Serve until SIGTERM or SIGINT, calling ``on_ready`` once clients can connect.
+    """Serve until SIGTERM, SIGINT or SIGHUP, calling ``on_ready`` once clients can connect.
 
     Raises `OSError` or `StorageError` if the server cannot start.
     """
@@ -55,10 +55,20 @@ async def _serve(settings: Settings, on_ready: Callable[[Address], object], exte
     server = Server(settings)
     address = await server.start()
     tuning = asyncio.create_task(_warm_up_and_tune_gc(settings), name="warm-up")
-    try:
+
+    async def run_until_cancelled() -> None:
         async with extension(server, address) if extension else nullcontext():
             on_ready(address)
-            await stop.wait()
+            await asyncio.Future()
+
+    # A task of its own, so that a signal also interrupts an extension that is slow to start.
+    serving = asyncio.create_task(run_until_cancelled(), name="serve")
+    serving.add_done_callback(lambda _: stop.set())
+    try:
+        await stop.wait()
+        serving.cancel()
+        with suppress(asyncio.CancelledError):
+            await serving
     finally:
         tuning.cancel()
         await server.stop(seconds=settings.shutdown_timeout)
@@ -72,6 +82,8 @@ def _handle_signals(stop: asyncio.Event) -> None:
     else:
         for number in (signal.SIGINT, signal.SIGTERM):
             loop.add_signal_handler(number, stop.set)
+        if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # as it is under nohup
+            loop.add_signal_handler(signal.SIGHUP, stop.set)
 
 
 async def _warm_up_and_tune_gc(settings: Settings) -> None:

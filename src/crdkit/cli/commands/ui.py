@@ -44,7 +44,10 @@ def ui(
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, - for standard input, or
     cluster:[CONTEXT] for a cluster's CRDs. Objects that cannot be applied are reported, and the console opens anyway.
     """
-    console = web_console.create(port, "--port", _read(paths, kube_version, exclude, render=render))
+    inputs = _read(paths, kube_version, exclude, render=render)
+    console = web_console.create(port, "--port", inputs)
+    if inputs:
+        click.echo(f"Applying {formats.counted(len(inputs), 'object')}...", err=True)
 
     def on_ready(address: Address) -> None:
         _announce(console, address, settings)
