@@ -9,7 +9,8 @@ def test_code_expires(monkeypatch) -> None:
     assert store.redeem_code(store.issue_code("token")) is None
 
 
-def test_oldest_session_ends_when_there_are_too_many() -> None:
+def test_too_many_sessions_end_only_the_oldest_of_that_user() -> None:
     store = sessions.Sessions()
-    first, second, *_ = [store.open("token") for _ in range(sessions.MAX_SESSIONS + 1)]
-    assert (store.token(first), store.token(second)) == (None, "token")
+    admin = store.open("admin", "admin-token")
+    first, second, *_ = [store.open("viewer", "token") for _ in range(sessions.MAX_SESSIONS)]
+    assert (store.token(admin), store.token(first), store.token(second)) == ("admin-token", None, "token")

@@ -79,7 +79,7 @@ class Gateway:
     async def _sign_in(self, code_or_token: str) -> HttpResponse:
         token = self.sessions.redeem_code(code_or_token) or code_or_token
         user = await ApiClient(self._api, token).user_name()
-        return HttpResponse(json.encode({"id": self.sessions.open(token), "user": user}), 201)
+        return HttpResponse(json.encode({"id": self.sessions.open(user, token), "user": user}), 201)
 
     async def _describe_session(self, client: ApiClient) -> HttpResponse:
         session = {

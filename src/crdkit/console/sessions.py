@@ -5,10 +5,16 @@ from __future__ import annotations
 import hashlib
 import secrets
 import time
-from typing import Final
+from collections import Counter
+from typing import Final, NamedTuple
 
 CODE_LIFETIME_SECONDS: Final = 600
 MAX_SESSIONS: Final = 256
+
+
+class _Session(NamedTuple):
+    user: str
+    token: str
 
 
 class Sessions:
@@ -16,7 +22,7 @@ class Sessions:
 
     def __init__(self) -> None:
         self._codes: dict[bytes, tuple[str, float]] = {}
-        self._tokens: dict[bytes, str] = {}
+        self._sessions: dict[bytes, _Session] = {}
 
     def issue_code(self, token: str) -> str:
         """Return a code that can be redeemed for ``token`` once, within `CODE_LIFETIME_SECONDS`."""
@@ -29,21 +35,26 @@ class Sessions:
         token, expiry = self._codes.pop(_digest(code), (None, 0))
         return token if time.monotonic() < expiry else None
 
-    def open(self, token: str) -> str:
-        """Return the ID of a new session for a token, ending the oldest session if there are too many."""
-        if len(self._tokens) >= MAX_SESSIONS:
-            del self._tokens[next(iter(self._tokens))]
+    def open(self, user: str, token: str) -> str:
+        """Return the ID of a new session for a user's token.
+
+        If there are too many, the user with the most sessions loses the oldest, so one user cannot sign out another.
+        """
+        if len(self._sessions) >= MAX_SESSIONS:
+            ((busiest, _),) = Counter(session.user for session in self._sessions.values()).most_common(1)
+            del self._sessions[next(key for key, session in self._sessions.items() if session.user == busiest)]
         session_id = secrets.token_urlsafe(32)
-        self._tokens[_digest(session_id)] = token
+        self._sessions[_digest(session_id)] = _Session(user, token)
         return session_id
 
     def token(self, session_id: str) -> str | None:
         """Return the bearer token of a session, or None if there is no such session."""
-        return self._tokens.get(_digest(session_id))
+        session = self._sessions.get(_digest(session_id))
+        return session.token if session else None
 
     def close(self, session_id: str) -> None:
         """End a session, if it exists."""
-        self._tokens.pop(_digest(session_id), None)
+        self._sessions.pop(_digest(session_id), None)
 
 
 def _digest(secret: str) -> bytes:
