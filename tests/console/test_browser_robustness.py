@@ -6,8 +6,10 @@ import json
 import pytest
 from playwright.sync_api import expect
 
-from tests.console.editors import retype
+from crdkit.gocompat import yaml
+from tests.console.editors import editor, retype
 from tests.console.ui_process import ui_process
+from tests.support.waiting import wait_until
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 DEFAULT = "/api/v1/namespaces/default"
@@ -167,6 +169,52 @@ def test_table_follows_new_printer_columns(page, visit, ui) -> None:
     ui.create("/apis/test.io/v1/shapes", "a", apiVersion="test.io/v1", kind="Shape", spec={"color": "red"})
     visit("objects?resource=shapes.test.io")
     expect(page.get_by_role("columnheader")).to_have_text(["Name", "Age"])
-    version["additionalPrinterColumns"] = [{"name": "Color", "type": "string", "jsonPath": ".spec.color"}]
+    version["additionalPrinterColumns"] = [
+        {"name": name, "type": "string", "jsonPath": ".spec.color"} for name in ("Color", "Age")
+    ]
     ui.patch(f"{CRDS}/shapes.test.io", spec={"versions": [version]})
-    expect(page.get_by_role("cell")).to_have_text(["a", "red"])
+    expect(page.get_by_role("cell")).to_have_text(["a", "red", "red"])
+
+
+def test_playground_gets_the_exact_crd_and_keeps_edits_after_its_deletion(page, visit, ui) -> None:
+    strings = ["y", "010", "0X1F", "-0o7", "1e1_0", "a\u2028b", "a\x85b", "a\x7f", "\ta\nb", " \n"]
+    crd = create_crd(ui, "Quirk", {"type": "string", "enum": strings})
+    with page.expect_request("**/console/tools") as sent:
+        visit("playground?name=quirks.test.io")
+    assert yaml.decode(sent.value.post_data_json["crd"].encode())[0]["spec"] == crd["spec"]
+    retype(page, "Object", "kind: Edited")
+    ui.api.delete(f"{CRDS}/quirks.test.io").raise_for_status()
+    wait_until(lambda: ui.api.get(f"{CRDS}/quirks.test.io").status_code == 404)
+    page.reload()
+    expect(page.get_by_role("alert")).to_contain_text("not found")
+    expect(editor(page, "Object")).to_have_text("kind: Edited")
+
+
+def test_field_managers_of_maps_sets_and_keyed_lists(page, visit, ui) -> None:
+    pair = object_schema({"a": {"type": "string"}, "b": {"type": "string"}})
+    keyed = {"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["a"]}
+    properties = {
+        "keyed": {"type": "array", "items": pair | {"required": ["a"]}, **keyed},
+        "map": pair,
+        "set": {"type": "array", "items": {"type": "string"}, "x-kubernetes-list-type": "set"},
+    }
+    create_crd(ui, "Share", object_schema(properties))
+    visit("objects?resource=shares.test.io&object=a")
+    expect(page.get_by_text("No shares")).to_be_visible()
+    for manager, spec in {
+        "one": {"keyed": [{"a": "<key>"}], "map": {}},
+        "two": {"keyed": [{"a": "<key>", "b": "item"}], "map": {"a": "entry"}},
+        "three": {"set": ["<member>"]},
+    }.items():
+        ui.api.patch(
+            f"/apis/test.io/v1/shares/a?fieldManager={manager}",
+            json={"apiVersion": "test.io/v1", "kind": "Share", "metadata": {"name": "a"}, "spec": spec},
+            headers={"Content-Type": "application/apply-patch+yaml"},
+        ).raise_for_status()
+    for label, lines in {
+        "one + two": ["<key>"],
+        "one": ["map:"],
+        "two": ["item", "entry"],
+        "three": ["member"],
+    }.items():
+        expect(page.locator(f"[data-label='{label}']")).to_contain_text(lines)

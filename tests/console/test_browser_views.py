@@ -68,6 +68,9 @@ def test_playground_follows_edits(page, visit) -> None:
     page.get_by_role("tab", name="Resulting object").click()
     expect(page.locator("[data-label=defaulted]")).to_have_text("backup:")
 
+    page.get_by_label("Update /status").check()
+    expect(result).to_contain_text("Status update accepted")
+
     page.once("dialog", lambda dialog: dialog.accept())
     page.get_by_role("button", name="Reset").click()
     expect(result).to_contain_text("Create accepted")

@@ -18,7 +18,7 @@ spec:
   engine: mysql
   storageGiB: 10
 """
-DEFAULTS = {"crd": CRD, "kubeVersion": "1.36", "object": OBJECT, "oldObject": "", "strict": False}
+DEFAULTS = {"crd": CRD, "kubeVersion": "1.36", "object": OBJECT, "oldObject": "", "subresource": "", "strict": False}
 
 
 def run(tool: str, expected_code: int = 200, **parameters) -> dict:
@@ -70,6 +70,33 @@ def test_defaulted_and_pruned_fields() -> None:
         ("spec.users[1].x", 8, "not in the schema"),
         ("status", 9, "ignored by this write"),
     ]
+
+
+def test_status_is_validated_only_through_its_subresource() -> None:
+    update = {"object": OBJECT + "  replicas: 9\nstatus: {phase: Odd}", "oldObject": OBJECT + "status: {phase: Ready}"}
+    main_resource, status = (summarize(write(**update, subresource=name)) for name in ("", "status"))
+    assert [each[:3] for each in main_resource] == [(7, "error", "spec.replicas"), (8, "warning", "status")]
+    assert [each[:3] for each in status[:2]] == [(4, "warning", "spec"), (8, "error", "status.phase")]
+    assert not write(subresource="status")["accepted"]
+    assert "no subresource" in str(write(**update, subresource="status", crd=CRD.replace("status: {}", "")))
+
+
+def test_object_of_another_kind_is_neither_defaulted_nor_updated() -> None:
+    other = OBJECT.replace("Database", "Other")
+    for result in (write(object=other), write(oldObject=other)):
+        assert (result["accepted"], result["defaulted"]) == (False, [])
+
+
+@pytest.mark.parametrize(("strict", "severity"), [(True, "error"), (False, "warning")])
+def test_unknown_field_in_the_crd_follows_the_field_validation(strict, severity) -> None:
+    result = run("validate", crd=CRD.replace("maximum: 7", "most: 7"), strict=strict)
+    assert [each["severity"] for each in result["analysis"]["findings"] if "rule" not in each] == [severity]
+    assert (result["write"] is None) == strict
+
+
+@pytest.mark.parametrize("line", ["y: 1", "'y': 1", "010: 1", "replicas: 9223372036854775808"])
+def test_findings_for_yaml_surprises_are_on_their_line(line) -> None:
+    assert {each["line"] for each in write(object=f"{OBJECT}  {line}")["findings"]} == {7}
 
 
 def test_crd_over_budget_gets_advice() -> None:

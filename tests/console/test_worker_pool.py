@@ -1,12 +1,16 @@
 """The queue and the life cycle of worker processes."""
 
 import asyncio
+import select
+import subprocess
+import sys
 
 import psutil
 import pytest
 
 from crdkit.console import worker_pool
 from crdkit.meta.status import StatusError
+from tests.support.waiting import TIMEOUT
 
 REQUEST = b'{"tool": "analyze",\n"crd": "", "kubeVersion": "1.36"}'
 
@@ -46,3 +50,13 @@ async def test_worker_imports_nothing_from_the_working_directory(pool, monkeypat
     (tmp_path / "orjson.py").write_text("raise SystemExit")
     monkeypatch.chdir(tmp_path)
     assert (await pool.run(REQUEST)).code == 200
+
+
+def test_worker_exits_when_its_parent_is_killed() -> None:
+    command = ["sh", "-c", '"$0" -m crdkit.console.worker; true', sys.executable]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0) as parent:
+        parent.stdin.write(b"{}\n")
+        assert parent.stdout.readline().startswith(b"400")
+        parent.kill()  # The input stays open, because a busy worker would not notice its end either.
+        assert select.select([parent.stdout], [], [], TIMEOUT)[0]
+        assert parent.stdout.read() == b""

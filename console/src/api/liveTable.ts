@@ -16,6 +16,7 @@ const RENDER_MS = 100;
 /** A printer column. kubectl shows those with a priority above 0 only with `-o wide`. */
 export interface Column {
   name: string;
+  type: string;
   description: string;
   priority: number;
 }

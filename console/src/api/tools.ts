@@ -102,7 +102,7 @@ export async function sample(input: ToolInput, version = "", full = false): Prom
 
 /** Validates a CRD and a write of `object`, which is an update unless `oldObject` is blank. */
 export function validate(
-  input: ToolInput & { object: string; oldObject: string; strict: boolean },
+  input: ToolInput & { object: string; oldObject: string; subresource: string; strict: boolean },
 ): Promise<Validation> {
   return run("validate", input);
 }

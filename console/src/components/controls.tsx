@@ -37,7 +37,7 @@ export function Search({ label, value, onChange, primary }: InputProps<string> &
   );
 }
 
-/** A drop-down list. With a `placeholder`, the empty string is its first option. */
+/** A drop-down list. With a `placeholder`, the empty string is its first option. `value` is always offered. */
 export function Select({
   label,
   value,
@@ -50,7 +50,7 @@ export function Select({
       {label}
       <select aria-label={label} value={value} onChange={(event) => onChange(event.currentTarget.value)}>
         {placeholder && <option value="">{placeholder}</option>}
-        {options.map((option) => (
+        {(!value || options.includes(value) ? options : [value, ...options]).map((option) => (
           <option key={option}>{option}</option>
         ))}
       </select>

@@ -48,8 +48,16 @@ function NodeDetails({ node: { schema, crdPath }, costs }: { node: SchemaNode; c
   );
 }
 
-/** Shows a description that came from a Go comment: wrapped lines are joined, and `quoted` words are set as code. */
+/** Shows a description that came from a Go comment, with its fenced code blocks. */
 function Description({ source }: { source: string }) {
+  const blocks = source.split(/^ *```\w*$\n?/m);
+  return (
+    <>{blocks.map((block, index) => (index % 2 ? <pre class="card">{block}</pre> : <Prose source={block.trim()} />))}</>
+  );
+}
+
+/** Joins wrapped lines, and sets `quoted` words as code. */
+function Prose({ source }: { source: string }) {
   const parts = source.replace(/(?<=.{50})\n(?=[a-z("`])/gi, " ").split(/`([^`\n]+)`/);
   return <p class="message">{parts.map((part, index) => (index % 2 ? <code>{part}</code> : part))}</p>;
 }

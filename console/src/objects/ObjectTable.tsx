@@ -82,6 +82,13 @@ function searchText({ cells, object: { metadata } }: Row): string {
   return [objectId(metadata), ...cells.map((cell) => formatValue(cell ?? "")), ...labels].join(" ");
 }
 
+/** Returns whether a column shows the time since creation. A Table has its JSONPath only as a default description. */
+function isAge({ name, type, description }: Column): boolean {
+  if (type !== "date") return name === "Age" && /creat/i.test(description);
+  const jsonPath = description.split("(in JSONPath format): ")[1];
+  return jsonPath ? jsonPath === ".metadata.creationTimestamp" : name.toLowerCase() === "age";
+}
+
 /** Renders one page. `columns` pairs each column with the index of its cell. */
 function Grid({
   rows,
@@ -99,8 +106,8 @@ function Grid({
   function renderRow({ cells, object: { metadata } }: Row) {
     const link = linkWith({ object: objectId(metadata), changes: "" });
     // The server's Age cell would stand still until the object changes.
-    const [first, ...others] = columns.map(([index, { name }]) =>
-      name === "Age" ? formatAge(metadata.creationTimestamp, now) : formatValue(cells[index] ?? ""),
+    const [first, ...others] = columns.map(([index, column]) =>
+      isAge(column) ? formatAge(metadata.creationTimestamp, now) : formatValue(cells[index] ?? ""),
     );
     return (
       <tr key={metadata.uid} aria-current={objectId(metadata) === selected}>

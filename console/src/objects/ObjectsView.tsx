@@ -118,8 +118,7 @@ function ResourcePage({ resource, catalog, params }: { resource: Resource; catal
 function NamespacePicker({ namespaces, value }: { namespaces: string[]; value: string }) {
   const choose = (namespace: string) => navigate({ namespace, object: "" });
   if (namespaces.length) {
-    const options = !value || namespaces.includes(value) ? namespaces : [value, ...namespaces];
-    return <Select label="Namespace" placeholder="All" value={value} options={options} onChange={choose} />;
+    return <Select label="Namespace" placeholder="All" value={value} options={namespaces} onChange={choose} />;
   }
   return (
     <label class="labeled">

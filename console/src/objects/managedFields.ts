@@ -3,29 +3,65 @@
 import type { KubeObject } from "../api/kubernetes";
 import { isObject, parseJson, toJson, type JsonObject, type Path } from "../lib/json";
 
+/** The part of a manager's field set that describes one value. */
+interface FieldSet {
+  manager: string;
+  fields: JsonObject;
+}
+
+/** The members of a field set by canonical selector and, for a list, the names of its key fields. */
+interface SetIndex {
+  members: Map<string, unknown>;
+  keyNames: Set<string>;
+}
+
+const setIndexes = new WeakMap<JsonObject, SetIndex>();
+
 /** Returns the names of the managers that own the value at a path. */
 export function managersAt(object: KubeObject, path: Path): string[] {
-  const entries = object.metadata.managedFields?.filter(({ fieldsV1 }) => fieldsV1 && owns(fieldsV1, object, path));
-  return [...new Set(entries?.map(({ manager }) => manager ?? ""))];
+  let sets = (object.metadata.managedFields ?? []).map(({ manager = "", fieldsV1 = {} }) => ({
+    manager,
+    fields: fieldsV1,
+  }));
+  let value: unknown = object;
+  for (const step of path) {
+    value = (value as JsonObject | undefined)?.[step];
+    sets = sets.flatMap(({ manager, fields }) => {
+      const subset = typeof step === "string" ? fields[`f:${step}`] : findItem(fields, value, step);
+      return isObject(subset) ? { manager, fields: subset } : [];
+    });
+    // A leaf covers an atomic list or map with everything in it. If any manager owns a part, it is not atomic.
+    if (sets.every(isLeaf)) break;
+  }
+  return [...new Set(sets.filter((set) => "." in set.fields || isLeaf(set)).map(({ manager }) => manager))];
 }
 
-/** Returns whether a field set, which describes `value`, includes a path. */
-function owns(fields: JsonObject, value: unknown, [step, ...rest]: Path): boolean {
-  if (step === undefined) return "." in fields;
-  const child = (value as JsonObject | undefined)?.[step];
-  const key = typeof step === "string" ? `f:${step}` : Object.keys(fields).find((key) => selectsItem(key, child, step));
-  const subset = key && fields[key];
-  // A leaf of the set stands for a scalar, or for an atomic list or map with everything in it.
-  return isObject(subset) && (Object.keys(subset).length === 0 || owns(subset, child, rest));
+function isLeaf({ fields }: FieldSet): boolean {
+  return indexOf(fields).members.size === 0;
 }
 
-/** Returns whether a key of a field set selects a list item: by its key fields, its value or its index. */
-function selectsItem(key: string, item: unknown, index: number): boolean {
-  const selector = key.slice(2);
-  if (key.startsWith("k:"))
-    return (
-      isObject(item) && Object.entries(parseJson<JsonObject>(selector)).every(([name, value]) => item[name] === value)
-    );
-  if (key.startsWith("v:")) return toJson(parseJson(selector)) === toJson(item);
-  return key === `i:${index}`;
+/** Returns the subset for a list item, which is selected by its key fields, its value or its position. */
+function findItem(fields: JsonObject, item: unknown, position: number): unknown {
+  const { members, keyNames } = indexOf(fields);
+  const key = isObject(item) && Object.fromEntries(Object.entries(item).filter(([name]) => keyNames.has(name)));
+  return members.get(keyNames.size ? `k:${canonical(key)}` : `v:${canonical(item)}`) ?? members.get(`i:${position}`);
+}
+
+/** Parses the selectors of a field set once, so that long lists do not take quadratic time. */
+function indexOf(fields: JsonObject): SetIndex {
+  if (setIndexes.has(fields)) return setIndexes.get(fields)!;
+  const index: SetIndex = { members: new Map(), keyNames: new Set() };
+  for (const [selector, subset] of Object.entries(fields)) {
+    const prefix = selector.slice(0, 2);
+    const value = prefix === "k:" || prefix === "v:" ? parseJson(selector.slice(2)) : undefined;
+    index.members.set(value === undefined ? selector : prefix + canonical(value), subset);
+    if (prefix === "k:" && isObject(value)) for (const name of Object.keys(value)) index.keyNames.add(name);
+  }
+  setIndexes.set(fields, index);
+  return index;
+}
+
+/** Formats a scalar, or key fields in such a way that their order makes no difference. */
+function canonical(value: unknown): string {
+  return toJson(isObject(value) ? Object.entries(value).sort() : value);
 }

@@ -8,7 +8,7 @@ import { Checkbox, Select } from "../components/controls";
 import { Await, Banner } from "../components/states";
 import { useAsync } from "../lib/hooks";
 import { navigate, type Params } from "../lib/route";
-import { draftKey, loadEdits, newDraft, saveEdits, type Draft } from "./draft";
+import { draftKey, emptyDraft, loadEdits, newDraft, saveEdits, type Draft } from "./draft";
 import { Workbench } from "./Workbench";
 
 interface Props {
@@ -27,7 +27,9 @@ function Playground({ session, params }: Props) {
   const initial = useAsync(() => newDraft(params, session), []);
   const [edits, setEdits] = useState(() => loadEdits(params));
   const [isSaved, setSaved] = useState(true);
-  const draft = initial.pending ? undefined : initial.value && { ...initial.value, ...edits };
+  // Edits stay within reach if their CRD has been deleted or the server has stopped.
+  const base = initial.value ?? (Object.keys(edits).length ? emptyDraft(session.kubeVersion) : undefined);
+  const draft = initial.pending ? undefined : base && { ...base, ...edits };
   const edit = (changes: Partial<Draft>) => setEdits((previous) => ({ ...previous, ...changes }));
   useLayoutEffect(() => setSaved(saveEdits(params, edits)), [edits]);
 
@@ -50,11 +52,12 @@ function Playground({ session, params }: Props) {
         />
         {draft && <Settings draft={draft} kubeVersions={session.kubeVersions} onEdit={edit} />}
         <span class="grow" />
-        <span class="muted">Nothing here changes the server.</span>
+        <span class="muted">Nothing is stored.</span>
         <button class="button" onClick={reset}>
           Reset
         </button>
       </div>
+      {draft && initial.error && <Banner>Only your edits are shown. {initial.error.message}</Banner>}
       {!isSaved && <Banner>The browser's storage is full. Copy your edits before you leave this page.</Banner>}
       <Await state={{ ...initial, value: draft }}>
         {(draft) => <Workbench draft={draft} params={params} onEdit={edit} />}
@@ -86,6 +89,14 @@ function Settings({
         value={draft.isUpdate}
         onChange={(isUpdate) => onEdit({ isUpdate, oldObject: draft.oldObject || draft.object })}
       />
+      {draft.isUpdate && (
+        <Checkbox
+          label="Update /status"
+          hint="Writes to the status subresource, as an operator does"
+          value={draft.isStatus}
+          onChange={(isStatus) => onEdit({ isStatus })}
+        />
+      )}
       <Checkbox
         label="Reject unknown fields"
         hint="fieldValidation=Strict, which is the default of kubectl"

@@ -30,7 +30,7 @@ export function problemsOf({ analysis, write }: Validation): Finding[] {
   );
 }
 
-/** Shows whether the write is accepted, above tabs with the details. `verb` is "Create" or "Update". */
+/** Shows whether the write is accepted, above tabs with the details. `verb` names the write, such as "Create". */
 export function Result({ validation, verb, tab, onJump }: Props & { verb: string; tab?: string }) {
   const { write, analysis } = validation;
   const tone = write?.accepted ? "success" : "error";

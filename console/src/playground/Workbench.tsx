@@ -20,8 +20,12 @@ interface DraftProps {
 
 export function Workbench({ draft, params, onEdit }: DraftProps & { params: Params }) {
   const { crd, kubeVersion, object, strict } = draft;
-  const input = { crd, kubeVersion, object, strict, oldObject: draft.isUpdate ? draft.oldObject : "" };
-  const state = useAsync(() => validate(input), Object.values(input), TYPING_PAUSE_MS);
+  const oldObject = draft.isUpdate ? draft.oldObject : "";
+  const subresource = draft.isUpdate && draft.isStatus ? "status" : "";
+  const input = { crd, kubeVersion, object, oldObject, subresource, strict };
+  // The verb is kept with its result, so that the verdict on a create is never shown as that on an update.
+  const verb = subresource ? "Status update" : oldObject.trim() ? "Update" : "Create";
+  const state = useAsync(async () => ({ ...(await validate(input)), verb }), Object.values(input), TYPING_PAUSE_MS);
   const [jumpTo, setJumpTo] = useState<Position>();
   const shared = { draft, onEdit, jumpTo, validation: state.value };
   return (
@@ -41,12 +45,7 @@ export function Workbench({ draft, params, onEdit }: DraftProps & { params: Para
       <section class="pane" aria-label="Result" aria-busy={state.pending}>
         <Await state={state}>
           {(validation) => (
-            <Result
-              validation={validation}
-              verb={input.oldObject.trim() ? "Update" : "Create"}
-              tab={params.tab}
-              onJump={setJumpTo}
-            />
+            <Result validation={validation} verb={validation.verb} tab={params.tab} onJump={setJumpTo} />
           )}
         </Await>
       </section>

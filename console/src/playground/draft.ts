@@ -18,6 +18,8 @@ export interface Draft extends ToolInput {
   object: string;
   oldObject: string;
   isUpdate: boolean;
+  /** Whether an update goes to the status subresource. */
+  isStatus: boolean;
   strict: boolean;
 }
 
@@ -54,5 +56,9 @@ export async function newDraft(params: Params, { kubeVersion, fileProblems }: Se
       return "# No sample could be generated.\n# Write an object, or fix the CRD\n# and choose Minimal or Full.\n";
     throw error;
   });
-  return { crd, kubeVersion, object, oldObject: "", isUpdate: false, strict: false };
+  return { ...emptyDraft(kubeVersion), crd, object };
+}
+
+export function emptyDraft(kubeVersion: string): Draft {
+  return { kubeVersion, crd: "", object: "", oldObject: "", isUpdate: false, isStatus: false, strict: false };
 }

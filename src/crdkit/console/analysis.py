@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import lru_cache
 from typing import Final
 
@@ -12,7 +13,7 @@ from crdkit.offline.dry_run.crd import CRD, is_crd
 from crdkit.offline.lint import linter
 from crdkit.offline.manifests import documents
 from crdkit.offline.manifests.documents import Document, DocumentError, Input
-from crdkit.offline.report.findings import Finding, Subject
+from crdkit.offline.report.findings import Finding, Severity, Subject
 from crdkit.offline.report.formats import finding_json
 from crdkit.offline.rules import costs
 from crdkit.offline.validate.crds import check_crds
@@ -36,6 +37,15 @@ class Analysis:
         if self.crd is None:
             raise ValueError(f"the CRD is invalid: {self.findings[0].text}")
         return self.crd
+
+    def with_field_validation(self, *, strict: bool) -> Analysis:
+        """Return an analysis in which the CRD's own unknown fields make it invalid if ``strict``, or are warnings."""
+        # These are the only errors that the server reports for a CRD that it can store.
+        unknown = [each for each in self.findings if self.crd and each.severity is Severity.ERROR and not each.rule]
+        if strict:
+            return replace(self, crd=None) if unknown else self
+        findings = [replace(each, severity=Severity.WARNING) if each in unknown else each for each in self.findings]
+        return replace(self, findings=findings)
 
     def as_json(self) -> JsonObject:
         """Return the analysis in the form of the front end's ``Analysis`` type."""

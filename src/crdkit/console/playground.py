@@ -22,10 +22,11 @@ _OBJECT: Final = Subject("object", 0)
 _OLD_OBJECT: Final = Subject("oldObject", 0)
 
 
-def dry_run(crd: CRD, source: str, old_source: str, *, strict: bool) -> JsonObject:
+def dry_run(crd: CRD, source: str, old_source: str, subresource: str, *, strict: bool) -> JsonObject:
     """Return the outcome of a create, or of an update if ``old_source`` is not blank, as the front end's ``Write``.
 
-    With ``strict``, unknown fields are errors. Nothing is stored, and no webhook is called.
+    An update may go to a ``subresource``. With ``strict``, unknown fields are errors.
+    Nothing is stored, and no webhook is called.
     """
     document = parse_one(source, _OBJECT.file)
     old = parse_one(old_source, _OLD_OBJECT.file) if old_source.strip() else None
@@ -34,15 +35,39 @@ def dry_run(crd: CRD, source: str, old_source: str, *, strict: bool) -> JsonObje
     if isinstance(old, DocumentError):
         return _outcome([parse_finding(_OLD_OBJECT, old)])
     try:
-        result = crd.admit(document.value, old.value if old else None)
-    except NeedsWebhook as error:
-        return _outcome([Finding(_OLD_OBJECT, 1, Severity.ERROR, "", f"{error}, which the playground does not call")])
+        result = _write(crd, document, old, subresource)
     except ValueError as error:
         return _outcome([Finding(_OLD_OBJECT, 1, Severity.ERROR, "", str(error))])
     validation = FieldValidation.STRICT if strict else FieldValidation.WARN
-    outcome = _outcome(list(result_findings(document, _OBJECT, result, validation)))
-    was_decoded = result.accepted or result.code == 422
-    return outcome | _mutations(crd, document, result) if was_decoded else outcome
+    findings = list(result_findings(document, _OBJECT, result, validation))
+    if old:
+        findings += _ignored_changes(crd, document, old, subresource)
+    was_decoded = result.accepted or (result.code == 422 and document.value["kind"] == crd.kind)
+    return _outcome(findings) | (_mutations(crd, document, result, subresource) if was_decoded else {})
+
+
+def _write(crd: CRD, document: Document, old: Document | None, subresource: str) -> ValidationResult:
+    """Return the server's response. Raises `ValueError` if ``old`` cannot be updated in this way."""
+    if subresource and (subresource != "status" or old is None):
+        raise ValueError("only the status subresource can be updated, and that needs an old object")
+    if old and old.value.get("kind") != crd.kind:
+        raise ValueError(f"the old object's kind must be {crd.kind}")
+    try:
+        return crd.admit(document.value, old.value if old else None, subresource=subresource)
+    except NeedsWebhook as error:
+        raise ValueError(f"{error}, which the playground does not call") from error
+
+
+def _ignored_changes(crd: CRD, document: Document, old: Document, subresource: str) -> Iterator[Finding]:
+    """Yield a warning for each changed top-level field that the update neither validates nor stores."""
+    version = crd.stored.version(str(document.value.get("apiVersion")).rpartition("/")[2])
+    if version is None or not version.has_status:
+        return
+    reason = "an update of /status changes only the status" if subresource else "only an update of /status changes it"
+    for field, value in document.value.items():
+        is_ignored = field not in ("apiVersion", "kind", "metadata", "status") if subresource else field == "status"
+        if is_ignored and value != old.value.get(field):
+            yield Finding(_OBJECT, document.line(field), Severity.WARNING, field, f"ignored, because {reason}")
 
 
 def _outcome(findings: Sequence[Finding]) -> JsonObject:
@@ -55,7 +80,7 @@ def _outcome(findings: Sequence[Finding]) -> JsonObject:
     }
 
 
-def _mutations(crd: CRD, document: Document, result: ValidationResult) -> JsonObject:
+def _mutations(crd: CRD, document: Document, result: ValidationResult, subresource: str) -> JsonObject:
     """Return the object that was stored or failed validation, and how it differs from the submitted one."""
     decoded = crd.default(crd.prune(document.value))
     final = result.object or decoded
@@ -72,21 +97,24 @@ def _mutations(crd: CRD, document: Document, result: ValidationResult) -> JsonOb
         "object": final,
         "defaulted": defaulted,
         "pruned": [
-            {"field": field, "line": document.line(field), "reason": _reason(field, value, unknown)}
+            {"field": field, "line": document.line(field), "reason": _reason(field, value, unknown, subresource)}
             for field, value in pruned.items()
         ],
     }
 
 
-def _reason(field: str, value: Json, unknown_fields: set[str]) -> str:
+def _reason(field: str, value: Json, unknown_fields: set[str], subresource: str) -> str:
     """Explain why the server dropped a field."""
     if field in unknown_fields:
         return "not in the schema"
+    is_status = field.partition(".")[0] == "status"
+    if subresource and not is_status:
+        return "ignored by this write"
     if field.startswith("metadata."):
         return "empty, or set by the server"
     if value is None:
         return "not nullable"
-    return "ignored by this write" if field.partition(".")[0] == "status" else "not in the storage version"
+    return "ignored by this write" if is_status and not subresource else "not in the storage version"
 
 
 def _walk(value: Json, path: _Path = ()) -> Iterator[tuple[_Path, Json]]:

@@ -6,7 +6,10 @@ code, a space and a JSON response.
 
 from __future__ import annotations
 
+import os
 import sys
+import threading
+import time
 from typing import Final, TypeVar
 
 from crdkit.console import playground
@@ -26,6 +29,7 @@ MAX_MEMORY_BYTES: Final = 2 << 30
 def main() -> None:
     """Respond to requests until standard input is closed."""
     _limit_memory()
+    threading.Thread(target=_exit_with_parent, args=(os.getppid(),), daemon=True).start()
     for line in sys.stdin.buffer:
         sys.stdout.buffer.write(b"%d %b\n" % respond(line))
         sys.stdout.buffer.flush()
@@ -60,9 +64,18 @@ def _run_tool(request: Json) -> JsonObject:
             return {"yaml": yaml.encode(obj).decode()}
         case "validate":
             new, old, strict = parameter("object", str), parameter("oldObject", str), parameter("strict", bool)
-            write = playground.dry_run(analysis.crd, new, old, strict=strict) if analysis.crd else None
+            subresource = parameter("subresource", str)
+            analysis = analysis.with_field_validation(strict=strict)
+            write = playground.dry_run(analysis.crd, new, old, subresource, strict=strict) if analysis.crd else None
             return {"analysis": analysis.as_json(), "write": write}
     raise ValueError("unknown tool")
+
+
+def _exit_with_parent(parent_pid: int) -> None:
+    """End this process if the server is killed, since nothing else would then stop an endless analysis."""
+    while os.getppid() == parent_pid:
+        time.sleep(0.5)
+    os._exit(1)
 
 
 def _limit_memory() -> None:
