@@ -27,6 +27,12 @@ def test_help_has_examples_with_valid_arguments(name: str, monkeypatch: pytest.M
         main.get_command(root, command).make_context(command, arguments, root).close()
 
 
+def test_misspelled_command_gets_a_suggestion() -> None:
+    result = CliRunner().invoke(main, ["valdate"])
+    assert result.exit_code == 2
+    assert "Did you mean 'validate'?" in result.output
+
+
 def test_top_level_help_groups_the_commands() -> None:
     output = CliRunner().invoke(main, ["--help"]).output
     assert "Run a server:\n  serve " in output
