@@ -132,6 +132,8 @@ def test_git_revisions(monkeypatch):
     assert run("diff HEAD crds").output == expected
     assert run("diff 'HEAD:crds/a widget.json' crds").output == expected
     assert run("diff HEAD:missing crds").exit_code == 2
+    assert "origin/main does not exist as a path or as a git revision" in run("diff origin/main crds").output
+    assert "HEAD needs a path, but typo is not one" in run("diff HEAD typo").output
     monkeypatch.chdir("crds")
     assert run("diff HEAD .").output == expected
 

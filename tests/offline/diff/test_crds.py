@@ -61,6 +61,8 @@ def schema_verdict(old, new):
         (PRESERVE, string()),
         (string(nullable=True), string()),
         (string(), string(minLength=1)),
+        (string("isQuantity(self)", maxLength=20), string("isQuantity(self)", maxLength=8)),
+        (string("isURL(self)", maxLength=200), string("isURL(self)", maxLength=100)),
         (string(pattern="^x[0-9]+y$"), string(pattern="^x[0-9]+y$", maxLength=63)),
         (string(pattern="^[a-z_]+$"), string(pattern="^[a-z]+$")),
         (string(pattern="^a|b$"), string(pattern="^(a|b)$")),

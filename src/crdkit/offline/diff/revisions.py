@@ -68,9 +68,15 @@ def _read(source: str, other: str) -> list[Input]:
         return sources.read_source(source)
     if ":" in source:
         return git.read_revision(source)
-    if Path(other).exists() and git.is_revision(source):
-        return git.read_revision(f"{source}:./{Path(relative_path(other)).as_posix()}")
-    raise NoInput(f"the path {source} does not exist")
+    if not git.is_revision(source):
+        raise NoInput(
+            f"{source} does not exist as a path or as a git revision; if it is a branch or tag, fetch it first"
+        )
+    if not Path(other).exists():
+        raise NoInput(
+            f"the git revision {source} needs a path, but {other} is not one; correct it or use {source}:PATH"
+        )
+    return git.read_revision(f"{source}:./{Path(relative_path(other)).as_posix()}")
 
 
 def compared_names(old: Revision, new: Revision) -> list[str]:

@@ -16,6 +16,7 @@ from crdkit.offline.samples.nodes import Element, Node, SchemaPath, Step, value_
 from crdkit.schema.structural import ABSENT, RESOURCE_FIELDS, TYPE_FIELDS
 
 _MAX_REPAIR_ATTEMPTS: Final = 600
+_MAX_RESIZE_ATTEMPTS: Final = 20
 _MAX_ELEMENTS: Final = 10_001
 """The size of the largest generated list or map."""
 _MAX_EDITED_ELEMENTS: Final = 300
@@ -187,8 +188,10 @@ class Generator:
             yield self._resize_list(node, items, size)
 
     def sized(self, node: Node, size: int) -> Json:
-        """Return a list with ``size`` items or an object with ``size`` fields."""
+        """Return a string, list or object with ``size`` characters, items or fields, or else the minimal value."""
         value = self.minimal(node)
+        if isinstance(value, str) and value and size <= scalars.MAX_STRING_LENGTH:
+            return next(filter(node.accepts, islice(scalars.resized(value, size), _MAX_RESIZE_ATTEMPTS)), value)
         if isinstance(value, list):
             return self._resize_list(node, value, size)
         return self._grow_object(node, value, size) if isinstance(value, dict) else value
