@@ -39,7 +39,7 @@ types: $(STAMP) ## Run mypy in strict mode
 docs: $(VENV)/.docs ## Build the documentation site in build/site; a broken link is an error
 	rm -rf build/site
 	$(BIN)/python -m sphinx --quiet --fail-on-warning --fresh-env --conf-dir docs --doctree-dir build/doctrees . build/site
-	@echo "Open build/site/index.html"
+	@echo "Open build/site/index.html. For excerpts in search results, serve it: python3 -m http.server -b 127.0.0.1 -d build/site"
 
 quick-starts: $(STAMP) ## Follow each quick start in a fresh copy of the repository, including installation
 	CRDKIT_DOCS_INSTALL=1 PIP_COMPILE=0 $(BIN)/$(PYTEST) tests/docs -k quick-starts

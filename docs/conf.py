@@ -49,6 +49,11 @@ def _drop_tuple_placeholder(*arguments: list[str]) -> None:
     lines[:] = [line for line in lines if not line.startswith("Alias for field number")]
 
 
+def _hide_crd_constructor(_app: Sphinx, _kind: str, name: str, *_: object) -> tuple[str, None] | None:
+    """Omit the internal parameters of `crdkit.CRD`, whose instances come from `crdkit.load`."""
+    return ("()", None) if name == "crdkit.CRD" else None
+
+
 def _hide_readme(_app: Sphinx, name: str, source: list[str]) -> None:
     """Keep the README out of navigation and search. It is built only to check its links."""
     if name == "README":
@@ -60,4 +65,5 @@ def setup(app: Sphinx) -> None:
     app.connect("sphinx-click-process-epilog", _format_examples)
     app.connect("sphinx-click-process-description", _escape_asterisks)
     app.connect("autodoc-process-docstring", _drop_tuple_placeholder)
+    app.connect("autodoc-process-signature", _hide_crd_constructor)
     app.connect("source-read", _hide_readme)

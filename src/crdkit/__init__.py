@@ -1,6 +1,6 @@
 """A Kubernetes API server for CRDs, usable as a server, a library and a command-line tool.
 
-The names in ``__all__`` are the public API. Each is imported on first use.
+Start with `load`, which returns a `CRD` that validates objects. Each public name is imported on first use.
 """
 
 from __future__ import annotations
