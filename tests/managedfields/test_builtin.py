@@ -111,3 +111,12 @@ def test_field_is_owned_only_if_it_differs_from_the_zero_value() -> None:
         obj = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "a"}, "spec": spec}
         field_manager.create(obj, "upd", NOW)
         assert fields(obj) == [{"f:spec": owned}]
+
+
+def test_unchanged_list_item_without_a_key_drops_managed_fields() -> None:
+    accounts, live = manager("ServiceAccount", empty={}), config(kind="ServiceAccount", secrets=[{"name": "a"}])
+    accounts.create(live, "upd", NOW)
+    live["secrets"].append({})  # as a mutating webhook could
+    updated = config(kind="ServiceAccount", secrets=[{"name": "a"}, {}], automountServiceAccountToken=True)
+    run(accounts.update(live, updated, "upd", NOW))
+    assert "managedFields" not in updated["metadata"]

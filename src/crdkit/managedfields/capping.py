@@ -22,6 +22,7 @@ def cap_update_managers(managed: ManagedFields) -> None:
     if excess <= 0:
         return
     oldest: dict[str, ManagerId] = {}
+    bucket_fields: dict[ManagerId, list[sets.FieldSet]] = {}
     for manager in sorted(updaters, key=lambda manager: (managed[manager].time, manager.sort_key())):
         owned = managed[manager]
         first = oldest.setdefault(owned.api_version, manager)
@@ -29,8 +30,12 @@ def cap_update_managers(managed: ManagedFields) -> None:
             continue
         bucket = ManagerId("ancient-changes", UPDATE, owned.api_version, "")
         merged = managed.get(bucket) or managed.pop(first, owned)
-        managed[bucket] = owned.with_fields(sets.union(merged.fields, owned.fields))
+        bucket_fields.setdefault(bucket, [merged.fields]).append(owned.fields)
+        managed[bucket] = owned
         del managed[manager]  # even if it is the bucket itself, as in kube-apiserver
+        bucket_fields.pop(manager, None)
         excess -= 1
         if not excess:
             break
+    for bucket, parts in bucket_fields.items():
+        managed[bucket] = managed[bucket].with_fields(sets.union_all(parts))

@@ -17,7 +17,7 @@ from crdkit.managedfields.conflicts import reject_conflicts
 from crdkit.managedfields.entries import APPLY, UPDATE, InvalidManagedFields, ManagedFields, ManagerId
 from crdkit.managedfields.fieldpath.sets import EMPTY, FieldSet
 from crdkit.managedfields.manager_names import UNKNOWN
-from crdkit.managedfields.typed.list_items import InvalidListItem
+from crdkit.managedfields.typed.list_items import InvalidListItem, has_optional_keys
 from crdkit.managedfields.typed.validate import ValidationErrors, find_errors, validate
 from crdkit.managedfields.updater import Updater
 from crdkit.managedfields.value import equals
@@ -35,7 +35,7 @@ class FieldManager:
 
     ``empty`` is given only for built-in kinds. It is the JSON that Go produces for an object with nothing set; the
     client that creates an object does not come to own the fields in it. For built-in kinds, `create` and `update`
-    also skip checking field types, because request decoding has done that.
+    also skip checking field types, because request decoding has done that, unless a list item could lack its key.
     """
 
     def __init__(
@@ -54,13 +54,13 @@ class FieldManager:
         self.subresource: Final = subresource
         self._updater = Updater(versions, reset or {}, kube)
         self._type = versions.merge_type(api_version)
-        self._is_builtin = empty is not None
+        self._needs_type_check = empty is None or has_optional_keys(self._type)
         self._empty = self._typed({"metadata": {}, **(empty or {}), "apiVersion": api_version, "kind": kind})
 
     def create(self, obj: JsonObject, manager: str, now: str) -> None:
         """Replace the managedFields of a new, defaulted object with one entry that owns all its fields."""
         obj["metadata"].pop("managedFields", None)
-        if not self._is_builtin and find_errors(self._type, obj | {"metadata": None}, duplicates=True):
+        if self._needs_type_check and find_errors(self._type, obj | {"metadata": None}, duplicates=True):
             return
         try:
             managed = self._updater.create(self._empty, obj, self._updater_id(manager), now)
@@ -78,7 +78,7 @@ class FieldManager:
         managed = self._initial_entries(live, new["metadata"].pop("managedFields", None))
         if (not managed and live["metadata"].get("uid")) or not _is_same_group_kind(live, new):
             return
-        if not self._is_builtin and (
+        if self._needs_type_check and (
             find_errors(self._type, _content(new, shared_with=live), duplicates=True)
             or find_errors(self._type, _differing_content(live, new), duplicates=True)
         ):

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from crdkit.managedfields.entries import ManagedFields, VersionedSet
 from crdkit.managedfields.fieldpath import sets
-from crdkit.managedfields.fieldpath.sets import EMPTY, FieldSet
+from crdkit.managedfields.fieldpath.sets import FieldSet
 from crdkit.managedfields.typed.remove import remove, with_named_fields
 from crdkit.managedfields.typed.to_field_set import to_field_set
 from crdkit.managedfields.versions import TypedObject, Versions
@@ -40,15 +40,15 @@ class Pruner(NamedTuple):
         ``merged`` and ``pruned`` are the object before and after the removal. Fields owned in the object's own API
         version are restored first, since conversion to other versions may need them.
         """
-        by_version: dict[str, FieldSet] = {}
+        by_version: dict[str, list[FieldSet]] = {}
         for owned in sorted(managed.values(), key=lambda owned: owned.api_version != merged.api_version):
-            by_version[owned.api_version] = sets.union(by_version.get(owned.api_version, EMPTY), owned.fields)
+            by_version.setdefault(owned.api_version, []).append(owned.fields)
         context = "failed add back owned items: failed to convert {} object at version {}: "
-        for api_version, fields in by_version.items():
+        for api_version, parts in by_version.items():
             full = await self._convert(merged, api_version, context.format("merged", api_version))
             partial = await self._convert(pruned, api_version, context.format("pruned", api_version))
             if full and partial:
-                kept = sets.union(_all_fields(partial), with_named_fields(full.type, fields))
+                kept = sets.union(_all_fields(partial), with_named_fields(full.type, sets.union_all(parts)))
                 merged, pruned = full, self._remove(full, sets.difference(_all_fields(full), kept))
         return pruned
 

@@ -136,8 +136,10 @@ class Updater:
             change = by_version[entry.api_version]
             if taken := sets.intersection(entry.fields, change.written):
                 conflicts[manager] = taken
-            if lost := sets.union(taken, change.removed):
-                managed[manager] = entry.with_fields(sets.difference(entry.fields, lost))
+            if taken or change.removed:
+                managed[manager] = entry.with_fields(
+                    sets.difference(sets.difference(entry.fields, taken), change.removed)
+                )
         return conflicts
 
     async def _change_in_version(self, old: TypedObject, new: TypedObject, api_version: str) -> Comparison:

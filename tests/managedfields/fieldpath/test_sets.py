@@ -117,3 +117,8 @@ def test_element_format_in_messages(element: str, formatted: str) -> None:
 def test_element_prefix_is_one_byte(text: str) -> None:
     with pytest.raises(elements.InvalidElement, match="missing colon"):
         elements.canonical(text)
+
+
+@given(st.lists(PATH_SETS, min_size=1, max_size=6))
+def test_union_of_many_sets(parts: Any) -> None:
+    assert json.encode(sets.union_all([to_set(paths) for paths in parts])) == json.encode(to_set(set().union(*parts)))

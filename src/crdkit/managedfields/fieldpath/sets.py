@@ -9,7 +9,7 @@ can be serialized as it is.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any, Final, TypeAlias
 
 from crdkit.managedfields.fieldpath import elements
@@ -86,6 +86,15 @@ def union_nodes(left: FieldSet, right: FieldSet) -> FieldSet:
     """
     merged = union(left, right)
     return merged if (left and right) or is_member(merged) else {SELF: LEAF, **merged}
+
+
+def union_all(parts: Sequence[FieldSet], merge: Callable[[FieldSet, FieldSet], FieldSet] = union) -> FieldSet:
+    """Return the union of one or more sets, or of subtrees if ``merge`` is `union_nodes`.
+
+    They are merged in pairs, as in merge sort, because adding them one by one takes quadratic time.
+    """
+    middle = len(parts) // 2
+    return merge(union_all(parts[:middle], merge), union_all(parts[middle:], merge)) if middle else parts[0]
 
 
 def intersection(left: FieldSet, right: FieldSet) -> FieldSet:
@@ -177,11 +186,5 @@ def _decode_node(fields: Json) -> FieldSet:
     for key, child in (fields or {}).items():
         if key != SELF and (element := elements.canonical(key)):
             spellings.setdefault(element, []).append(_decode_node(child))
-    children = {element: _union_all(nodes) for element, nodes in spellings.items()}
+    children = {element: union_all(nodes, union_nodes) for element, nodes in spellings.items()}
     return make_node(sorted_node(children), member=SELF in (fields or ())) or LEAF
-
-
-def _union_all(nodes: list[FieldSet]) -> FieldSet:
-    """Return the union of FieldsV1 subtrees. They are merged in pairs, as in merge sort, to avoid quadratic time."""
-    middle = len(nodes) // 2
-    return union_nodes(_union_all(nodes[:middle]), _union_all(nodes[middle:])) if middle else nodes[0]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from crdkit.gocompat import fmt
 from crdkit.managedfields.fieldpath import elements
 from crdkit.managedfields.fieldpath.elements import Element
-from crdkit.managedfields.typed.schema import ListType
+from crdkit.managedfields.typed.schema import ListType, Type
 from crdkit.meta.types import Json
 
 
@@ -24,6 +24,26 @@ def item_element(list_: ListType, item: Json) -> Element:
     if item is None:
         raise InvalidListItem("associative list without keys has an element that's an explicit null")
     return elements.value(item)
+
+
+def has_optional_keys(root: Type) -> bool:
+    """Return whether a schema has a ``map`` list, at any depth, with a key field that has no default.
+
+    In built-in types, every key that Go always writes has a default, so only such lists can have unidentifiable items.
+    """
+    pending: list[Type | None] = [root]
+    seen = set()
+    while pending:
+        if (type_ := pending.pop()) is None or type_ in seen:
+            continue
+        seen.add(type_)
+        if type_.map:
+            pending += (*type_.map.fields.values(), type_.map.values)
+        if list_ := type_.list:
+            if list_.items.map and set(list_.keys) - list_.items.map.defaults.keys():
+                return True
+            pending.append(list_.items)
+    return False
 
 
 def item_keys(list_: ListType, item: Json) -> list[tuple[str, Json]]:
