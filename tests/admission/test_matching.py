@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from crdkit.admission.attributes import EquivalentResource, GroupVersionKind, GroupVersionResource
-from crdkit.admission.prefilter import MAX_SELECTOR_TERMS
+from crdkit.admission.prefilter import MAX_SELECTOR_TERMS, Candidate
 from tests.admission.conftest import AdmissionApi
 from tests.admission.doubles import KILNS, add, allow, configuration, deny, patch, policy, webhook
 from tests.registry.conftest import MERGE
@@ -182,3 +182,13 @@ async def test_selector_too_long_for_the_prefilter(api: AdmissionApi) -> None:
     await api.install_webhook(deny(), objectSelector={"matchLabels": labels})
     assert (await api.create()).code == 201
     assert (await api.create("b", metadata={"labels": labels})).code == 400
+
+
+async def test_prefilter_leaves_long_value_lists_to_exact_matching(api: AdmissionApi) -> None:
+    requirement = {"key": "a", "operator": "In", "values": [f"v{number}" for number in range(MAX_SELECTOR_TERMS)]}
+    await api.install_webhook(deny(), objectSelector={"matchExpressions": [requirement]})
+    kilns = EquivalentResource(
+        GroupVersionResource("example.com", "v1", "kilns"), GroupVersionKind("example.com", "v1", "Kiln")
+    )
+    target = SimpleNamespace(requested=kilns, equivalents=[])
+    assert api.registry.admission.validating_prefilter.candidates(target, "CREATE", "") == [Candidate()]

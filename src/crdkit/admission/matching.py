@@ -52,9 +52,14 @@ def rule_covers(rule: JsonObject, operation: str, resource: str, subresource: st
     return any(parent in ("*", resource) and child in ("*", subresource) for parent, _, child in patterns)
 
 
-def object_selector_matches(selector: JsonObject, *objects: JsonObject | None) -> bool:
-    """Return whether a label selector matches any of the objects that are not None."""
-    return any(obj is not None and structured_selectors.matches(selector, _labels(obj)) for obj in objects)
+def object_labels(*objects: JsonObject | None) -> list[Mapping[str, str]]:
+    """Return the labels of each object that is not None."""
+    return [_labels(obj) for obj in objects if obj is not None]
+
+
+def object_selector_matches(selector: JsonObject, label_sets: Sequence[Mapping[str, str]]) -> bool:
+    """Return whether an objectSelector matches the labels of any object, as returned by `object_labels`."""
+    return any(structured_selectors.matches(selector, labels) for labels in label_sets)
 
 
 def _match_rules(rules: Sequence[JsonObject], match_policy: str, attributes: Attributes) -> EquivalentResource | None:
@@ -97,7 +102,7 @@ def _selectors_match(criteria: JsonObject, attributes: Attributes, namespaces: N
     For the objectSelector, it is enough that either the new or the old object matches.
     """
     selector = criteria["objectSelector"]
-    if not _is_empty(selector) and not object_selector_matches(selector, attributes.obj, attributes.old):
+    if not _is_empty(selector) and not object_selector_matches(selector, object_labels(attributes.obj, attributes.old)):
         return False
     selector = criteria["namespaceSelector"]
     if _is_empty(selector) or not (attributes.namespace or attributes.is_namespace_resource):

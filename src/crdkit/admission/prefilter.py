@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 from crdkit.admission.attributes import Target
 from crdkit.admission.configurations import KINDS, Configurations
-from crdkit.admission.matching import object_selector_matches, rule_covers
+from crdkit.admission.matching import object_labels, object_selector_matches, rule_covers
 from crdkit.admission.namespaces import Namespaces
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.status import StatusError
@@ -105,12 +105,14 @@ def any_selects(
         labels = namespaces.stored_labels(namespace) if namespace else None
     except (StatusError, Corrupted):
         return True  # Exact matching reports the error, if it needs the namespace.
+    label_sets = None
     for namespace_selectors, object_selectors in candidates:
         selected = True
         for selector in namespace_selectors:
             selected &= labels is None or structured_selectors.matches(selector, labels)
         for selector in object_selectors:
-            selected &= object_selector_matches(selector, *objects)
+            label_sets = label_sets or object_labels(*objects)
+            selected &= object_selector_matches(selector, label_sets)
         if selected:
             return True
     return False
@@ -124,4 +126,6 @@ def _candidate(*criteria: JsonObject) -> Candidate:
 
 
 def _count_terms(selector: JsonObject) -> int:
-    return len(selector.get("matchLabels") or ()) + len(selector.get("matchExpressions") or ())
+    """Count the labels, expressions and expression values of a selector."""
+    expressions = selector.get("matchExpressions") or ()
+    return len(selector.get("matchLabels") or ()) + sum(1 + len(each.get("values") or ()) for each in expressions)

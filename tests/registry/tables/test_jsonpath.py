@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.registry.tables.jsonpath import JSONPath, JSONPathError, LookupFailed
+from crdkit.registry.tables.jsonpath import MAX_COST, Budget, JSONPath, JSONPathError, LookupFailed
 
 OBJECT = {
     "metadata": {"annotations": {"example.com/mood": "calm"}},
@@ -62,3 +62,9 @@ def test_exponential_path_exceeds_its_budget(step: str) -> None:
         nested = [nested]
     with pytest.raises(LookupFailed, match="too many values"):
         JSONPath(step * 40).find(nested)
+
+
+def test_failed_lookup_is_charged_for_the_items_it_visited() -> None:
+    budget = Budget()
+    assert JSONPath(f"[{'0,' * 100}1]").first(["a"], budget) == (False, None)
+    assert budget.remaining <= MAX_COST - 100

@@ -221,9 +221,10 @@ def _descendants(value: Json, budget: Budget) -> Iterable[Json]:
             stack += reversed(list(_children(node, budget)))
 
 
-def _items_at(indexes: list[int], value: Json, _: Budget) -> Iterable[Json]:
+def _items_at(indexes: list[int], value: Json, budget: Budget) -> Iterable[Json]:
     if value is None:
         return
+    budget.spend(len(indexes))  # in advance, since a failed step has no results to charge for
     for index in indexes:
         if not isinstance(value, list) or not -len(value) <= index < len(value):
             raise LookupFailed(f"no item at index {index}")
