@@ -138,3 +138,14 @@ def test_later_empty_value_overrides_an_earlier_one():
 def test_unknown_fields_are_skipped():
     unknown = b"\x7a\x01x" + b"\x7b\x08\x01\x7c" + b"\x78\x05" + b"\x7d1234" + b"\x7912345678"
     assert decode_message("meta.v1.ShardInfo", unknown + b"\x0a\x01a") == {"selector": "a"}
+
+
+@pytest.mark.parametrize(
+    ("name", "zeros", "values"),
+    [
+        ("resource.Quantity", b"\x0a\x00", ("", "0")),
+        ("meta.v1.Time", b"\x08\x00\x10\x00", ("1970-01-01T00:00:00Z", None)),
+    ],
+)
+def test_explicit_zero_values_differ_from_an_empty_message(name, zeros, values):
+    assert (decode_message(name, zeros), decode_message(name, b"")) == values
