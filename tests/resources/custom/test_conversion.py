@@ -441,3 +441,14 @@ async def test_concurrent_clients_convert_both_ways_over_https(tmp_path):
             assert len((await api.request("list")).body["items"]) == 96
         await caller.close()
     assert running.connections < len(running.requests) / 2
+
+
+async def test_watch_catches_up_through_an_unreliable_webhook(api, webhook, monkeypatch):
+    monkeypatch.setattr("crdkit.registry.handlers.watch._RETRY_DELAYS", (0.001,))
+    await create_objects(api, "bad")
+    start = (await api.request("get", "bad")).body["metadata"]["resourceVersion"]
+    for port in "23456":
+        await api.request("patch", "bad", {"spec": {"hostPort": f"bad:{port}"}}, type=MERGE, version="v1beta1")
+    webhook.change = lambda review: review if len(webhook.reviews) % 3 else corrupt(review)
+    events = await api.watch(f"resourceVersion={start}", count=5)
+    assert [event["object"]["spec"]["port"] for event in events] == list("23456")

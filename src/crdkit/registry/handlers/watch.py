@@ -187,7 +187,7 @@ class _Watch:
                 yield _error_event(resource_version.expired("the client is reading watch events too slowly"))
                 return
             if batch:
-                if lines := await self._with_retries(self._encode_batch, batch):
+                if lines := await self._encode_batch(batch):
                     yield self.encoder.add_columns(lines)
                 if not subscription.idle:
                     await asyncio.sleep(0)  # let other tasks run while this watch catches up
@@ -202,10 +202,11 @@ class _Watch:
         shared = len(self.resource.watches) > 1 and not self.selection
         if shared and (cached := self.encoder.cached_batch(batch)) is not None:
             return cached
+        # Events are retried one by one, because an unreliable webhook might never convert a whole batch in a row.
         if len(batch) == 1:
-            lines = await self._encode(batch[0])
+            lines = await self._with_retries(self._encode, batch[0])
         else:
-            lines = b"".join([await self._encode(event) async for event in time_sliced(batch)])
+            lines = b"".join([await self._with_retries(self._encode, event) async for event in time_sliced(batch)])
         if shared:
             self.encoder.cache_batch(batch, lines)
         return lines
