@@ -19,9 +19,11 @@ def main() -> None:
             continue
         results = recorded.replay(run)
         passed = {case for case, matched in results.items() if matched}
-        regressed = {case for case in passing if case in results} - passed
+        regressed = {case for case in passing if results.get(case) is False}
+        skipped = sum(matched is None for matched in results.values())
         print(
             f"{run.kube} {run.area:12} {len(passed):5} of {len(results):5}"
+            + (f"  {skipped} need kubectl {run.kubectl_version}" if skipped else "")
             + (f"  regressed: {', '.join(sorted(regressed))}" if regressed else "")
         )
         passing |= passed

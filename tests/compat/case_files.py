@@ -41,6 +41,10 @@ class Case:
     def uses_webhooks(self) -> bool:
         return bool(re.search(r"\$\{(WEBHOOK|CA_BUNDLE|OTHER_CA)\}", json.dumps(self.spec)))
 
+    @property
+    def uses_kubectl(self) -> bool:
+        return any("kubectl" in step for step in self.spec["steps"])
+
     def expected(self, kube: str) -> list[Result]:
         """Return the recorded results for a Kubernetes version."""
         return self.recorded[kube if kube in self.recorded else BASE_VERSION]

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from tests.compat.case_files import CASES
+from tests.support.programs import KUBECTL_VERSIONS
 from tests.support.server_process import server_process
 
 HERE: Final = Path(__file__).parent
@@ -46,6 +47,11 @@ class Run:
         """Whether the run of the first version already covers the cases that are the same in all versions."""
         return self.kube != KUBE_VERSIONS[0] and not (self.codegen == "always" and self.area in CODEGEN_AREAS)
 
+    @property
+    def kubectl_version(self) -> str:
+        """The version of kubectl that made the recordings. Other versions word their output differently."""
+        return "1.33" if self.kube == "1.33" else "1.32"
+
     def __str__(self) -> str:
         return f"{self.kube}-{self.area}"
 
@@ -64,7 +70,8 @@ def passing() -> frozenset[str]:
 def replay(run: Run, *, only: str = "", differing: bool = False) -> dict[str, bool | None]:
     """Replay an area on a new server, and return whether each case matches, keyed as in `passing`.
 
-    ``differing`` skips the cases whose responses are the same in all versions. Their result is None.
+    ``differing`` skips the cases whose responses are the same in all versions. Cases that use kubectl are skipped
+    if the recorded version of it is not installed. The result of a skipped case is None.
     """
     options = ["--memory", "--kube-version", run.kube, "--token-file", str(HERE / "tokens.csv")]
     # The recorded kube-controller-manager ran without its root CA publisher.
@@ -74,6 +81,7 @@ def replay(run: Run, *, only: str = "", differing: bool = False) -> dict[str, bo
     env = {"CRDKIT_CODEGEN": run.codegen}
     with tempfile.TemporaryDirectory() as directory, server_process(Path(directory), *options, env=env) as server:
         command = [sys.executable, "-m", "tests.compat.replay_area", server.url, server.kubeconfig, run.kube, run.area]
+        command += ["--kubectl", str(KUBECTL_VERSIONS.get(run.kubectl_version, ""))]
         result = subprocess.run(
             [*command, "--only", only, *(["--differing"] if differing else [])],
             cwd=HERE.parents[1],

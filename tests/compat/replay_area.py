@@ -22,6 +22,7 @@ def main() -> None:
         parser.add_argument(name)
     parser.add_argument("--only", default="")
     parser.add_argument("--differing", action="store_true", help="skip cases that are the same in all versions")
+    parser.add_argument("--kubectl", default="", help="the executable; without it, cases that use kubectl are skipped")
     options = parser.parse_args()
     cases = [
         case
@@ -29,8 +30,11 @@ def main() -> None:
         if case.recorded and (options.kube, case.area, case.topic.stem) not in NOT_RECORDED
     ]
     selected = [case for case in cases if len(case.recorded) > 1 or not options.differing]
+    if not options.kubectl:
+        selected = [case for case in selected if not case.uses_kubectl]
+    target = Target(options.url, "admintoken", options.kubeconfig, kubectl=options.kubectl)
     matches: dict[str, bool | None] = {case.key: None for case in cases}
-    for case, actual in run_cases(Target(options.url, "admintoken", options.kubeconfig), selected).items():
+    for case, actual in run_cases(target, selected).items():
         matches[case.key] = not first_mismatch(case.expected(options.kube), actual)
     print(json.dumps(matches))
 

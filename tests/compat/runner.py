@@ -50,6 +50,7 @@ class Target:
     kubeconfig: str
     settle: float = 0
     """Seconds to wait after a configuration change, which kube-apiserver applies asynchronously without a signal."""
+    kubectl: str = "kubectl"
 
 
 def run_cases(target: Target, cases: Sequence[Case], jobs: int = 4) -> dict[Case, list[Result]]:
@@ -106,7 +107,7 @@ class _CaseRun:
     @cached_property
     def _kubectl(self) -> list[str]:
         cache = self._cleanup.enter_context(tempfile.TemporaryDirectory())
-        return ["kubectl", "--kubeconfig", self._target.kubeconfig, "--cache-dir", cache]
+        return [self._target.kubectl, "--kubeconfig", self._target.kubeconfig, "--cache-dir", cache]
 
     def _run_kubectl(self, step: Step) -> Result:
         command = [*self._kubectl, *shlex.split(step["kubectl"])]

@@ -48,5 +48,5 @@ HELM_4: Final = _helm_parameter("4")
 
 if __name__ == "__main__":
     print(f"Found kubectl {list(KUBECTL_VERSIONS)} and Helm {list(HELM_VERSIONS)}")
-    if not (KUBECTL and HELM_VERSIONS.keys() >= {"3", "4"}):
-        sys.exit("kubectl, Helm 3 and Helm 4 are required")
+    if not (KUBECTL_VERSIONS.keys() >= {"1.32", "1.33"} and HELM_VERSIONS.keys() >= {"3", "4"}):
+        sys.exit("kubectl 1.32, kubectl 1.33, Helm 3 and Helm 4 are required")
