@@ -14,7 +14,6 @@ from crdkit.meta.errors import join_messages
 from crdkit.meta.types import JsonObject
 from crdkit.registry.delete_options import DeleteOptions
 from crdkit.registry.field_management import APISERVER_MANAGER
-from crdkit.resources.custom.resource import CustomResource
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.storage.types import Event, EventKind
@@ -81,6 +80,8 @@ class CRDFinalizer(Controller):
             return
         if crd.established:
             # Built here because the storage version need not be served.
+            from crdkit.resources.custom.resource import CustomResource  # noqa: PLC0415 (start-up time)
+
             resource = CustomResource(crd.storage_version, self.registry.crds.get, self.registry.crds.converter(crd))
             if errors := await self.client.delete_all(resource, _instance_prefix(key), DeleteOptions()):
                 await self._update(key, status.fail_cleanup, f"could not issue all deletes: {join_messages(errors)}")

@@ -47,7 +47,8 @@ class RoleAggregationController(Controller):
     async def reconcile(self, key: str) -> None:
         entries = self.cache.list(self.prefix).entries
         roles = [json.decode(entry.value) async for entry in time_sliced(entries)]
-        async for entry, role in time_sliced(zip(entries, roles, strict=True)):
+        # In reverse order, the default roles settle in one pass: view is part of edit, which is part of admin.
+        async for entry, role in time_sliced(zip(reversed(entries), reversed(roles), strict=True)):
             if role.get("aggregationRule") and role["metadata"].get("deletionTimestamp") is None:
                 rules = await _aggregated_rules(role, roles)
                 if rules != (role.get("rules") or []):
@@ -67,3 +68,4 @@ class RoleAggregationController(Controller):
         encoded = await resource.encode({**role, "metadata": applied["metadata"], "rules": rules or None})
         with contextlib.suppress(Conflict):  # the concurrent write has queued another pass
             await self.registry.store.put(resource, entry.key, encoded, entry.revision)
+            role["rules"] = rules

@@ -6,7 +6,7 @@ import enum
 from typing import Final, NamedTuple
 
 from crdkit.crd.conditions import Condition
-from crdkit.gocompat import fmt, net_url
+from crdkit.gocompat import fmt
 from crdkit.meta.types import JsonObject
 
 ANNOTATION: Final = "api-approved.kubernetes.io"
@@ -56,6 +56,8 @@ def approval_of(metadata: JsonObject) -> Approval:
 
 
 def _is_url(string: str) -> bool:
+    from crdkit.gocompat import net_url  # noqa: PLC0415 (start-up time)
+
     try:
         url = net_url.parse_request_uri(string)
     except net_url.UrlError:

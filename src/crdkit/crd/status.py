@@ -14,7 +14,6 @@ from crdkit.crd.ca_bundle import has_valid_ca_bundle
 from crdkit.crd.conditions import Condition, find, has_condition, is_true, with_conditions
 from crdkit.crd.model import CLEANUP_FINALIZER
 from crdkit.crd.names import accept_names
-from crdkit.crd.non_structural import NON_STRUCTURAL, non_structural_condition
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 
@@ -49,6 +48,8 @@ def _established_condition(crd: JsonObject) -> Condition | None:
 
 
 def _update_non_structural(crd: JsonObject, now: str, kube: KubeVersion) -> JsonObject | None:
+    from crdkit.crd.non_structural import NON_STRUCTURAL, non_structural_condition  # noqa: PLC0415 (start-up time)
+
     condition = non_structural_condition(crd, kube)
     if condition is None and find(crd, NON_STRUCTURAL) is not None:
         remaining = [entry for entry in crd["status"]["conditions"] if entry["type"] != NON_STRUCTURAL]

@@ -7,14 +7,16 @@ from __future__ import annotations
 
 import threading
 from functools import cache
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from crdkit.managedfields.typed.schema import DEDUCED, UNTYPED_ATOMIC, ListType, MapType, Scalar, Type
 from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.schema.structural import Structural
 from crdkit.scheme.openapi import openapi_schema
+
+if TYPE_CHECKING:
+    from crdkit.schema.structural import Structural
 
 _NUMERIC: Final = frozenset(("integer", "number"))
 _STRING_FORMATS: Final = frozenset(("", "byte"))
@@ -88,7 +90,7 @@ class _StructuralBuilder:
         values = schema.additional_properties
         if values is None:
             return DEDUCED if preserve or not has_fields else None
-        if isinstance(values, Structural):
+        if not isinstance(values, bool):
             return self.type_of(values, preserve=preserve)
         return DEDUCED if values else None
 

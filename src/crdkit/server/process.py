@@ -10,6 +10,7 @@ from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager, nullcontext, suppress
 from typing import Final
 
+from crdkit.server.malloc import tune_malloc
 from crdkit.server.run import Address, Server
 from crdkit.server.settings import Settings
 from crdkit.server.warmup import warm_up
@@ -19,14 +20,6 @@ Extension = Callable[[Server, Address], AbstractAsyncContextManager[None]]
 
 GC_THRESHOLDS: Final = (10_000, 5, 200)
 """A collection pauses every request, so full collections are made rare."""
-MMAP_THRESHOLD_BYTES: Final = 320 * 1024
-TRIM_THRESHOLD_BYTES: Final = 2 * 1024 * 1024
-"""malloc thresholds. Both exceed the 256 KiB that a TLS read allocates, which saves three system calls per read."""
-
-# Parameters of mallopt(3).
-_M_TRIM_THRESHOLD: Final = -1
-_M_MMAP_THRESHOLD: Final = -3
-_M_ARENA_MAX: Final = -8
 
 
 def new_event_loop() -> asyncio.AbstractEventLoop:
@@ -44,7 +37,7 @@ def run(settings: Settings, on_ready: Callable[[Address], object], extension: Ex
 
     Raises `OSError` or `StorageError` if the server cannot start.
     """
-    _tune_malloc()
+    tune_malloc()
     with asyncio.Runner(loop_factory=new_event_loop) as runner:
         runner.run(_serve(settings, on_ready, extension))
 
@@ -98,16 +91,3 @@ async def _warm_up_and_tune_gc(settings: Settings) -> None:
     gc.unfreeze()
     gc.collect()
     gc.freeze()
-
-
-def _tune_malloc() -> None:
-    """Reduce fragmentation in glibc: use one arena for all threads, and return large blocks to the system."""
-    if sys.platform != "linux":
-        return
-    import ctypes  # noqa: PLC0415 (needed only on Linux)
-
-    mallopt = getattr(ctypes.CDLL(None), "mallopt", None)
-    if mallopt is not None:
-        mallopt(_M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES)
-        mallopt(_M_TRIM_THRESHOLD, TRIM_THRESHOLD_BYTES)
-        mallopt(_M_ARENA_MAX, 1)

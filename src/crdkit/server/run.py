@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+# ruff: noqa: PLC0415 (optional parts are imported on first use, to keep start-up short)
 import asyncio
 import ssl
 from collections.abc import Callable, Sequence
@@ -23,19 +24,15 @@ from crdkit.controllers.manager import ControllerManager, CRDControllers
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
-from crdkit.resources.bootstrap.client_ca import publish_client_ca
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import CONFIG_MAP
 from crdkit.server import kubeconfig
 from crdkit.server.app import Application
 from crdkit.server.directories import ADMIN_TOKEN
-from crdkit.server.discovery.handler import DiscoveryHandler
 from crdkit.server.endpoints.messages import Filter, HttpRequest, HttpResponse, PathHandler
 from crdkit.server.filters import Observer
 from crdkit.server.http import sockets, tls
 from crdkit.server.http.listener import Listener
-from crdkit.server.observability.access_log import AccessLog
-from crdkit.server.observability.audit_log import AuditLog
 from crdkit.server.observability.metrics import Metrics
 from crdkit.server.settings import SHUTDOWN_GRACE_SECONDS, Settings
 from crdkit.server.stores import ElectedControllers, create_controllers, open_store
@@ -45,6 +42,8 @@ from crdkit.webhooks.caller import Caller
 from crdkit.webhooks.client import HttpCaller
 
 if TYPE_CHECKING:
+    from crdkit.server.observability.access_log import AccessLog
+    from crdkit.server.observability.audit_log import AuditLog
     from crdkit.server.test_hooks.handler import HooksHandler
 
 ADMIN: Final = User("admin", (MASTERS,), "admin")
@@ -85,6 +84,8 @@ class Server:
     async def start(self) -> Address:
         """Open storage, write the kubeconfig and listen. On `OSError` or `StorageError`, nothing is left open."""
         settings = self._settings
+        from crdkit.server.observability.access_log import AccessLog
+
         async with AsyncExitStack() as cleanup:
             sock = cleanup.enter_context(sockets.bind(settings.host, settings.port))
             address = self._address = _address(settings, port=sock.getsockname()[1])
@@ -92,6 +93,8 @@ class Server:
             if settings.access_log:
                 self._logs["access"] = AccessLog()
             if settings.audit_log is not None:
+                from crdkit.server.observability.audit_log import AuditLog
+
                 self._logs["audit"] = AuditLog(settings.audit_log)
             await self._open()
             self._listener = Listener(self.application, sock, self._tls)
@@ -153,6 +156,8 @@ class Server:
         on_close(self.registry.stop)
         if settings.client_ca_file is not None:
             ca_bundle = settings.client_ca_file.read_text(encoding="utf-8", errors="replace")
+            from crdkit.resources.bootstrap.client_ca import publish_client_ca
+
             await publish_client_ca(self._cache, self.registry.resource_of(CONFIG_MAP), ca_bundle)
         await self._start_controllers()
         on_close(self._stop_controllers)
@@ -207,19 +212,24 @@ class Server:
         registry = self.registry
         metrics = Metrics(partial(_is_served, registry))
 
+        def discovery_handler() -> PathHandler:
+            from crdkit.server.discovery.handler import DiscoveryHandler
+
+            host_port = self._address.url.partition("://")[2]
+            return DiscoveryHandler(registry.crds, registry.kinds(), registry.kube, address=host_port)
+
         def openapi_handler() -> PathHandler:
-            from crdkit.server.openapi.handler import OpenAPIHandler  # noqa: PLC0415 (start-up time)
+            from crdkit.server.openapi.handler import OpenAPIHandler
 
             return OpenAPIHandler(registry.crds, registry.kinds(), registry.kube)
 
         def metrics_handler() -> PathHandler:
-            from crdkit.server.observability.exposition import MetricsHandler  # noqa: PLC0415 (start-up time)
+            from crdkit.server.observability.exposition import MetricsHandler
 
             return MetricsHandler(metrics, registry, self._logs)
 
-        host_port = self._address.url.partition("://")[2]
         handlers: list[PathHandler] = [
-            DiscoveryHandler(registry.crds, registry.kinds(), registry.kube, address=host_port),
+            _LazyHandler("/api", discovery_handler),
             _LazyHandler("/openapi", openapi_handler),
             _LazyHandler("/metrics", metrics_handler),
         ]
@@ -245,7 +255,7 @@ class _LazyHandler:
 
 
 def _create_hooks() -> HooksHandler:
-    from crdkit.server.test_hooks.handler import HooksHandler  # noqa: PLC0415 (start-up time)
+    from crdkit.server.test_hooks.handler import HooksHandler
 
     return HooksHandler()
 

@@ -7,7 +7,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Final
 from urllib.parse import quote, urldefrag, urljoin
 
-from crdkit.gocompat import fmt, net_url
+from crdkit.gocompat import fmt
 from crdkit.webhooks.caller import WebhookResponse
 from crdkit.webhooks.client_config import ClientConfig
 from crdkit.webhooks.network_errors import post_failed
@@ -69,6 +69,8 @@ async def _follow_redirects(
         location = response.location
         if response.status not in _REDIRECTS or not location:
             return response
+        from crdkit.gocompat import net_url  # noqa: PLC0415 (start-up time)
+
         try:
             net_url.parse(location)
             referer, url = url, urldefrag(urljoin(url, quote(location, safe="%/:?#[]@!$&'()*+,;="))).url

@@ -6,7 +6,6 @@ import base64
 import posixpath
 from typing import Final
 
-from crdkit.gocompat import net_url
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 
@@ -44,6 +43,8 @@ class ClientConfig:
         if (reference := client_config.get("service")) is not None:
             service = Service(reference["namespace"], reference["name"], reference.get("port") or DEFAULT_PORT)
             return cls(f"{service.host}:{service.port}", _clean_path(reference.get("path") or ""), service, bundle)
+        from crdkit.gocompat import net_url  # noqa: PLC0415 (start-up time)
+
         url = net_url.parse(client_config["url"])
         return cls(url.host, _clean_path(net_url.Url(path=url.path).escaped_path), None, bundle)
 

@@ -20,6 +20,7 @@ from crdkit.cli import options, shell
 from crdkit.cli.cluster_flags import cluster_flags
 from crdkit.cli.etcd import etcd_options
 from crdkit.server.directories import ADMIN_TOKEN, CERTIFICATES, default_data_directory, write_private
+from crdkit.server.malloc import tune_malloc
 
 if TYPE_CHECKING:
     from crdkit.console.run import Console
@@ -235,6 +236,7 @@ def _certificate(flags: SimpleNamespace, directory: Path) -> ServingCertificate 
     if flags.tls_cert_file:
         return ProvidedCertificate(flags.tls_cert_file, flags.tls_private_key_file)
     certificate = GeneratedCertificate(directory / CERTIFICATES, flags.host)
+    tune_malloc()  # before the next line starts a thread
     certificate.prepare()
     return certificate
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from crdkit.meta import errors
 from crdkit.meta.status import GroupResource, StatusError, invalid, not_found
 from crdkit.meta.types import JsonObject
@@ -11,11 +13,13 @@ from crdkit.registry.encoding.codec import ObjectDecodeError, apply_field_valida
 from crdkit.registry.encoding.patch_types import APPLY_PATCH, check_patch_type
 from crdkit.registry.handlers.apply import build_applied
 from crdkit.registry.handlers.create import check_create_on_update
-from crdkit.registry.handlers.patchers import PATCHERS, Patcher
 from crdkit.registry.options import write_options
 from crdkit.registry.request import Request, Response
 from crdkit.registry.resource import Endpoint
 from crdkit.registry.store import Store
+
+if TYPE_CHECKING:
+    from crdkit.registry.handlers.patchers import Patcher
 
 
 async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
@@ -23,6 +27,8 @@ async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
     patch_type = check_patch_type(request.content_type, endpoint.resource.patch_types)
     options = write_options(request, store.kube, apply=patch_type == APPLY_PATCH)
     metadata.check_path_segment(request.name)
+
+    from crdkit.registry.handlers.patchers import PATCHERS  # noqa: PLC0415 (start-up time)
 
     async def build(ctx: WriteContext, old: JsonObject | None) -> JsonObject:
         if old is None and (patch_type != APPLY_PATCH or endpoint.subresource):

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Final, TypeAlias
 
 from crdkit.meta.types import Json, JsonObject
-from crdkit.registry.tables.printer_columns import age
+from crdkit.registry.tables.durations import age
 from crdkit.registry.tables.table import AGE, CREATED_DESCRIPTION, NAME, Column, Table
 
 Cell: TypeAlias = Callable[[JsonObject], Json]

@@ -2,10 +2,32 @@
 
 from __future__ import annotations
 
+from datetime import UTC, datetime
+
+from crdkit.meta.types import JsonObject
+
 _MINUTE = 60
 _HOUR = 60 * _MINUTE
 _DAY = 24 * _HOUR
 _YEAR = 365 * _DAY
+
+
+def age(obj: JsonObject) -> str:
+    """Return the time since an object was created, for an Age column."""
+    return elapsed(obj["metadata"].get("creationTimestamp") or "")
+
+
+def elapsed(timestamp: str) -> str:
+    """Return the time since an RFC 3339 timestamp, or ``<unknown>`` if it is empty."""
+    if timestamp in ("", "null"):  # Go parses both as the zero time
+        return "<unknown>"
+    try:
+        moment = datetime.fromisoformat(timestamp) if "T" in timestamp else None
+    except ValueError:
+        moment = None
+    if moment is None or moment.tzinfo is None:
+        return "<invalid>"
+    return human_duration((datetime.now(UTC) - moment).total_seconds())
 
 
 def human_duration(seconds: float) -> str:

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Sequence
-from datetime import UTC, datetime
 from functools import partial
 from typing import Final
 
 from crdkit.crd import model as definitions
 from crdkit.gocompat import fmt
 from crdkit.meta.types import Json, JsonObject
-from crdkit.registry.tables.durations import human_duration
+from crdkit.registry.tables.durations import elapsed
 from crdkit.registry.tables.jsonpath import Budget, JSONPath, JSONPathError
 from crdkit.registry.tables.table import NAME, Column, Table
 
@@ -89,32 +88,8 @@ def _boolean(value: Json) -> Json:
     return value if isinstance(value, bool) else None
 
 
-_ZERO_TIME: Final = frozenset(("", "null"))
-"""Strings that Go parses as the zero time."""
-
-
 def _date(value: Json) -> Json:
-    if not isinstance(value, str):
-        return None
-    if value in _ZERO_TIME:
-        return "<unknown>"
-    try:
-        timestamp = datetime.fromisoformat(value) if "T" in value else None
-    except ValueError:
-        timestamp = None
-    if timestamp is None or timestamp.tzinfo is None:
-        return "<invalid>"
-    return human_duration((datetime.now(UTC) - timestamp).total_seconds())
-
-
-def age(obj: JsonObject) -> str:
-    """Return the time since an object was created, for an Age column."""
-    return elapsed(obj["metadata"].get("creationTimestamp") or "")
-
-
-def elapsed(timestamp: str) -> str:
-    """Return the time since an RFC 3339 timestamp, or ``<unknown>`` if it is empty."""
-    return str(_date(timestamp))
+    return elapsed(value) if isinstance(value, str) else None
 
 
 _CONVERSIONS: Final[dict[str, Callable[[Json], Json]]] = {

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
 from typing import Final
 
 from crdkit.meta.records import record
@@ -50,7 +49,7 @@ NAME: Final = Column("Name", "string", "name", NAME_DESCRIPTION)
 AGE: Final = Column("Age", "string", "", CREATED_DESCRIPTION)
 
 
-@dataclass(frozen=True)
+@record
 class Table:
     """The columns of a kind, and a function that returns an object's cells in the same order."""
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from crdkit.conversion.converter import Converter
 from crdkit.conversion.factory import ConverterFactory
@@ -14,10 +14,12 @@ from crdkit.crd.model import CRD
 from crdkit.meta.status import internal_error
 from crdkit.meta.values import deep_equal
 from crdkit.resources.apiextensions.crd_resource import CRDResource
-from crdkit.resources.custom.resource import CustomResource
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.storage.cache import Cache
 from crdkit.storage.types import Entry, Event, EventKind
+
+if TYPE_CHECKING:
+    from crdkit.resources.custom.resource import CustomResource
 
 PREFIX: Final = CUSTOM_RESOURCE_DEFINITION.prefix
 WATCH_GRACE_SECONDS: Final = 1.0
@@ -93,6 +95,8 @@ class CRDIndex:
             crd_version = state.crd.version(version)
             if crd_version is None or not crd_version.served:
                 return None
+            from crdkit.resources.custom.resource import CustomResource  # noqa: PLC0415 (start-up time)
+
             state.resources[version] = CustomResource(crd_version, self.get, state.converter)
         if not (crd.fully_named and (crd.established or has_valid_ca_bundle(crd.conversion))):
             raise internal_error("error resolving resource")

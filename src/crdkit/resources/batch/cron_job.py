@@ -11,7 +11,7 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.printer_columns import elapsed
+from crdkit.registry.tables.durations import elapsed
 from crdkit.registry.tables.table import Table
 from crdkit.resources.batch.job_spec import (
     drop_disabled_job_fields,

@@ -18,8 +18,7 @@ from crdkit.meta.version import KubeVersion
 from crdkit.registry.delete_options import ORPHAN, DeleteOptions
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.durations import human_duration
-from crdkit.registry.tables.printer_columns import elapsed
+from crdkit.registry.tables.durations import elapsed, human_duration
 from crdkit.registry.tables.table import Table
 from crdkit.resources.batch.job_spec import (
     drop_disabled_job_fields,

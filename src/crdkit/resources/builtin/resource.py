@@ -26,7 +26,6 @@ from crdkit.registry.handlers.virtual import VirtualEndpoint
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.resource import Endpoint, Resource
 from crdkit.resources.builtin.codec import BuiltinCodec, internal_package
-from crdkit.resources.builtin.scale import BuiltinScaleEndpoint
 from crdkit.resources.builtin.strategies import strategy_class
 from crdkit.resources.builtin.strategy import BuiltinStrategy, StatusStrategy
 from crdkit.resources.builtin.streaming import reject_connection
@@ -121,6 +120,8 @@ class BuiltinResource(Resource):
             elif name in STREAMING_SUBRESOURCES:
                 yield VirtualEndpoint(self, codec, strategy, name, reject_connection)
             elif name == "scale":
+                from crdkit.resources.builtin.scale import BuiltinScaleEndpoint  # noqa: PLC0415 (start-up time)
+
                 yield BuiltinScaleEndpoint(self, self._subresource_codec(subresource), strategy)
 
     def create_codec(self, subresource: str, reset_fields: Sequence[str]) -> Codec:

@@ -17,7 +17,7 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import build_table, column, object_name
-from crdkit.registry.tables.printer_columns import elapsed
+from crdkit.registry.tables.durations import elapsed
 from crdkit.registry.tables.table import NAME, Table
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.strategy import BuiltinStrategy

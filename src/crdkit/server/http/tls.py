@@ -9,6 +9,7 @@ import re
 import ssl
 import subprocess
 import sys
+from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import Final
 
@@ -56,10 +57,15 @@ class GeneratedCertificate:
         self._directory = directory
         self._hosts = sorted({"localhost", "127.0.0.1", "::1", host} - WILDCARD_HOSTS.keys())
         self._generator: subprocess.Popen[bytes] | None = None
+        self._loading: Future[ssl.SSLContext | None] | None = None
 
     def prepare(self) -> None:
-        """Start generating the certificate in the background if there is none; `load` waits for it."""
-        if not self._covers_hosts():
+        """Start loading the certificate in the background, or generating it if there is none; `load` waits for it."""
+        if self._covers_hosts():
+            executor = ThreadPoolExecutor(1)
+            self._loading = executor.submit(self._load_if_valid)
+            executor.shutdown(wait=False)
+        else:
             self._start_generator()
 
     def load(self) -> ssl.SSLContext:
@@ -67,7 +73,8 @@ class GeneratedCertificate:
 
         Raises `OSError` if the files cannot be written.
         """
-        if context := self._load_if_valid():
+        loading, self._loading = self._loading, None
+        if context := (loading and loading.result()) or self._load_if_valid():
             return context
         self._start_generator()
         if context := self._load_if_valid():

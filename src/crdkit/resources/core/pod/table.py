@@ -11,7 +11,7 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, build_table, column
-from crdkit.registry.tables.printer_columns import elapsed
+from crdkit.registry.tables.durations import elapsed
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.core.pod.compute import is_sidecar

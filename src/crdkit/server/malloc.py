@@ -1,0 +1,31 @@
+"""Settings for the C library's memory allocator in a server process."""
+
+from __future__ import annotations
+
+import sys
+from typing import Final
+
+MMAP_THRESHOLD_BYTES: Final = 320 * 1024
+TRIM_THRESHOLD_BYTES: Final = 2 * 1024 * 1024
+"""malloc thresholds. Both exceed the 256 KiB that a TLS read allocates, which saves three system calls per read."""
+
+# Parameters of mallopt(3).
+_M_TRIM_THRESHOLD: Final = -1
+_M_MMAP_THRESHOLD: Final = -3
+_M_ARENA_MAX: Final = -8
+
+
+def tune_malloc() -> None:
+    """Reduce fragmentation in glibc: use one arena for all threads, and return large blocks to the system.
+
+    Call this before starting any thread, which would get an arena of its own. Repeated calls are harmless.
+    """
+    if sys.platform != "linux":
+        return
+    import ctypes  # noqa: PLC0415 (needed only on Linux)
+
+    mallopt = getattr(ctypes.CDLL(None), "mallopt", None)
+    if mallopt is not None:
+        mallopt(_M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES)
+        mallopt(_M_TRIM_THRESHOLD, TRIM_THRESHOLD_BYTES)
+        mallopt(_M_ARENA_MAX, 1)
