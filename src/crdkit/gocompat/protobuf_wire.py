@@ -47,26 +47,35 @@ def iter_fields(data: memoryview, message: str) -> Iterator[tuple[int, int, Payl
     """
     offset, end = 0, len(data)
     while offset < end:
-        start, tag = offset, data[offset]
-        offset += 1
-        if not 8 <= tag < 0x80:
-            tag, offset = _read_tag(data, start, message)
-        wire_type = tag & 7
-        if wire_type == LENGTH:
-            if offset < end and (size := data[offset]) < 0x80 and offset + size < end:
-                start, offset = offset + 1, offset + 1 + size
-            else:
-                start, offset = _read_span(data, offset)
-            yield tag >> 3, wire_type, data[start:offset]
-        elif wire_type == VARINT:
-            value, offset = _read_varint(data, offset)
-            yield tag >> 3, wire_type, value
-        elif wire_type == GROUP_END:
-            raise ProtobufError(f"proto: {message}: wiretype end group for non-group")
+        tag, payload, offset = read_field(data, offset, message)
+        if payload is not None:
+            yield tag >> 3, tag & 7, payload
+
+
+def read_field(data: memoryview, start: int, message: str) -> tuple[int, Payload, int]:
+    """Return the tag, payload and end offset of the field at ``start``. Raises `ProtobufError`.
+
+    The tag is ``field number << 3 | wire type``. The payload is None for a group or a 32-bit fixed field.
+    """
+    tag, offset, end = data[start], start + 1, len(data)
+    if tag >= 0x80 and offset < end and 0 < data[offset] < 0x80:
+        tag, offset = tag & 0x7F | data[offset] << 7, offset + 1
+    elif not 8 <= tag < 0x80:
+        tag, offset = _read_tag(data, start, message)
+    wire_type = tag & 7
+    if wire_type == LENGTH:
+        if offset < end and (size := data[offset]) < 0x80 and offset + size < end:
+            start, offset = offset + 1, offset + 1 + size
         else:
-            offset = _skip_field(data, start)
-            if wire_type == FIXED_64:
-                yield tag >> 3, wire_type, data[offset - 8 : offset]
+            start, offset = _read_span(data, offset)
+        return tag, data[start:offset], offset
+    if wire_type == VARINT:
+        value, offset = _read_varint(data, offset)
+        return tag, value, offset
+    if wire_type == GROUP_END:
+        raise ProtobufError(f"proto: {message}: wiretype end group for non-group")
+    offset = _skip_field(data, start)
+    return tag, data[offset - 8 : offset] if wire_type == FIXED_64 else None, offset
 
 
 def to_int64(number: int) -> int:

@@ -13,6 +13,7 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.request import Request
 from crdkit.scheme.decode_errors import cannot_unmarshal
+from crdkit.scheme.protobuf import envelope
 from crdkit.scheme.type_meta import NO_TYPE_META, read_type_meta
 
 PROTOBUF: Final = "application/vnd.kubernetes.protobuf"
@@ -91,8 +92,6 @@ def _parse_yaml(data: bytes, *, strict: bool) -> tuple[Json, list[str]]:
 
 
 def _parse_protobuf(data: bytes, kube: KubeVersion, default_kind: str, default_api_version: str) -> Body:
-    from crdkit.scheme.protobuf import envelope  # noqa: PLC0415 (start-up time)
-
     try:
         message = envelope.unwrap(data)
     except ProtobufError as error:

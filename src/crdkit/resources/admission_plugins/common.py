@@ -18,8 +18,10 @@ def get_object(cluster: Cluster, kind: BuiltinKind, *namespace_and_name: str) ->
 
 async def list_objects(cluster: Cluster, kind: BuiltinKind, namespace: str = "") -> list[JsonObject]:
     """Return copies of the stored objects of a kind, in name order, optionally from one namespace only."""
-    entries = cluster.cache.list(f"{kind.prefix}{namespace}/" if namespace else kind.prefix).entries
-    return [json.decode(entry.value) async for entry in time_sliced(entries)] if entries else []
+    prefix = f"{kind.prefix}{namespace}/" if namespace else kind.prefix
+    if not cluster.cache.has_prefix(prefix):
+        return []
+    return [json.decode(entry.value) async for entry in time_sliced(cluster.cache.list(prefix).entries)]
 
 
 def rejection(ctx: WriteContext, obj: JsonObject, detail: str) -> StatusError:

@@ -86,12 +86,15 @@ def struct(*checks: Check, **fields: Check | Always) -> Check:
     Each keyword gives the check for the field of that name. An absent field is skipped, unless its check is wrapped
     in `Required` or `Always`. The positional ``checks`` run last and receive the whole object.
     """
-    rows = [(name, rule.check, "") if isinstance(rule, Always) else (name, rule, None) for name, rule in fields.items()]
+    rows = [
+        (name, f".{name}", *((rule.check, "") if isinstance(rule, Always) else (rule, None)))
+        for name, rule in fields.items()
+    ]
 
     def validate(obj: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
-        for name, check, zero in rows:
-            if (value := obj.get(name)) is not None or (value := zero) is not None:
-                yield from check(value, path / name, scope)
+        for name, step, check, zero in rows:
+            if (name in obj and (value := obj[name]) is not None) or (value := zero) is not None:
+                yield from check(value, FieldPath(path, step), scope)
         for check in checks:
             yield from check(obj, path, scope)
 
@@ -103,11 +106,12 @@ def each(*checks: Check, indexed: bool = True) -> Check:
 
     With ``indexed=False``, error paths omit the item's ``[index]``, as kube-apiserver's do for some lists.
     """
-    check = all_of(*checks)
 
     def validate(values: list[Json], path: FieldPath, scope: Scope) -> Iterator[FieldError]:
         for index, value in enumerate(values):
-            yield from check(value, path.index(index) if indexed else path, scope)
+            item_path = path.index(index) if indexed else path
+            for check in checks:
+                yield from check(value, item_path, scope)
 
     return validate
 

@@ -16,6 +16,7 @@ from typing import Final, TypeAlias
 from typing_extensions import override
 
 from crdkit.gocompat import json
+from crdkit.gocompat.lru import cache_short_strings
 from crdkit.gocompat.protobuf_wire import (
     FIXED_64,
     LENGTH,
@@ -23,7 +24,7 @@ from crdkit.gocompat.protobuf_wire import (
     Payload,
     ProtobufError,
     encode_varint,
-    iter_fields,
+    read_field,
     to_int32,
     to_int64,
 )
@@ -32,6 +33,8 @@ from crdkit.meta.types import Json, JsonObject
 MAX_DEPTH: Final = 200
 """The limit on nested messages, which keeps decoding within the interpreter's recursion limit."""
 _SHORT_LENGTHS: Final = [encode_varint(size) for size in range(0x80)]
+_SHORT_LENGTH_TAGS: Final = frozenset(number << 3 | LENGTH for number in range(1, 16))
+_SHORT_VARINT_TAGS: Final = frozenset(number << 3 | VARINT for number in range(1, 16))
 
 Encoder: TypeAlias = Callable[[Json], bytes]
 
@@ -55,13 +58,13 @@ class Codec(ABC):
 
     def field_encoder(self, number: int) -> Encoder:
         """Return a function that encodes a value as the field with this number, including its tag and length."""
-        tag, encode_payload = encode_varint(number << 3 | self.wire_type), self.encode
+        tag, encode_payload = encode_varint(number << 3 | LENGTH), self.encode
 
         def encode(value: Json) -> bytes:
             size = len(payload := encode_payload(value))
             return tag + (_SHORT_LENGTHS[size] if size < 0x80 else encode_varint(size)) + payload
 
-        return encode if self.wire_type == LENGTH else lambda value: tag + encode_payload(value)
+        return encode
 
 
 class Scalar(Codec):
@@ -77,6 +80,13 @@ class Scalar(Codec):
     @override
     def decode(self, payload: Payload, previous: Json = None, depth: int = 0) -> Json:
         return self._decode(payload)
+
+    @override
+    def field_encoder(self, number: int) -> Encoder:
+        if self.wire_type == LENGTH:
+            return super().field_encoder(number)
+        tag, encode = encode_varint(number << 3 | self.wire_type), self._encode
+        return lambda value: tag + encode(value)
 
 
 def _decode_double(payload: Payload) -> float:
@@ -197,6 +207,10 @@ class Message(Codec):
         self._name, self._make_fields = name, fields
 
     @cached_property
+    def _fields(self) -> dict[int, Field]:
+        return {field.number: field for field in self._make_fields()}
+
+    @cached_property
     def _encoders(self) -> tuple[list[bytes], dict[str, tuple[int, Encoder]], list[tuple[int, Encoder]]]:
         """Three lookup tables that speed up encoding this message: ``(unset, named, inline)``.
 
@@ -204,7 +218,7 @@ class Message(Codec):
         key to its position in that list and its encoder. ``inline`` has the same pairs for embedded structs.
         """
         unset, named, inline = [], {}, []
-        for position, field in enumerate(sorted(self._make_fields(), key=lambda field: field.number)):
+        for position, field in enumerate(sorted(self._fields.values(), key=lambda field: field.number)):
             encode = field.encoder()
             unset.append(encode(None) if field.always else b"")
             if isinstance(field, InlineField):
@@ -214,20 +228,19 @@ class Message(Codec):
         return unset, named, inline
 
     @cached_property
-    def _decoders(self) -> dict[int, tuple[Field, int, str, bool, bool]]:
+    def _decoders(self) -> dict[int, tuple[Field, str, bool, bool]]:
         """A lookup table that speeds up decoding this message.
 
-        It maps each field number to ``(field, wire type, JSON name, field.always, is a non-repeated string)``.
+        It maps each tag to ``(field, JSON name, field.always, is a non-repeated string)``.
         """
         return {
-            field.number: (
+            field.number << 3 | field.codec.wire_type: (
                 field,
-                field.codec.wire_type,
                 field.name,
                 field.always,
                 type(field) is Field and field.codec is STRING,
             )
-            for field in self._make_fields()
+            for field in self._fields.values()
         }
 
     @override
@@ -247,12 +260,22 @@ class Message(Codec):
         if depth > MAX_DEPTH:
             raise ProtobufError(f"proto: {self._name}: exceeded the maximum nesting depth of {MAX_DEPTH}")
         obj, decoders = {} if previous is None else previous, self._decoders
-        for number, wire_type, content in iter_fields(payload, self._name):
-            if number not in decoders:
+        offset, end = 0, len(payload)
+        while offset < end:
+            # Most fields have a one-byte tag, followed by a one-byte length or number.
+            tag, start = payload[offset], offset + 2
+            content = payload[offset + 1] if start <= end else 0x80
+            if tag in _SHORT_LENGTH_TAGS and content < 0x80 and start + content <= end:
+                offset = start + content
+                content = payload[start:offset] if content else b""
+            elif tag in _SHORT_VARINT_TAGS and content < 0x80:
+                offset = start
+            else:
+                tag, content, offset = read_field(payload, offset, self._name)
+            if tag not in decoders:
+                self._check_unknown(tag, content)
                 continue
-            field, expected_wire_type, name, always, is_string = decoders[number]
-            if wire_type != expected_wire_type:
-                raise ProtobufError(f"proto: wrong wireType = {wire_type} for field {field.go_name}")
+            field, name, always, is_string = decoders[tag]
             if always and not content and name not in obj:
                 continue  # Go writes these fields even when they are unset.
             if is_string:
@@ -260,6 +283,11 @@ class Message(Codec):
             else:
                 field.decode_into(obj, content, depth + 1)
         return obj
+
+    def _check_unknown(self, tag: int, content: Payload) -> None:
+        """Raise `ProtobufError` if an unexpected tag has the number of a known field, and so the wrong wire type."""
+        if content is not None and (field := self._fields.get(tag >> 3)):
+            raise ProtobufError(f"proto: wrong wireType = {tag & 7} for field {field.go_name}")
 
 
 class Adapter(Codec):
@@ -272,10 +300,12 @@ class Adapter(Codec):
         self, message: Codec, to_fields: Callable[[Json], JsonObject], from_fields: Callable[[JsonObject], Json]
     ) -> None:
         self._message, self._to_fields, self._from_fields = message, to_fields, from_fields
+        # Timestamps and quantities repeat, within an object and across objects.
+        self._encode_string = cache_short_strings(lambda value: message.encode(to_fields(value)))
 
     @override
     def encode(self, value: Json) -> bytes:
-        return self._message.encode(self._to_fields(value))
+        return self._encode_string(value) if type(value) is str else self._message.encode(self._to_fields(value))
 
     @override
     def decode(self, payload: Payload, previous: Json = None, depth: int = 0) -> Json:

@@ -5,12 +5,13 @@ See https://kubernetes.io/docs/reference/using-api/api-concepts/#protobuf-encodi
 
 from __future__ import annotations
 
+from functools import lru_cache
 from typing import Final, NamedTuple
 
 from crdkit.gocompat.protobuf_wire import ProtobufError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.scheme.protobuf.codec import BYTES, STRING, Field, InlineField, Message, wrapper
+from crdkit.scheme.protobuf.codec import BYTES, STRING, Encoder, Field, InlineField, Message, wrapper
 from crdkit.scheme.protobuf.messages import codec_for
 from crdkit.scheme.types import find_type_name
 
@@ -28,6 +29,8 @@ _UNKNOWN: Final = Message(
         Field("ContentType", 4, STRING, always=True),
     ),
 )
+_TRAILER: Final = STRING.field_encoder(3)("") + STRING.field_encoder(4)("")
+"""The empty ContentEncoding and ContentType that end every envelope."""
 _WATCH_EVENT: Final = Message(
     "WatchEvent", lambda: (Field("type", 1, STRING), Field("object", 2, wrapper(Field("raw", 1, BYTES))))
 )
@@ -46,12 +49,18 @@ class Envelope(NamedTuple):
 
 def encode(obj: JsonObject, kube: KubeVersion = DEFAULT) -> bytes:
     """Encode an object according to its apiVersion and kind. Raises `KeyError` if the kind is not built in."""
-    api_version, kind = obj.get("apiVersion", "v1"), obj["kind"]
+    header, encode_raw = _encoder(obj.get("apiVersion", "v1"), obj["kind"], kube)
+    return header + encode_raw(obj) + _TRAILER
+
+
+@lru_cache(maxsize=256)
+def _encoder(api_version: str, kind: str, kube: KubeVersion) -> tuple[bytes, Encoder]:
+    """Return the bytes that precede every object of a kind in its envelope, and the encoder of the object's field."""
     type_name = find_type_name(api_version, kind, kube)
     if type_name is None:
         raise KeyError(f"{api_version} {kind} has no protobuf message")
-    raw = codec_for(type_name, kube).encode(obj)
-    return MAGIC + _UNKNOWN.encode({"apiVersion": api_version, "kind": kind, "Raw": raw})
+    header = MAGIC + _TYPE_META.field_encoder(1)({"apiVersion": api_version, "kind": kind})
+    return header, codec_for(type_name, kube).field_encoder(2)
 
 
 def encode_watch_event(event_type: str, obj: bytes) -> bytes:

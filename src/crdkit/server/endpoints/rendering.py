@@ -13,6 +13,7 @@ from crdkit.gocompat.lru import LRUCache
 from crdkit.meta.offload import run_by_size, run_in_thread
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding.watch_events import split_event_line
+from crdkit.scheme.protobuf import envelope
 from crdkit.server.endpoints.messages import PROTOBUF, YAML
 
 # Larger documents take more than about 10 ms and are converted in a worker thread.
@@ -56,8 +57,6 @@ def _to_yaml(document: bytes) -> bytes:
 
 
 def _to_protobuf(kube: KubeVersion, document: bytes) -> bytes:
-    from crdkit.scheme.protobuf import envelope  # noqa: PLC0415 (start-up time)
-
     encoded = _recent_protobuf.get((kube, document))
     if encoded is None:
         encoded = envelope.encode(json.decode(document), kube)
@@ -66,8 +65,6 @@ def _to_protobuf(kube: KubeVersion, document: bytes) -> bytes:
 
 
 def _to_frames(kube: KubeVersion, lines: bytes) -> bytes:
-    from crdkit.scheme.protobuf import envelope  # noqa: PLC0415 (start-up time)
-
     events = map(split_event_line, lines.splitlines())
     return b"".join([envelope.encode_watch_event(event_type, _to_protobuf(kube, obj)) for event_type, obj in events])
 

@@ -41,6 +41,7 @@ def _bounded(value: str) -> Quantity:
     return Quantity(parsed.sign(), _MAX_EXPONENT, parsed.format)
 
 
+@cache_short_strings
 def milli_value(value: str) -> int:
     """Return a quantity in thousandths, rounded away from zero."""
     parsed = _bounded(value)

@@ -67,9 +67,9 @@ def drop_disabled_spec_fields(spec: JsonObject, old: JsonObject, kube: KubeVersi
     containers = all_containers(spec)
     images = [volume for volume in spec.get("volumes", ()) if "image" in volume]
     signals_only = [container for container in containers if container.get("lifecycle", {}).keys() == {"stopSignal"}]
-    _drop(_disabled_fields("spec", kube), [spec], [old])
+    _drop(_disabled_fields("spec", kube), [spec], [old] if old else [])
     _drop(_disabled_fields("container", kube), containers, all_containers(old))
-    if kube.has(Feature.DROP_CONTAINER_RESTART_POLICY):
+    if kube.has(Feature.DROP_CONTAINER_RESTART_POLICY) and any("restartPolicy" in each for each in containers):
         _drop({"restartPolicy": {_DISABLED: {}}}, _non_sidecars(spec), _non_sidecars(old))
     for container in signals_only:
         if not container["lifecycle"]:
@@ -113,7 +113,7 @@ def _drop(disabled: _Tree, new: list[JsonObject], old: list[JsonObject]) -> None
             for obj in new:
                 obj.pop(name, None)
         else:
-            _drop(disabled[name], _children(new, name), _children(old, name))
+            _drop(disabled[name], _children(new, name), old and _children(old, name))
 
 
 def _children(objects: list[JsonObject], name: str) -> list[JsonObject]:

@@ -25,12 +25,16 @@ def items(parent: JsonObject, name: str, path: FieldPath) -> list[tuple[Json, Fi
 
 def all_containers(spec: JsonObject) -> list[JsonObject]:
     """Return the init, regular and ephemeral containers of a pod spec."""
-    return [container for name in CONTAINER_LISTS for container in spec.get(name) or ()]
+    return [
+        *(spec.get("initContainers") or ()),
+        *(spec.get("containers") or ()),
+        *(spec.get("ephemeralContainers") or ()),
+    ]
 
 
 def containers_with_paths(spec: JsonObject, path: FieldPath) -> list[tuple[JsonObject, FieldPath]]:
     """Return the init, regular and ephemeral containers of a pod spec, each paired with its field path."""
-    return [item for name in CONTAINER_LISTS for item in items(spec, name, path)]
+    return [item for name in CONTAINER_LISTS if name in spec for item in items(spec, name, path)]
 
 
 def pod_affinity_terms(spec: JsonObject, path: FieldPath) -> Iterator[tuple[JsonObject, FieldPath]]:

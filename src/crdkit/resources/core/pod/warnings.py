@@ -125,7 +125,7 @@ def _volume_warnings(spec: JsonObject, path: FieldPath) -> Iterator[str]:
 
 def _merge_key_warnings(spec: JsonObject, path: FieldPath) -> Iterator[str]:
     for name, key in (("hostAliases", "ip"), ("imagePullSecrets", "name")):
-        for index, value in repeated(item.get(key, "") for item in spec.get(name, ())):
+        for index, value in repeated(item.get(key, "") for item in spec[name]) if name in spec else ():
             yield f"{path}.{name}[{index}].{key}: duplicate {key} {fmt.quote(value)}"
     for secret, item_path in items(spec, "imagePullSecrets", path):
         if not secret:
