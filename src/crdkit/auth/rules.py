@@ -26,7 +26,7 @@ class PolicyRule(NamedTuple):
     def parse(cls, rule: JsonObject) -> PolicyRule:
         """Parse an item of a role's ``rules``."""
         fields = ("verbs", "apiGroups", "resources", "resourceNames", "nonResourceURLs")
-        return cls(*(tuple(rule.get(field) or ()) for field in fields))
+        return cls(*[tuple(rule.get(field) or ()) for field in fields])
 
 
 EVERYTHING: Final = (PolicyRule(verbs=(ALL,), groups=(ALL,), resources=(ALL,)), PolicyRule(verbs=(ALL,), urls=(ALL,)))

@@ -79,9 +79,9 @@ class CRDFinalizer(Controller):
         if crd is None or key not in self._terminating:
             return
         if crd.established:
-            # Built here because the storage version need not be served.
             from crdkit.resources.custom.resource import CustomResource  # noqa: PLC0415 (start-up time)
 
+            # Built here because the storage version need not be served.
             resource = CustomResource(crd.storage_version, self.registry.crds.get, self.registry.crds.converter(crd))
             if errors := await self.client.delete_all(resource, _instance_prefix(key), DeleteOptions()):
                 await self._update(key, status.fail_cleanup, f"could not issue all deletes: {join_messages(errors)}")

@@ -6,16 +6,20 @@ in the order that `crdkit.crd.status.next_status` defines.
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from typing_extensions import override
 
 from crdkit.controllers.controller import Controller
 from crdkit.crd import status
-from crdkit.crd.model import CRD
 from crdkit.meta import time
 from crdkit.meta.types import JsonObject
 from crdkit.registry.field_management import APISERVER_MANAGER
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.storage.types import Event
+
+if TYPE_CHECKING:
+    from crdkit.crd.model import CRD
 
 
 class CRDStatusController(Controller):

@@ -15,9 +15,6 @@ from crdkit.meta.version import KubeVersion
 if TYPE_CHECKING:
     from crdkit.schema.compiled import CompiledSchema
 
-CLEANUP_FINALIZER: Final = "customresourcecleanup.apiextensions.k8s.io"
-"""The finalizer that keeps a deleted CRD until its custom resources are gone."""
-
 
 class Names(NamedTuple):
     """The names of a CRD's resource and kind."""

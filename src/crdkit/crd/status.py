@@ -12,10 +12,12 @@ from typing import Final
 from crdkit.crd.approval import approval_condition
 from crdkit.crd.ca_bundle import has_valid_ca_bundle
 from crdkit.crd.conditions import Condition, find, has_condition, is_true, with_conditions
-from crdkit.crd.model import CLEANUP_FINALIZER
 from crdkit.crd.names import accept_names
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
+
+CLEANUP_FINALIZER: Final = "customresourcecleanup.apiextensions.k8s.io"
+"""The finalizer that keeps a deleted CRD until its custom resources are gone."""
 
 _COMPLETED: Final = Condition("Terminating", "False", "InstanceDeletionCompleted", "removed all instances")
 _NEVER_ESTABLISHED: Final = Condition("Terminating", "False", "NeverEstablished", "resource was never established")

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable
-from typing import Final, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 
-from crdkit.crd.model import CRDVersion
 from crdkit.gocompat import fmt
 from crdkit.managedfields import type_converter
 from crdkit.managedfields.fieldpath import sets
@@ -18,6 +17,9 @@ from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.kinds import BuiltinKind, all_kinds
+
+if TYPE_CHECKING:
+    from crdkit.crd.model import CRDVersion
 
 Convert: TypeAlias = Callable[[JsonObject, str], Awaitable[JsonObject]]
 """Converts an object to an apiVersion. Raises `ConversionFailed`."""

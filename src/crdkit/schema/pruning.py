@@ -64,9 +64,12 @@ class _Pruner:
         elif type(value) is list:
             preserve = preserve or schema.preserve_unknown_fields or self._preserve_all
             if schema.items is not None or not preserve:
+                items = schema.items or _NO_SCHEMA
                 for index, item in enumerate(value):
-                    if type(item) is dict or type(item) is list:
-                        self.visit(schema.items or _NO_SCHEMA, item, (at, index), preserve)
+                    if type(item) is dict:
+                        self._visit_object(items, item, (at, index), preserve)
+                    elif type(item) is list:
+                        self.visit(items, item, (at, index), preserve)
 
     def _visit_object(
         self, schema: Structural, obj: JsonObject, at: _Location, preserve: bool = False, is_resource: bool = False

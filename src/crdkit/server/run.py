@@ -84,13 +84,13 @@ class Server:
     async def start(self) -> Address:
         """Open storage, write the kubeconfig and listen. On `OSError` or `StorageError`, nothing is left open."""
         settings = self._settings
-        from crdkit.server.observability.access_log import AccessLog
-
         async with AsyncExitStack() as cleanup:
             sock = cleanup.enter_context(sockets.bind(settings.host, settings.port))
             address = self._address = _address(settings, port=sock.getsockname()[1])
             cleanup.push_async_callback(self._close)
             if settings.access_log:
+                from crdkit.server.observability.access_log import AccessLog
+
                 self._logs["access"] = AccessLog()
             if settings.audit_log is not None:
                 from crdkit.server.observability.audit_log import AuditLog

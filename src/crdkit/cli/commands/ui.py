@@ -17,7 +17,6 @@ from crdkit.offline.report import formats
 from crdkit.server import process
 from crdkit.server.directories import CERTIFICATES
 from crdkit.server.http.tls import GeneratedCertificate
-from crdkit.server.malloc import tune_malloc
 from crdkit.server.run import Address
 from crdkit.server.settings import LOOPBACK, Settings
 
@@ -57,7 +56,6 @@ def ui(
 
     with tempfile.TemporaryDirectory(prefix="crdkit-ui-") as directory:
         certificate = GeneratedCertificate(Path(directory, CERTIFICATES), LOOPBACK)
-        tune_malloc()  # before the next line starts a thread
         certificate.prepare()
         settings = Settings(
             directory=Path(directory),

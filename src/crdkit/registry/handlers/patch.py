@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from crdkit.meta import errors
 from crdkit.meta.status import GroupResource, StatusError, invalid, not_found
 from crdkit.meta.types import JsonObject
@@ -18,9 +16,6 @@ from crdkit.registry.request import Request, Response
 from crdkit.registry.resource import Endpoint
 from crdkit.registry.store import Store
 
-if TYPE_CHECKING:
-    from crdkit.registry.handlers.patchers import Patcher
-
 
 async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
     """Patch an object or subresource. Raises `StatusError`."""
@@ -28,15 +23,13 @@ async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
     options = write_options(request, store.kube, apply=patch_type == APPLY_PATCH)
     metadata.check_path_segment(request.name)
 
-    from crdkit.registry.handlers.patchers import PATCHERS  # noqa: PLC0415 (start-up time)
-
     async def build(ctx: WriteContext, old: JsonObject | None) -> JsonObject:
         if old is None and (patch_type != APPLY_PATCH or endpoint.subresource):
             raise not_found(ctx.info.group_resource, request.name)
         if old is None or patch_type == APPLY_PATCH:
             view = await build_applied(ctx, endpoint, old)
         else:
-            view = await ctx.run(_patch_view, ctx, endpoint, PATCHERS[patch_type], old)
+            view = await ctx.run(_patch_view, ctx, endpoint, patch_type, old)
             await field_management.track_write(ctx, endpoint, view, old)
         metadata.dedupe_owner_references(view["metadata"], request.warnings, after_admission=True)
         if old is None:
@@ -46,19 +39,21 @@ async def patch(store: Store, endpoint: Endpoint, request: Request) -> Response:
     return await store.write(endpoint, request, options, build)
 
 
-def _patch_view(ctx: WriteContext, endpoint: Endpoint, patcher_type: type[Patcher], old: JsonObject) -> JsonObject:
+def _patch_view(ctx: WriteContext, endpoint: Endpoint, patch_type: str, old: JsonObject) -> JsonObject:
     """Apply the request's patch to a copy of the stored object ``old``, and return it pruned and defaulted.
 
     For /scale, the patch applies to the object's Scale, and a Scale is returned. Raises `StatusError`.
     """
     original = endpoint.view_for_update(old)
 
+    from crdkit.registry.handlers.patchers import PATCHERS  # noqa: PLC0415 (start-up time)
+
     def invalid_patch(message: str) -> StatusError:
         # Decoding has modified values that the result shares with the patch, so parse the patch again.
-        value = patcher_type(ctx, endpoint.codec).error_value(original)
+        value = PATCHERS[patch_type](ctx, endpoint.codec).error_value(original)
         return invalid(GroupResource("", ""), "", [errors.invalid("patch", value, message)], ctx.info.kube)
 
-    patcher = patcher_type(ctx, endpoint.codec)
+    patcher = PATCHERS[patch_type](ctx, endpoint.codec)
     view = patcher.apply(original)
     try:
         strict_errors = patcher.strict_errors + endpoint.codec.decode_object(view, converted=patcher.uses_converter)

@@ -10,7 +10,6 @@ from crdkit.conversion.converter import Converter
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.conversion.metrics import ConversionMetrics
 from crdkit.crd.ca_bundle import has_valid_ca_bundle
-from crdkit.crd.model import CRD
 from crdkit.meta.status import internal_error
 from crdkit.meta.values import deep_equal
 from crdkit.resources.apiextensions.crd_resource import CRDResource
@@ -19,6 +18,7 @@ from crdkit.storage.cache import Cache
 from crdkit.storage.types import Entry, Event, EventKind
 
 if TYPE_CHECKING:
+    from crdkit.crd.model import CRD
     from crdkit.resources.custom.resource import CustomResource
 
 PREFIX: Final = CUSTOM_RESOURCE_DEFINITION.prefix
@@ -125,6 +125,8 @@ class CRDIndex:
             self.generation += 1
 
     def _put(self, entry: Entry) -> None:
+        from crdkit.crd.model import CRD  # noqa: PLC0415 (start-up time)
+
         crd = CRD(self._crd_resource.decode_shared(entry), entry.revision, self._crd_resource.info.kube)
         previous = self._serving.get(crd.name)
         if previous is None or not previous.matches(crd):

@@ -87,7 +87,7 @@ def struct(*checks: Check, **fields: Check | Always) -> Check:
     in `Required` or `Always`. The positional ``checks`` run last and receive the whole object.
     """
     rows = [
-        (name, f".{name}", *((rule.check, "") if isinstance(rule, Always) else (rule, None)))
+        (name, f".{name}", rule.check, "") if isinstance(rule, Always) else (name, f".{name}", rule, None)
         for name, rule in fields.items()
     ]
 

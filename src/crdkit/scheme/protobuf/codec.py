@@ -264,7 +264,7 @@ class Message(Codec):
         while offset < end:
             # Most fields have a one-byte tag, followed by a one-byte length or number.
             tag, start = payload[offset], offset + 2
-            content = payload[offset + 1] if start <= end else 0x80
+            content: Payload = payload[offset + 1] if start <= end else 0x80
             if tag in _SHORT_LENGTH_TAGS and content < 0x80 and start + content <= end:
                 offset = start + content
                 content = payload[start:offset] if content else b""

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Final
 
+from crdkit.gocompat.lru import cache_short_strings
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
@@ -79,6 +80,11 @@ def validate_port(port: int | str, path: FieldPath) -> list[FieldError]:
     """Validate a port number or an IANA service name."""
     if isinstance(port, int):
         return [] if 0 < port <= 65535 else [errors.invalid(path, port, "must be between 1 and 65535, inclusive")]
+    return [errors.invalid(path, port, detail) for detail in _port_name_problems(port)]
+
+
+@cache_short_strings
+def _port_name_problems(port: str) -> tuple[str, ...]:
     problems = {
         "must be no more than 15 characters": len(port.encode()) > 15,
         "must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)": not _PORT_NAME.fullmatch(port),
@@ -86,7 +92,7 @@ def validate_port(port: int | str, path: FieldPath) -> list[FieldError]:
         "must not contain consecutive hyphens": "--" in port,
         "must not begin or end with a hyphen": port != port.strip("-"),
     }
-    return [errors.invalid(path, port, detail) for detail, applies in problems.items() if applies]
+    return tuple(detail for detail, applies in problems.items() if applies)
 
 
 IP_ADDRESS: Final = with_version(validate_ip)
