@@ -58,6 +58,7 @@ def test_invalid_certificate_is_replaced(tmp_path: Path, name: str, damage: str)
 
 def load_ca(directory: Path) -> bytes:
     certificate = GeneratedCertificate(directory, "127.0.0.1")
+    certificate.prepare()
     certificate.load()
     return certificate.ca_file.read_bytes()
 
