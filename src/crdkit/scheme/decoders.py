@@ -178,11 +178,10 @@ class StructDecoder(Decoder):
         result: JsonObject = {}
         ordered, previous = True, -1
         for name, item in value.items():
-            plan = plans.get(name) or self._plan(name)
-            if plan is None:
+            if name not in plans and not self._plan(name):
                 state.add_unknown_field(name)
                 continue
-            position, passthrough, decode, step, omit_empty = plan
+            position, passthrough, decode, step, omit_empty = plans[name]
             if type(item) is passthrough:
                 if item or not omit_empty:
                     result[name] = item
@@ -192,7 +191,8 @@ class StructDecoder(Decoder):
                 path.pop()
                 if decoded or (decoded is not None and (not omit_empty or (state.keep_empty and decoded in ([], {})))):
                     result[name] = decoded
-            ordered = ordered and position > previous
+            if position < previous:
+                ordered = False
             previous = position
         for name, zero in self._always_written:
             if name not in result:

@@ -132,7 +132,8 @@ def _canonical_quantity(literal: str) -> str:
 
 
 def _decode_int_or_string(value: Json, state: DecodeState) -> Json:
-    return value if type(value) is str else _nested("int32", value, state)
+    is_valid = type(value) is str or (type(value) is int and -(2**31) <= value < 2**31)
+    return value if is_valid else _nested("int32", value, state)
 
 
 def _decode_any(value: Json, state: DecodeState) -> Json:

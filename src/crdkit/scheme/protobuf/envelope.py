@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 from crdkit.gocompat.protobuf_wire import ProtobufError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.scheme.protobuf.codec import BYTES, STRING, Encoder, Field, InlineField, Message, wrapper
+from crdkit.scheme.protobuf.codec import BYTES, STRING, Encoder, Field, InlineField, Message
 from crdkit.scheme.protobuf.messages import codec_for
 from crdkit.scheme.types import find_type_name
 
@@ -31,9 +31,9 @@ _UNKNOWN: Final = Message(
 )
 _TRAILER: Final = STRING.field_encoder(3)("") + STRING.field_encoder(4)("")
 """The empty ContentEncoding and ContentType that end every envelope."""
-_WATCH_EVENT: Final = Message(
-    "WatchEvent", lambda: (Field("type", 1, STRING), Field("object", 2, wrapper(Field("raw", 1, BYTES))))
-)
+_encode_event_type: Final = STRING.field_encoder(1)
+_encode_event_object: Final = BYTES.field_encoder(2)
+_encode_raw_extension: Final = BYTES.field_encoder(1)
 
 
 class Envelope(NamedTuple):
@@ -65,7 +65,7 @@ def _encoder(api_version: str, kind: str, kube: KubeVersion) -> tuple[bytes, Enc
 
 def encode_watch_event(event_type: str, obj: bytes) -> bytes:
     """Wrap an encoded object in a watch event, as a frame with a four-byte length prefix."""
-    content = _WATCH_EVENT.encode({"type": event_type, "object": obj})
+    content = _encode_event_type(event_type) + _encode_event_object(_encode_raw_extension(obj))
     return len(content).to_bytes(4, "big") + content
 
 
