@@ -34,6 +34,19 @@ READ_TIMEOUT: Final = 10.0
 IDLE_TIMEOUT: Final = 120.0
 
 _METHOD: Final = re.compile(rb"[!#$%&'*+.^_`|~0-9A-Za-z-]{1,64}(?= )")
+_GO_REASON_PHRASES: Final = {
+    b"413": b"Request Entity Too Large",
+    b"422": b"Unprocessable Entity",
+}
+"""The phrases that Python 3.13 renamed. Clients expose them, for example as ``ApiException.reason``."""
+
+
+def _with_go_reason_phrase(head: bytes) -> bytes:
+    """Return a response's status line and headers, with the status line worded as kube-apiserver words it."""
+    code = head[9:12]
+    if phrase := _GO_REASON_PHRASES.get(code):
+        return b"HTTP/1.1 %b %b\r\n%b" % (code, phrase, head.partition(b"\r\n")[2])
+    return head
 
 
 class _ProtocolError(Exception):
@@ -58,7 +71,7 @@ class _ResponseWriter:
 
     def write(self, data: bytes) -> None:
         if self._head is None and b"\r\ncontent-length: " in data:
-            self._head = data
+            self._head = _with_go_reason_phrase(data)
         else:
             self._transport.write(self._head + data if self._head else data)
             self._head = b""
