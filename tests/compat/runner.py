@@ -107,12 +107,18 @@ class _CaseRun:
     @cached_property
     def _kubectl(self) -> list[str]:
         cache = self._cleanup.enter_context(tempfile.TemporaryDirectory())
-        return [self._target.kubectl, "--kubeconfig", self._target.kubeconfig, "--cache-dir", cache]
+        return ["kubectl", "--kubeconfig", self._target.kubeconfig, "--cache-dir", cache]
 
     def _run_kubectl(self, step: Step) -> Result:
         command = [*self._kubectl, *shlex.split(step["kubectl"])]
         process = subprocess.run(
-            command, input=step.get("stdin", ""), capture_output=True, text=True, timeout=60, check=False
+            command,
+            executable=self._target.kubectl,  # The first argument stays "kubectl", which names the field manager.
+            input=step.get("stdin", ""),
+            capture_output=True,
+            text=True,
+            timeout=60,
+            check=False,
         )
         time.sleep(self._target.settle)
         for name in re.findall(r"customresourcedefinition\S*/(\S+) created", process.stdout):

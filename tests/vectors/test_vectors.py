@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from datetime import datetime
 from pathlib import Path
+from zoneinfo import ZoneInfo
 
 import pytest
 
@@ -11,12 +13,16 @@ from tests.vectors.expressions import differences, load
 
 DATA = Path(__file__).parent / "data"
 FILES = sorted(DATA.glob("*.jsonl"))
+HAS_ZONE_HISTORY = bool(datetime(1900, 1, 1, tzinfo=ZoneInfo("Europe/Amsterdam")).utcoffset())
+"""Some builds of the time zone database omit most history before 1970. kube-apiserver also depends on its host's."""
+NEEDS_ZONE_HISTORY = {"time/tz-odd/053"}
 
 
 @pytest.mark.parametrize("kube", [V1_33, V1_36], ids=str)
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 def test_results_match_kube_apiserver(path: Path, kube: KubeVersion) -> None:
-    assert {vector["id"]: found for vector in load(path) if (found := differences(vector, kube))} == {}
+    vectors = [vector for vector in load(path) if HAS_ZONE_HISTORY or vector["id"] not in NEEDS_ZONE_HISTORY]
+    assert {vector["id"]: found for vector in vectors if (found := differences(vector, kube))} == {}
 
 
 def test_generated_code_matches_kube_apiserver(monkeypatch: pytest.MonkeyPatch) -> None:
