@@ -7,7 +7,7 @@ by subclassing `Opaque`.
 
 from __future__ import annotations
 
-from abc import ABC, abstractmethod
+from abc import abstractmethod
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import field
 from typing import Any, ClassVar, Final, TypeAlias
@@ -68,7 +68,8 @@ NONE: Final = Optional(None)
 """``optional.none()``. Compare by identity: ``optional.of(null)`` is a different object."""
 
 
-class Opaque(ABC):
+# The abstract classes below do not derive from ABC, which would make every `isinstance` several times slower.
+class Opaque:
     """The base class of CEL values whose type a Kubernetes library adds, such as a URL, an IP address or a quantity."""
 
     __slots__ = ()
@@ -83,7 +84,7 @@ class Opaque(ABC):
         return 1
 
 
-class ListValue(ABC):
+class ListValue:
     """The base class of CEL lists backed by other data, such as a JSON array in a custom resource.
 
     Elements are converted to CEL values on access, which raises `EvaluationError` if one has the wrong type.
@@ -130,7 +131,7 @@ class MutableList(list[Value]):
     __slots__ = ()
 
 
-class MapValue(ABC):
+class MapValue:
     """The base class of CEL maps that a plain ``dict`` cannot represent, such as those with non-string keys."""
 
     __slots__ = ()

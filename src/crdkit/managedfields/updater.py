@@ -86,9 +86,10 @@ class Updater:
         new = live.with_value(merge(live.type, live.value, config))
         if last.fields and not (last.api_version == live.api_version and sets.is_subset(last.fields, owned)):
             new = await Pruner(self.versions, self.kube).prune(new, managed, last)
-        comparison = compare(live.type, live.value, new.value)
         conflicts: Conflicts = {}
-        if comparison.is_same and equals(live.value, new.value):
+        if new.value is live.value or (
+            (comparison := compare(live.type, live.value, new.value)).is_same and equals(live.value, new.value)
+        ):
             new, now = live, last.time
         else:
             change = self._change(comparison, live.api_version)

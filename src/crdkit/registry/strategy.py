@@ -157,5 +157,8 @@ def copy_field(target: JsonObject, source: JsonObject, name: str) -> None:
 
 def equal_except(first: JsonObject, second: JsonObject, *ignored: str) -> bool:
     """Return whether two objects are equal apart from the ``ignored`` top-level fields. ``1`` and ``1.0`` differ."""
-    blanks = dict.fromkeys(ignored)
-    return deep_equal(first | blanks, second | blanks)
+    for name, value in first.items():
+        # Field by field, because the objects often share values, which then need no comparing.
+        if value is not (other := second.get(name, ())) and name not in ignored and not deep_equal(value, other):
+            return False
+    return not (second.keys() - first.keys()).difference(ignored)

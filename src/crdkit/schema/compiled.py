@@ -164,6 +164,8 @@ class CompiledSchema:
         """
         if not self.structural.contains_unique_lists:
             return []
+        if old is not None:  # A duplicate in a field that both objects share would not be reported.
+            obj = {name: value for name, value in obj.items() if value is not old.get(name)}
         errors = limit_errors(self._unique_lists.validate(obj), self.kube, inline=inline)
         return [] if errors and any(self._unique_lists.validate(old)) else errors
 

@@ -80,13 +80,14 @@ class _Comparison:
         return result
 
     def _equal_fields(self, schema: Structural, obj: JsonObject, old: JsonObject) -> bool:
-        properties = schema.properties
+        properties, values = schema.properties, schema.values
+        if values is None and not obj.keys() <= properties.keys():
+            return False
         for name, value in obj.items():
-            child = properties.get(name) or schema.values
             if type(value) is str:  # The most common case needs no call.
-                if child is None or value != old.get(name):
+                if value != old.get(name):
                     return False
-            elif not self.equal(child, value, old.get(name, ABSENT)):
+            elif not self.equal(properties.get(name, values), value, old.get(name, ABSENT)):
                 return False
         return True
 

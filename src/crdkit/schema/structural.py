@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import builtins
 import enum
 from collections.abc import Mapping
 from dataclasses import field
@@ -81,6 +82,8 @@ class Structural:
     """Keywords set to an empty list or map, which kube-apiserver distinguishes from unset ones."""
     unconstrained: bool = field(default=False, init=False, compare=False)
     """Whether the node has nothing but a scalar type, a format and a description, so that most checks can skip it."""
+    always_valid: builtins.type | None = field(default=None, init=False, compare=False)
+    """``str``, ``bool`` or ``dict`` if the node only requires that type, so that every such value is valid."""
 
     values: Structural | None = field(init=False, compare=False, repr=False)
     """The schema of a map's values, or None if additionalProperties is unset or a boolean."""
@@ -153,6 +156,8 @@ _JUNCTORS: Final = {"allOf": "all_of", "anyOf": "any_of", "oneOf": "one_of"}
 _UNSUPPORTED: Final = ("id", "$schema", "$ref", "patternProperties", "dependencies", "additionalItems", "definitions")
 _SCALAR_TYPES: Final = ("string", "integer", "number", "boolean")
 _DESCRIPTIVE: Final = frozenset(("type", "format", "description"))
+_TYPE_ONLY: Final = frozenset(("type", "description", "default", "nullable", "x-kubernetes-preserve-unknown-fields"))
+_UNBOUNDED_TYPES: Final[Mapping[str, type]] = {"string": str, "boolean": bool, "object": dict}
 
 
 def is_unconstrained_scalar(schema: JsonObject) -> bool:
@@ -173,9 +178,12 @@ def build(schema: JsonObject) -> Structural:
             schema["type"], description=schema.get("description") or "", format=schema.get("format") or ""
         )
         node.unconstrained = True
-        return node
-    _reject_unsupported(schema)
-    return Structural(**_convert_keywords(schema))
+    else:
+        _reject_unsupported(schema)
+        node = Structural(**_convert_keywords(schema))
+    if _TYPE_ONLY.issuperset(schema):
+        node.always_valid = _UNBOUNDED_TYPES.get(node.type)
+    return node
 
 
 def _convert_keywords(schema: JsonObject) -> dict[str, Json]:

@@ -121,7 +121,8 @@ def difference(left: FieldSet, right: FieldSet, *, recursive: bool = False) -> F
     for element, node in left.items():
         if element not in right or element == SELF:
             continue
-        remaining = _subtract_node(node, right[element], recursive)
+        other = right[element]
+        remaining = _subtract_node(node, other, recursive) if node or other else None
         if remaining is node:
             continue
         if result is left:

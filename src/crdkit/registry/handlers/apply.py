@@ -9,7 +9,7 @@ from crdkit.managedfields.manager import without_managed_fields
 from crdkit.meta.features import Feature
 from crdkit.meta.status import bad_request, conflict, unknown
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import deep_copy, deep_equal
+from crdkit.meta.values import deep_copy
 from crdkit.registry import field_management, metadata
 from crdkit.registry.context import WriteContext
 from crdkit.registry.encoding import bodies
@@ -17,6 +17,7 @@ from crdkit.registry.encoding.applied_values import NO_APPLIED_VALUES, AppliedVa
 from crdkit.registry.encoding.codec import Codec, ObjectDecodeError, apply_field_validation
 from crdkit.registry.options import IGNORE
 from crdkit.registry.resource import Endpoint
+from crdkit.registry.strategy import equal_except
 
 
 async def build_applied(ctx: WriteContext, endpoint: Endpoint, old: JsonObject | None) -> JsonObject:
@@ -74,7 +75,7 @@ def _decode(codec: Codec, merged: JsonObject, live: JsonObject | None) -> tuple[
     if live is None:
         return merged, codec.decode_applied(merged)
     content = without_managed_fields(merged)
-    if deep_equal(content, without_managed_fields(live)):
+    if equal_except(content["metadata"], live["metadata"], "managedFields") and equal_except(content, live, "metadata"):
         # The strategies and admission plugins of built-in kinds modify nested values in place.
         content, applied = deep_copy(content) if codec.type_name else content, NO_APPLIED_VALUES
     else:

@@ -158,8 +158,8 @@ class NodeValidator:
             if child is None:
                 if schema.additional_properties is False:
                     report.add(location, partial(_forbidden_property, name))
-            elif type(value) is str and child.unconstrained and child.type == "string" and not child.format:
-                report.score += _TYPED_SCORE + 1  # The most common field cannot fail, so it needs no validator.
+            elif type(value) is child.always_valid:  # Most fields cannot fail, so they need no validator.
+                report.score += _TYPED_SCORE + (type(value) is not bool)
             else:
                 old = correlated.child(name) if correlated and (location or name not in TYPE_FIELDS) else None
                 # kube-openapi writes a dot before a map key even at the root.
