@@ -29,7 +29,9 @@ def needs_thread(request: Request, stored: bytes = b"", default_growth: int = 1)
     body = request.body
     if len(body) > SMALL_JSON or len(stored) > SMALL_JSON:
         return True
-    if "yaml" in request.content_type and (b"&" in body or (len(body) > SMALL_YAML and not body.startswith(b'{"'))):
+    if "yaml" in request.content_type and (
+        (ord("&") in body and ord("*") in body) or (len(body) > SMALL_YAML and not body.startswith(b'{"'))
+    ):
         return True  # YAML is slow to parse, and aliases expand it. Most apply configurations are really JSON.
     max_values = min(MAX_INLINE_VALUES - stored.count(b","), MAX_INLINE_DEFAULTS // default_growth)
     if "protobuf" in request.content_type:

@@ -164,7 +164,7 @@ class Resource(ABC):
         if served is None:
             obj = await self._run(self.decode(entry.value), entry.value)
         else:
-            obj = json.decode(served.data or entry.value)
+            obj = json.decode(served.data or entry.value, served.offset)
             obj["apiVersion"] = self.info.api_version
         obj["metadata"]["resourceVersion"] = str(entry.revision if revision is None else revision)
         return obj

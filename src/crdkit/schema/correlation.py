@@ -72,6 +72,8 @@ class _Comparison:
             return False
         if kind is not dict and kind is not list:
             return bool(value == old)
+        if value is old and kind is list and schema.list_type != "map":
+            return True
         key = id(schema), id(value), id(old)
         result = self._results.get(key)
         if result is None:
@@ -84,16 +86,17 @@ class _Comparison:
         if values is None and not obj.keys() <= properties.keys():
             return False
         for name, value in obj.items():
-            if type(value) is str:  # The most common case needs no call.
-                if value != old.get(name):
+            kind, previous = type(value), old.get(name, ABSENT)
+            if kind is dict or kind is list:
+                if not self.equal(properties.get(name, values), value, previous):
                     return False
-            elif not self.equal(properties.get(name, values), value, old.get(name, ABSENT)):
+            elif value is not previous and (value != previous or kind is not type(previous)):
                 return False
         return True
 
     def _equal_items(self, schema: Structural, items: list[Json], old: list[Json]) -> bool:
         if schema.list_type != "map":
-            return items is old or deep_equal(items, old)
+            return deep_equal(items, old)
         return all(map(self.equal, repeat(schema.items), items, _match_items(items, old, schema.list_map_keys)))
 
 

@@ -245,3 +245,18 @@ async def test_size_of_a_table_row_is_bounded(api):
     await api.request("create", body=kiln(spec="x" * 100_000))
     cells = (await api.request("list", form=("Table", "v1"))).body["rows"][0]["cells"]
     assert [len(cell) for cell in cells if cell] == [1, 100_000, 100_000]
+
+
+@pytest.mark.parametrize(
+    ("path", "cell"), [(".spec.manager", None), ("..manager", "ann"), (".metadata.managedFields[0].manager", "ann")]
+)
+async def test_table_rows_have_the_managed_fields(api: Api, path: str, cell: str | None) -> None:
+    await create_crd_with_column(api, {"name": "Manager", "type": "string", "jsonPath": path})
+    body = kiln(spec={"a": 1, "managedFields": [], "name": "b"})
+    body["metadata"]["annotations"] = {"a": ',"managedFields":[],"name":', "managedFields": "[]", "name": "c"}
+    created = await api.request("create", body=body, query="fieldManager=ann")
+    (row,) = (await api.request("list", form=("Table", "v1"))).body["rows"]
+    assert (row["cells"], row["object"]["metadata"]) == (["a", cell], created.body["metadata"])
+    cleared = await api.request("update", "a", {**body, "metadata": created.body["metadata"] | {"managedFields": [{}]}})
+    (row,) = (await api.request("list", form=("Table", "v1"))).body["rows"]
+    assert row["object"]["metadata"] == cleared.body["metadata"]

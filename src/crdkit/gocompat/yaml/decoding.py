@@ -79,12 +79,10 @@ def _normalize_json(container: Any, depth: int) -> bool:
     """
     if depth > _SAFE_DEPTH:
         return False
-    is_map = type(container) is dict
-    for key, child in container.items() if is_map else enumerate(container):
-        if is_map and len(key) > _SAFE_KEY_LENGTH:
+    for key, child in container.items() if type(container) is dict else enumerate(container):
+        if type(key) is str and len(key) > _SAFE_KEY_LENGTH:
             return False
-        if (kind := type(child)) is str:
-            continue
+        kind = type(child)
         if kind is float:
             container[key] = _json_number(child)
         elif (kind is dict or kind is list) and not _normalize_json(child, depth + 1):

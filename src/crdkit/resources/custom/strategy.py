@@ -89,7 +89,7 @@ class CustomStrategy(Strategy):
         if not (finalizers := new["metadata"].get("finalizers")):
             return ()
         existing = old["metadata"].get("finalizers") or [] if old else []
-        return objectmeta.finalizer_warnings(sorted(set(finalizers)), existing)
+        return () if finalizers == existing else objectmeta.finalizer_warnings(sorted(set(finalizers)), existing)
 
     def _validate_type(self, obj: JsonObject) -> Iterator[FieldError]:
         for field, expected in (("kind", self.info.kind), ("apiVersion", self.info.api_version)):
