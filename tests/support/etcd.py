@@ -58,7 +58,8 @@ class Etcd:
         return EtcdSettings(endpoints=(Endpoint.parse(self.endpoint),), **more)  # type: ignore[arg-type]
 
     def start(self) -> None:
-        assert PROGRAM is not None
+        if PROGRAM is None:
+            pytest.skip("etcd is not installed")
         log = (self.directory / "log").open("ab")
         self._process = subprocess.Popen(
             [
