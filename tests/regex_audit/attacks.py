@@ -40,12 +40,12 @@ def _attacks(sequence: Any, prefix: str) -> Iterator[tuple[str, str]]:
         if "REPEAT" in operator.name and argument[1] > 1:
             for unit in filter(None, _samples(argument[2])):
                 yield from ((prefix, unit), ("", unit), ("", prefix + unit), (prefix, unit[0] + prefix))
-        for child in _children(operator.name, argument):
+        for child in children(operator.name, argument):
             yield from _attacks(child, prefix)
         prefix += _samples(sequence[index : index + 1])[0]
 
 
-def _children(operator: str, argument: Any) -> list[Any]:
+def children(operator: str, argument: Any) -> list[Any]:
     if operator == "BRANCH":
         return argument[1]
     if operator == "ATOMIC_GROUP":
@@ -69,7 +69,7 @@ def _item_samples(item: Any) -> list[str]:
         return list(filter(_compiler.compile(item).match, ALPHABET))[:3]
     if operator.name.startswith("ASSERT"):
         return []
-    samples = [sample for child in _children(operator.name, argument) for sample in _samples(child)]
+    samples = [sample for child in children(operator.name, argument) for sample in _samples(child)]
     if "REPEAT" in operator.name:
         return [sample * count for sample in samples for count in (argument[0], min(argument[0] + 1, argument[1]))]
     return samples

@@ -13,7 +13,7 @@ SECOND: Final = 1_000_000_000
 _UNITS: Final = {
     "ns": 1, "us": 1000, "µs": 1000, "μs": 1000, "ms": 1_000_000, "s": SECOND, "m": 60 * SECOND, "h": 3600 * SECOND,
 }  # fmt: skip
-_COMPONENT: Final = re.compile(r"(?!\Z)([0-9]*+)(?:\.([0-9]*+))?+([^0-9.]*+)")
+_COMPONENT: Final = re.compile(r"(?!\Z)([0-9]*+)(?>\.([0-9]*+))?+([^0-9.]*+)")
 _LIMIT: Final = 1 << 63
 _AMOUNT: Final = re.compile(r"(?<![0-9])([0-9]++)[\t\n\f\r ]*+([A-Za-zµ]++)")
 _LENIENT_UNITS: Final = _UNITS | {"hr": 3600 * SECOND, "d": 86400 * SECOND, "w": 604800 * SECOND, "wk": 604800 * SECOND}

@@ -23,7 +23,7 @@ __all__ = [
 ]  # fmt: skip
 
 _DIGITS_TO_ZERO: Final = bytes.maketrans(b"123456789", b"000000000")
-_STRING_OR_NEGATIVE_ZERO: Final = re.compile(rb'"(?:[^"\\]++|\\.)*+"?|-0(?=[,}\]]|\Z)')
+_STRING_OR_NEGATIVE_ZERO: Final = re.compile(rb'"(?>[^"\\]++|\\.)*+"?|-0(?=[,}\]]|\Z)')
 _ESCAPED_COLON: Final = re.compile(rb"\\u003[aA]")
 _ZERO_FRACTION: Final = re.compile(rb"\.0[,\]}]")
 _EXPONENT: Final = re.compile(rb"e(?<=\de)[-+]?\d{1,3}[,\]}]")

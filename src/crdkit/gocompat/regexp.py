@@ -35,7 +35,7 @@ _GO_MESSAGES: Final = {
     "invalid character class range": "invalid character class range",
     "invalid named capture group": "invalid named capture",
 }
-_TOKEN: Final = re.compile(r"\\Q.*?(?:\\E|\Z)|\\.|\[\^?\]?(?:\[:\^?[a-z]{1,6}:\]|\\.|[^\]\\])*+\]?|[()|]", re.DOTALL)
+_TOKEN: Final = re.compile(r"\\Q.*?(?:\\E|\Z)|\\.|\[\^?\]?(?>\[:\^?[a-z]{1,6}:\]|\\.|[^\]\\])*+\]?|[()|]", re.DOTALL)
 """A quoted literal, an escape, a character class, a parenthesis or a bar."""
 
 _cache: Final[LRUCache[str, Regexp]] = LRUCache(32 << 20)

@@ -12,10 +12,10 @@ from crdkit.meta.records import record
 _ESCAPE: Final = r"""\\(?:[abfnrtv"'\\?`]|[0-3][0-7][0-7]|[xX][0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|U[0-9a-fA-F]{8})"""
 _STRING: Final = rf"""
     [rR](?:\"\"\"(?s:.*?)\"\"\"|'''(?s:.*?)'''|"[^"\n\r]*"|'[^'\n\r]*')
-  | \"\"\"(?:[^\\"]++|{_ESCAPE}|"(?!""))*+\"\"\"
-  | '''(?:[^\\']++|{_ESCAPE}|'(?!''))*+'''
-  | "(?:{_ESCAPE}|[^\\"\n\r]++)*+"
-  | '(?:{_ESCAPE}|[^\\'\n\r]++)*+'
+  | \"\"\"(?>[^\\"]++|{_ESCAPE}|"(?!""))*+\"\"\"
+  | '''(?>[^\\']++|{_ESCAPE}|'(?!''))*+'''
+  | "(?>{_ESCAPE}|[^\\"\n\r]++)*+"
+  | '(?>{_ESCAPE}|[^\\'\n\r]++)*+'
 """
 _TOKEN: Final = re.compile(
     rf"""
@@ -40,8 +40,8 @@ _KINDS: Final = {
     "int": Kind.INT,
 }
 _PREFIX: Final = {
-    "'": re.compile(rf"'(?:{_ESCAPE}|[^\\'\n\r]++)*+"),
-    '"': re.compile(rf'"(?:{_ESCAPE}|[^\\"\n\r]++)*+'),
+    "'": re.compile(rf"'(?>{_ESCAPE}|[^\\'\n\r]++)*+"),
+    '"': re.compile(rf'"(?>{_ESCAPE}|[^\\"\n\r]++)*+'),
     "`": re.compile(r"`[A-Za-z0-9_./ -]*"),
 }
 _ESCAPE_PREFIX: Final = re.compile(r"\\(?:[xX][0-9a-fA-F]?|u[0-9a-fA-F]{0,3}|U[0-9a-fA-F]{0,7}|[0-3][0-7]?)?")

@@ -17,10 +17,10 @@ MAX_COST: Final = 100_000
 """Values that an evaluation may visit. Unions and recursive descent can multiply the results exponentially."""
 
 _INTEGER: Final = r"-?[0-9]{1,18}+"
-_NAME: Final = re.compile(r"(?:\\.|[^\s.,\[\]$@{}\\])*+", re.DOTALL)
-_INDEXES: Final = re.compile(rf"\A{_INTEGER}(?:,{_INTEGER})*+\Z")
+_NAME: Final = re.compile(r"(?>\\.|[^\s.,\[\]$@{}\\])*+", re.DOTALL)
+_INDEXES: Final = re.compile(rf"\A{_INTEGER}(?>,{_INTEGER})*+\Z")
 _SLICE: Final = re.compile(rf"\A({_INTEGER})?:({_INTEGER})?(?::({_INTEGER})?)?\Z")
-_QUOTED: Final = re.compile(r"\A'((?:\\.|[^'\\])*+)'\Z")
+_QUOTED: Final = re.compile(r"\A'((?>\\.|[^'\\])*+)'\Z")
 _ESCAPE: Final = re.compile(r"\\(.)")
 _COMPARISON: Final = re.compile(r"(==|!=|<=|>=|<|>)")
 _ORDERINGS: Final = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}

@@ -6,12 +6,12 @@ import re
 from typing import Final
 
 _ATOM_CHARACTER: Final = r'[^\x00-\x20\x7f"(),.:;<>@\[\\\]]'
-_DOT_ATOM: Final = rf"{_ATOM_CHARACTER}++(?:\.{_ATOM_CHARACTER}++)*+"
-_QUOTED_CHARACTER: Final = r'(?:[^"\\\x00-\x08\x0a-\x1f\x7f]|\\[^\x00-\x08\x0a-\x1f\x7f])'
+_DOT_ATOM: Final = rf"{_ATOM_CHARACTER}++(?>\.{_ATOM_CHARACTER}++)*+"
+_QUOTED_CHARACTER: Final = r'(?>[^"\\\x00-\x08\x0a-\x1f\x7f]|\\[^\x00-\x08\x0a-\x1f\x7f])'
 
 _LOCAL_PART: Final = re.compile(rf'(?:"{_QUOTED_CHARACTER}++"|{_DOT_ATOM})@').match
 _DOMAIN: Final = re.compile(rf"\[[^\[\]\\\x00-\x20\x7f]*+\]|{_DOT_ATOM}").match
-_WORD: Final = re.compile(rf'"{_QUOTED_CHARACTER}*+"|(?:\.|{_ATOM_CHARACTER})++').match
+_WORD: Final = re.compile(rf'"{_QUOTED_CHARACTER}*+"|(?>\.|{_ATOM_CHARACTER})++').match
 
 
 def is_address(string: str) -> bool:

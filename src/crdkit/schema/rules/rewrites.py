@@ -13,7 +13,7 @@ from crdkit.cel.environment import Expression
 from crdkit.cel.types import INT, STRING
 from crdkit.gocompat import fmt
 
-_STRING: Final = re.compile(r"""(["'])(?:\\.|(?!\1)[^\\])*+\1?""")
+_STRING: Final = re.compile(r"""(["'])(?>\\.|(?!\1)[^\\])*+\1?""")
 _FILTER: Final = re.compile(r"\.filter\(\s*(\w+)\s*,")
 _QUANTIFIER: Final = re.compile(r"\)\s*\.(all|exists|exists_one)\(\s*(\w+)\s*,")
 

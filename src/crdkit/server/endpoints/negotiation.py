@@ -26,7 +26,7 @@ _TRUE: Final = frozenset({"1", "t", "T", "true", "TRUE", "True"})
 _INTERACTIVE_AGENTS: Final = ("curl", "Wget", "Mozilla/5.0")
 _TOKEN: Final = r"[!#$%&'*+.^_`|~0-9A-Za-z-]++"  # noqa: S105 (the grammar of RFC 9110)
 _MEDIA_TYPE: Final = re.compile(rf"\A\s*+({_TOKEN}(?:/{_TOKEN})?)\s*+")
-_PARAMETER: Final = re.compile(rf';\s*+({_TOKEN})\s*+=\s*+(?:{_TOKEN}|"(?:[^"\\]|\\.)*+")\s*+')
+_PARAMETER: Final = re.compile(rf';\s*+({_TOKEN})\s*+=\s*+(?:{_TOKEN}|"(?>[^"\\]|\\.)*+")\s*+')
 
 
 class Clause(NamedTuple):

@@ -20,7 +20,7 @@ from crdkit.server.endpoints.messages import PROTOBUF, YAML
 _MAX_INLINE_BYTES: Final = 32 * 1024
 _MAX_INLINE_YAML_BYTES: Final = 4 * 1024
 
-_TOKEN: Final = re.compile(rb'"(?:[^"\\]++|\\.)*+"?|[{}\[\],:]|[^\s{}\[\],:"]++')
+_TOKEN: Final = re.compile(rb'"(?>[^"\\]++|\\.)*+"?|[{}\[\],:]|[^\s{}\[\],:"]++')
 _GZIP_WBITS: Final = 16 + zlib.MAX_WBITS
 
 _recent_protobuf: Final[LRUCache[tuple[KubeVersion, bytes], bytes]] = LRUCache(2 << 20)

@@ -40,9 +40,9 @@ _VOLUME_SOURCES: Final[Mapping[str, JsonObject]] = {
     "scaleIO": {"storageMode": "ThinProvisioned", "fsType": "xfs"},
 }
 
-_HOST: Final = r"(?:[a-zA-Z0-9]++(?:(?:\.|-++)[a-zA-Z0-9]++)*+|\[[a-fA-F0-9:]++\])(?::[0-9]++)?"
+_HOST: Final = r"(?:[a-zA-Z0-9]++(?>(?:\.|-++)[a-zA-Z0-9]++)*+|\[[a-fA-F0-9:]++\])(?::[0-9]++)?"
 _IMAGE: Final = re.compile(
-    rf"(?![a-f0-9]{{64}}\Z)(?:{_HOST}/)?(?P<path>[a-z0-9]++(?:(?:__|[._/]|-++)[a-z0-9]++)*+)"
+    rf"(?![a-f0-9]{{64}}\Z)(?:{_HOST}/)?(?P<path>[a-z0-9]++(?>(?:__|[._/]|-++)[a-z0-9]++)*+)"
     r"(?P<latest>:latest)?(?(latest)(?:@(?:sha256:[a-f0-9]{64}|sha384:[a-f0-9]{96}|sha512:[a-f0-9]{128}))?)"
 )
 """A valid image reference whose tag is "latest", or that has neither a tag nor a digest."""

@@ -28,7 +28,7 @@ from crdkit.resources.core.pod.traversal import containers_with_paths
 from crdkit.resources.core.pod.validation.common import PodScope
 
 _DNS_LABEL: Final = "[a-zA-Z0-9](?:[-a-zA-Z0-9]{0,61}[a-zA-Z0-9])?"
-_DOMAIN: Final = re.compile(rf'(?!\.)[^\\/:*?"<>|]{{1,15}}|{_DNS_LABEL}(?:\.{_DNS_LABEL})*+')
+_DOMAIN: Final = re.compile(rf'(?!\.)[^\\/:*?"<>|]{{1,15}}|{_DNS_LABEL}(?>\.{_DNS_LABEL})*+')
 _RESERVED: Final = r'"/\:;|=,+*?<>@[]'
 _NOT_ON_WINDOWS: Final = "cannot be set for a windows pod"
 _LINUX_OPTIONS: Final = (
