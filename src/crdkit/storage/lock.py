@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import contextlib
 import os
-import sys
-from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
+from filelock import BaseFileLock, FileLock, Timeout
+
 from crdkit.storage.errors import DirectoryInUse
 
-_held: Final[set[DirectoryLock]] = set()
+_held: Final[set[BaseFileLock]] = set()
 """Keeps locks alive, since filelock releases a lock when it is garbage collected."""
 
 
@@ -22,14 +22,15 @@ class DirectoryLock:
     """
 
     def __init__(self, directory: Path) -> None:
+        self._lock = FileLock(directory / "lock", timeout=0, mode=0o600, thread_local=False)
         pid_file = directory / "lock.pid"  # separate, because Windows cannot read a locked file
         try:
-            self._unlock = _lock_file(directory / "lock")
-        except (BlockingIOError, TimeoutError) as error:
+            self._lock.acquire()
+        except Timeout as error:
             raise DirectoryInUse(
                 f"the data directory {directory} is in use by another process (pid {_read_pid(pid_file)})"
             ) from error
-        _held.add(self)
+        _held.add(self._lock)
         # The pid only improves an error message, so a full disk must not prevent a start.
         with contextlib.suppress(OSError):
             pid_file.touch(mode=0o600)
@@ -37,27 +38,8 @@ class DirectoryLock:
 
     def release(self) -> None:
         """Unlock the directory."""
-        self._unlock()
-        _held.discard(self)
-
-
-def _lock_file(path: Path) -> Callable[[], None]:
-    """Lock a file and return a function that unlocks it. Raises `BlockingIOError` or `TimeoutError` if it is taken."""
-    if sys.platform == "win32":
-        from filelock import FileLock  # noqa: PLC0415 (takes 14 ms to import)
-
-        lock = FileLock(path, timeout=0, mode=0o600, thread_local=False)
-        lock.acquire()
-        return lock.release
-    import fcntl  # noqa: PLC0415 (not available on Windows)
-
-    path.parent.mkdir(parents=True, exist_ok=True)
-    with contextlib.ExitStack() as cleanup:
-        descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
-        cleanup.callback(os.close, descriptor)
-        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        cleanup.callback(fcntl.flock, descriptor, fcntl.LOCK_UN)  # a forked child may still have the file open
-        return cleanup.pop_all().close
+        self._lock.release()
+        _held.discard(self._lock)
 
 
 def _read_pid(path: Path) -> str:
