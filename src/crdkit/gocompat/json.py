@@ -44,13 +44,10 @@ def decode_utf8(data: bytes) -> str:
     return data.decode("utf-8", "crdkit.go")
 
 
-def decode(data: bytes, big_numbers_from: int = 0) -> Any:
-    """Decode a JSON document. Raises `JsonError` with Go's message.
-
-    To save time, pass ``big_numbers_from`` if all integers before that byte position are known to fit an int64.
-    """
+def decode(data: bytes) -> Any:
+    """Decode a JSON document. Raises `JsonError` with Go's message."""
     try:
-        return _loads(data, big_numbers_from)
+        return _loads(data)
     except orjson.JSONDecodeError:
         return json_scanner.scan(decode_utf8(data))[0]
 
@@ -72,11 +69,11 @@ def decode_strict(data: bytes) -> tuple[Any, list[str]]:
     return (value, []) if unique else json_scanner.scan(decode_utf8(data))
 
 
-def _loads(data: bytes, start: int = 0) -> Any:
+def _loads(data: bytes) -> Any:
     value = orjson.loads(data)
     # Integers from 2**63 up must become floats, but orjson keeps them. They have at least 19 digits, so checking every
     # fourth byte is enough to rule them out in most documents.
-    if data[start::4].translate(_DIGITS_TO_ZERO).find(b"0000") >= 0 and b"0" * 19 in data.translate(_DIGITS_TO_ZERO):
+    if data[::4].translate(_DIGITS_TO_ZERO).find(b"0000") >= 0 and b"0" * 19 in data.translate(_DIGITS_TO_ZERO):
         return _limit_to_int64(value)
     return value
 

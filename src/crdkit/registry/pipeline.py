@@ -73,8 +73,7 @@ def _set_system_fields(ctx: WriteContext, strategy: Strategy, new: JsonObject, o
 
 def _validate(ctx: WriteContext, strategy: Strategy, new: JsonObject, old: JsonObject | None) -> None:
     """Run the metadata checks that all updates share, then the kind's validation."""
-    # Stored metadata is valid, but offline validation has no storage, and takes the old object from a file.
-    if old is not None and (new["metadata"] != old["metadata"] or ctx.cluster is None):
+    if old is not None:
         ctx.metadata_errors = metadata.validate_update(new["metadata"], old["metadata"], ctx.info)
     _reject_if_invalid(strategy, new, [*ctx.metadata_errors, *strategy.validate(ctx, new, old)])
 

@@ -22,12 +22,7 @@ from crdkit.registry.encoding.label_cache import LabelCache
 from crdkit.registry.encoding.patch_types import (
     CUSTOM_PATCH_TYPES,
 )
-from crdkit.registry.encoding.serialization import (
-    Encoded,
-    Serialization,
-    SerializationCache,
-    decode_except_managed_fields,
-)
+from crdkit.registry.encoding.serialization import Encoded, Serialization, SerializationCache
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.strategy import FieldGetter, Strategy
 from crdkit.registry.tables.table import Table
@@ -120,13 +115,6 @@ class Resource(ABC):
         """
         return True
 
-    def encodes_as_stored(self, new: JsonObject, old: JsonObject, entry: Entry) -> bool:
-        """Return whether encoding ``new`` is certain to give the bytes of ``entry``, from which ``old`` was read.
-
-        If so, an update to ``new`` is a no-op that need not be encoded. Returning False is always safe.
-        """
-        return False
-
     def default_growth(self) -> int:
         """Estimate how many times larger an object can become when its schema's defaults are applied.
 
@@ -164,20 +152,9 @@ class Resource(ABC):
         if served is None:
             obj = await self._run(self.decode(entry.value), entry.value)
         else:
-            obj = json.decode(served.data or entry.value, served.offset)
+            obj = json.decode(served.data or entry.value)
             obj["apiVersion"] = self.info.api_version
         obj["metadata"]["resourceVersion"] = str(entry.revision if revision is None else revision)
-        return obj
-
-    async def read_for_listing(self, entry: Entry) -> JsonObject:
-        """Return a stored object whose managedFields, often most of its size, may be raw JSON that cannot be inspected.
-
-        The caller can still encode them, as part of the metadata in a response.
-        """
-        if self.info.typed or (served := self.serializations.get(entry)) is None:
-            return await self.main.read(entry)
-        obj = decode_except_managed_fields(served.data or entry.value, served.offset)
-        obj["apiVersion"], obj["metadata"]["resourceVersion"] = self.info.api_version, str(entry.revision)
         return obj
 
     async def render_at(self, entry: Entry, revision: int) -> bytes:

@@ -147,11 +147,8 @@ class Store:
         if ctx.applied is None or not ctx.applied.forces_update(new):
             await ctx.run(ignore_timestamp_changes, new, old)
         stored = _with_applied_values(ctx, new)
-        deletes = resource.main.strategy.should_delete_during_update(new, old)
-        if stored is new and not (deletes or ctx.use_thread) and resource.encodes_as_stored(new, old, entry):
-            return await response_formats.render_entry(endpoint, ctx.request, entry)
         encoded = await _encode(ctx, endpoint, stored)
-        if deletes:
+        if resource.main.strategy.should_delete_during_update(new, old):
             if not ctx.options.dry_run:
                 await self.remove(resource, entry, old)
             return await _render_unstored(ctx, endpoint, stored, encoded, entry.revision)

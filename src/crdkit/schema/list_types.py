@@ -24,25 +24,13 @@ class UniqueLists:
     def validate(self, obj: Json) -> Iterator[FieldError]:
         """Yield a "Duplicate value" error for each repeated item or key in an object's ``set`` and ``map`` lists."""
         for schema, items, at in self._nodes.find(obj, ROOT):
-            if not isinstance(items, list) or _is_clearly_unique(schema, items):
+            if not isinstance(items, list):
                 continue
             if schema.list_type == "map":
                 yield from _validate_map_list(items, schema.list_map_keys, at)
             else:
                 for index in duplicate_indexes(items):
                     yield errors.duplicate(at.index(index), items[index])
-
-
-def _is_clearly_unique(schema: Structural, items: list[Json]) -> bool:
-    """Return whether a list's items, or the values of their first key field, are distinct strings or integers."""
-    if schema.list_type == "map":
-        if not schema.list_map_keys:
-            return False
-        key = schema.list_map_keys[0]
-        values = [item.get(key) for item in items if type(item) is dict]
-    else:
-        values = items
-    return {str, int}.issuperset(map(type, values)) and len(set(values)) == len(items)
 
 
 def _validate_map_list(items: list[Json], keys: Sequence[str], at: FieldPath) -> Iterator[FieldError]:

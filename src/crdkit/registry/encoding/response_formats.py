@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final
 
@@ -103,17 +103,11 @@ async def render_list(
     if kind == "Table":
         policy = include_object_policy(request, resource.info.kube)
         envelope |= {"columnDefinitions": endpoint.table.definitions(), "rows": []}
-        read = (
-            endpoint.read if policy == "Object" or endpoint.table.may_use_managed_fields else resource.read_for_listing
-        )
-        items = await _encode_items(resource, entries, read, partial(_encode_row, endpoint, version, policy))
+        items = await _encode_items(endpoint, entries, partial(_encode_row, endpoint, version, policy))
     elif entries:
         envelope["items"] = []
         items = await _encode_items(
-            resource,
-            entries,
-            resource.read_for_listing,
-            lambda obj: json.encode_without_floats(partial_metadata(obj, version)),
+            endpoint, entries, lambda obj: json.encode_without_floats(partial_metadata(obj, version))
         )
     else:
         return json.encode({**envelope, "items": None})
@@ -121,19 +115,16 @@ async def render_list(
 
 
 async def _encode_items(
-    resource: Resource,
-    entries: Sequence[Entry],
-    read: Callable[[Entry], Awaitable[JsonObject]],
-    encode: Callable[[JsonObject], bytes],
+    endpoint: Endpoint, entries: Sequence[Entry], encode: Callable[[JsonObject], bytes]
 ) -> ChunkedBody:
     """Convert stored objects with ``encode`` into the items of a list response, in the form ``,{...},{...}``.
 
-    The objects are decoded with ``read`` one at a time, to save memory.
+    The objects are decoded one at a time, to save memory.
     """
-    await resource.prefetch(entries)
+    await endpoint.resource.prefetch(entries)
     items = []
     async for entry in time_sliced(entries):
-        obj = await read(entry)
+        obj = await endpoint.read(entry)
         items.append(b"," + (await run_in_thread(encode, obj) if is_large(entry.value) else encode(obj)))
     step = list_cache.ITEMS_PER_CHUNK
     chunks = (b"".join(items[start : start + step]) for start in range(0, len(items), step))

@@ -11,8 +11,6 @@ from __future__ import annotations
 from collections.abc import Awaitable, Sequence
 from typing import Final, NamedTuple
 
-import orjson
-
 from crdkit.gocompat import json
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
@@ -26,7 +24,6 @@ MAX_BYTES: Final = 32 * 1024 * 1024
 
 _HEAD_FIELDS: Final = ("apiVersion", "kind", "metadata")
 _RESOURCE_VERSION: Final = b',"resourceVersion":"%d"'
-_MANAGED_FIELDS_KEY: Final = b',"managedFields":'
 _BEFORE_RESOURCE_VERSION: Final = ("name", "generateName", "namespace", "selfLink", "uid")
 _AFTER_RESOURCE_VERSION: Final = (
     "generation",
@@ -210,17 +207,6 @@ def _encode_struct_metadata(metadata: JsonObject) -> tuple[bytes, bytes]:
 def in_struct_order(managed_fields: list[JsonObject]) -> list[JsonObject]:
     """Return managedFields entries with their keys in the field order of Go's ManagedFieldsEntry."""
     return [_select(entry, _MANAGED_FIELDS_ENTRY) for entry in managed_fields]
-
-
-def decode_except_managed_fields(data: bytes, offset: int) -> JsonObject:
-    """Decode an `Encoded` custom resource, but leave its managedFields as raw JSON that can only be encoded again."""
-    # Metadata keys are sorted, so managedFields come after maps of strings and directly before the name.
-    start, end = data.find(_MANAGED_FIELDS_KEY + b"[", 0, offset), data.rfind(b'],"name":', 0, offset) + 1
-    found = 0 < start < end
-    obj: JsonObject = json.decode(data[:start] + data[end:] if found else data)
-    if found:
-        obj["metadata"]["managedFields"] = orjson.Fragment(data[start + len(_MANAGED_FIELDS_KEY) : end])
-    return obj
 
 
 def _select(obj: JsonObject, names: Sequence[str]) -> JsonObject:

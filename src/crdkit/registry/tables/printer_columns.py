@@ -16,13 +16,6 @@ from crdkit.registry.tables.table import NAME, Column, Table
 
 _INT64_MIN: Final = -(1 << 63)
 _INT64_MAX: Final = (1 << 63) - 1
-_OUTSIDE_MANAGED_FIELDS: Final = (
-    ".spec",
-    ".status",
-    ".metadata.creationTimestamp",
-    ".metadata.labels",
-    ".metadata.annotations",
-)
 _MAX_PATH_BYTES: Final = 32 * 1024
 """Limit on the combined length of a table's paths, which are compiled on the event loop."""
 
@@ -47,8 +40,7 @@ def custom_table(columns: Sequence[definitions.PrinterColumn]) -> Table:
             column.description or f"Custom resource definition column (in JSONPath format): {column.json_path}"
         )
         headers.append(Column(column.name, column.type, column.format, description, column.priority))
-    uses_managed_fields = not all(column.json_path.startswith(_OUTSIDE_MANAGED_FIELDS) for column in columns)
-    return Table(headers, partial(_cells, paths), may_use_managed_fields=uses_managed_fields)
+    return Table(headers, partial(_cells, paths))
 
 
 def _cells(paths: Sequence[tuple[JSONPath, str]], obj: JsonObject) -> list[Json]:

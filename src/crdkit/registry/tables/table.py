@@ -57,8 +57,6 @@ class Table:
     cells: Callable[[JsonObject], list[Json]]
     conditions: Callable[[JsonObject], list[JsonObject]] | None = None
     """Returns the conditions of an object's row, for kinds whose rows can have any."""
-    may_use_managed_fields: bool = True
-    """Whether a cell might be computed from ``metadata.managedFields``."""
 
     def definitions(self) -> list[JsonObject]:
         """Return the Table's ``columnDefinitions`` field."""

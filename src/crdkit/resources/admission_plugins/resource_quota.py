@@ -38,8 +38,6 @@ class ResourceQuota(AdmissionPlugin):
         namespace = ctx.request.namespace
         if not ctx.info.namespaced or ctx.request.subresource not in ("", "resize"):
             return
-        if old is not None and not ctx.info.typed:
-            return  # Custom resources are only counted, so an update uses no more quota.
         if (
             not self.cluster.cache.has_prefix(f"{_QUOTA.prefix}{namespace}/")
             or str(ctx.info.group_resource) in _IGNORED

@@ -20,7 +20,6 @@ from crdkit.registry.context import WriteContext
 from crdkit.registry.encoding.serialization import Encoded, Serialization
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.resource import Endpoint, Resource, ResourceChanged
-from crdkit.registry.strategy import equal_except
 from crdkit.resources.custom.codec import CustomCodec
 from crdkit.resources.custom.conversion_batcher import ConversionBatcher
 from crdkit.resources.custom.scale import CustomScaleEndpoint
@@ -109,15 +108,6 @@ class CustomResource(Resource):
             return False
         # Apply stores nulls and unknown fields that reading drops. ``obj`` is already encoded, so pruning is harmless.
         return ctx.applied is None or (b":null" not in encoded.data and not schema.prune(obj))
-
-    @override
-    def encodes_as_stored(self, new: JsonObject, old: JsonObject, entry: Entry) -> bool:
-        return (
-            new["metadata"] == old["metadata"]  # Its fields have fixed types, so 1 cannot be confused with true.
-            and self.served.storage
-            and self.serializations.is_canonical(entry)
-            and equal_except(new, old, "metadata")
-        )
 
     @override
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:

@@ -31,7 +31,7 @@ from crdkit.resources.builtin.rules import (
     unique,
 )
 from crdkit.resources.core.pod.compute import CPU_AND_MEMORY, is_sidecar
-from crdkit.resources.core.pod.traversal import PROBES, all_containers, items
+from crdkit.resources.core.pod.traversal import PROBES, items
 from crdkit.resources.core.pod.validation.common import PULL_POLICY, TRIMMED_IMAGE, PodScope
 from crdkit.resources.core.pod.validation.environment import ENV, ENV_FROM
 from crdkit.resources.core.pod.validation.probes import PROBES_AND_HOOKS
@@ -44,8 +44,6 @@ _NOT_EPHEMERAL: Final = "cannot be set for an Ephemeral Container"
 
 def validate_container_names(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
     """Validate that a pod's container names are unique, and that each ``targetContainerName`` names a container."""
-    if len(all_containers(spec)) == 1 and "ephemeralContainers" not in spec:
-        return
     targets = items(spec, "containers", path) + items(spec, "initContainers", path)
     containers = targets + items(spec, "ephemeralContainers", path)
     for index, name in repeated(container["name"] for container, _ in containers):
@@ -58,12 +56,9 @@ def validate_container_names(spec: JsonObject, path: FieldPath, _scope: Scope) -
 
 def _validate_host_ports(containers: list[JsonObject], path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
     bound = [
-        (
-            f"{port['protocol']}/{port.get('hostIP', '')}/{port['hostPort']}",
-            (path.index(index) / "ports").index(position),
-        )
+        (f"{port['protocol']}/{port.get('hostIP', '')}/{port['hostPort']}", port_path)
         for index, container in enumerate(containers)
-        for position, port in enumerate(container.get("ports") or ())
+        for port, port_path in items(container, "ports", path.index(index))
         if "hostPort" in port
     ]
     for index, address in repeated(address for address, _ in bound):
