@@ -41,10 +41,10 @@ def match_resources(criteria: JsonObject, attributes: Attributes, namespaces: Na
 
 
 def rule_covers(rule: JsonObject, operation: str, resource: str, subresource: str) -> bool:
-    """Return whether a rule lists this operation and resource, ignoring its groups, versions, scope and names.
+    """Return whether an admission rule's ``operations`` and ``resources`` match. Its other fields are not checked.
 
-    ``*`` means every resource but no subresource, ``pods/*`` means pods and their subresources, and ``*/scale`` means
-    that subresource of every resource.
+    In ``resources``, ``*`` means every resource but no subresource, ``pods/*`` means pods and their subresources,
+    and ``*/scale`` means that subresource of every resource.
     """
     if not _lists(rule.get("operations"), operation):
         return False
@@ -53,19 +53,23 @@ def rule_covers(rule: JsonObject, operation: str, resource: str, subresource: st
 
 
 def object_labels(*objects: JsonObject | None) -> list[Mapping[str, str]]:
-    """Return the labels of each object that is not None."""
+    """Return the labels of a request's new and old objects, for matching an objectSelector. None is skipped."""
     return [_labels(obj) for obj in objects if obj is not None]
 
 
 def object_selector_matches(selector: JsonObject, label_sets: Sequence[Mapping[str, str]]) -> bool:
-    """Return whether an objectSelector matches the labels of any object, as returned by `object_labels`."""
+    """Return whether an admission objectSelector matches at least one of ``label_sets``.
+
+    ``label_sets`` holds the labels of a request's new object and of its old object, where those exist.
+    """
     return any(structured_selectors.matches(selector, labels) for labels in label_sets)
 
 
 def _match_rules(rules: Sequence[JsonObject], match_policy: str, attributes: Attributes) -> EquivalentResource | None:
-    """Return the API version in which admission rules match a request, or None if they do not match it.
+    """Return the version of the requested resource that one of the admission ``rules`` matches, or None.
 
-    The client's version is preferred. With ``matchPolicy: Equivalent``, the resource's other versions are tried too.
+    The version that the client used is tried first. With ``matchPolicy: Equivalent``, the other versions are tried
+    next, so a rule for v1 also matches a request for v2.
     """
     target = attributes.target
     if any(_rule_matches(rule, attributes, target.requested) for rule in rules):
@@ -115,9 +119,9 @@ def _is_empty(selector: JsonObject) -> bool:
 
 
 def _labels(obj: JsonObject) -> Mapping[str, str]:
-    """Return the labels of an object that has not been validated yet, so they may be malformed.
+    """Return an object's labels for selector matching, which happens before the labels are validated.
 
-    A null value is read as "". If any other value is not a string, the object is treated as having no labels.
+    A null label value is read as "". If a value is neither a string nor null, the result is empty.
     """
     metadata = obj.get("metadata")
     labels = metadata.get("labels") if isinstance(metadata, dict) else None

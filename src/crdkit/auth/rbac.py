@@ -29,7 +29,7 @@ class RbacAuthorizer:
     def permissions(self, user: User, namespace: str) -> Permissions:
         """Return the RBAC rules that RoleBindings and ClusterRoleBindings grant a user in a namespace.
 
-        The group ``system:masters`` may do anything even without a binding, but no rule is added to show that.
+        The result omits the unrestricted access that members of ``system:masters`` have without any binding.
         """
         grants, error = self._resolver.grants(user, namespace)
         return Permissions([rule for grant in grants for rule in grant.rules], error)

@@ -78,7 +78,7 @@ class Entry:
 
 @dataclass(slots=True, eq=False)
 class MapLiteral:
-    """A map literal such as ``{a: b, ?c: d}``."""
+    """A CEL map literal, such as ``{'a': 1, 'b': 2}``."""
 
     id: int
     offset: int
@@ -126,7 +126,10 @@ class Comprehension:
     result: Node
 
     def is_binding(self) -> bool:
-        """Return whether this loop runs zero times and only defines a local variable, as in the ``optMap`` macro."""
+        """Return whether this loop exists only to define a local variable, and never iterates.
+
+        CEL has no ``let``, so a macro such as ``o.optMap(x, x + 1)`` defines ``x`` with a loop over an empty list.
+        """
         return (
             isinstance(self.range, ListLiteral)
             and not self.range.elements

@@ -16,7 +16,7 @@ from crdkit.storage.types import Event, EventKind
 
 
 def is_terminating(value: bytes) -> bool:
-    """Return whether an object, given as its stored JSON, has a deletionTimestamp."""
+    """Return whether the JSON-encoded Kubernetes object ``value`` has a deletionTimestamp."""
     return b'"deletionTimestamp"' in value and bool(json.decode(value)["metadata"].get("deletionTimestamp"))
 
 

@@ -30,10 +30,7 @@ request, unlike on a real cluster.
 
 
 class CRDFinalizer(Controller):
-    """Deletes all custom resources of a CRD that is being deleted, then removes the CRD's cleanup finalizer.
-
-    The work queue holds CRD names.
-    """
+    """A controller that deletes the custom resources of a terminating CRD, then removes its cleanup finalizer."""
 
     prefix = CUSTOM_RESOURCE_DEFINITION.prefix
     workers = 5

@@ -25,7 +25,10 @@ _FIELD_MANAGER: Final = "clusterrole-aggregation-controller"
 
 
 async def _aggregated_rules(role: JsonObject, roles: Sequence[JsonObject]) -> list[JsonObject]:
-    """Return the distinct rules of the other roles that ``role`` selects, ordered by selector and then by role."""
+    """Compute the rules of the aggregated ClusterRole ``role`` from the ``roles`` that its selectors match.
+
+    Duplicate rules are dropped. Rules found through the first selector come first.
+    """
     rules: dict[bytes, JsonObject] = {}
     async for selector, other in time_sliced(product(role["aggregationRule"].get("clusterRoleSelectors") or (), roles)):
         if other is not role and structured_selectors.matches(selector, other["metadata"].get("labels") or {}):

@@ -19,7 +19,7 @@ ConversionFunction = Callable[[JsonObject, str], JsonObject]
 
 
 def describe_exception(error: BaseException) -> str:
-    """Describe an exception from user code on one line, including its type."""
+    """Format an exception from a user's conversion code as one line, such as ``KeyError: 'spec'``."""
     return f"{type(error).__name__}: {' '.join(str(error).split())}".removesuffix(": ")
 
 
@@ -34,7 +34,7 @@ def _location(error: BaseException) -> str:
 
 
 class FunctionConverter:
-    """Converts objects by calling a function, reporting its exceptions as `ConversionFailed`."""
+    """Converts custom resources between API versions by calling a user's Python function instead of a webhook."""
 
     batch_size = 1
 

@@ -39,7 +39,7 @@ class ConversionMetrics:
         self._series: dict[CallLabels, Histogram] = {}
 
     def observe(self, labels: CallLabels, seconds: float) -> None:
-        """Record the duration of a call."""
+        """Record how many seconds a call to a conversion webhook took."""
         series = self._series.get(labels)
         if series is None:
             if len(self._series) >= _MAX_SERIES:
@@ -48,5 +48,5 @@ class ConversionMetrics:
         series.observe(seconds)
 
     def series(self) -> Mapping[CallLabels, Histogram]:
-        """Return a copy of the mapping from labels to histograms."""
+        """Return the latency histograms of conversion webhook calls, keyed by their Prometheus labels."""
         return dict(self._series)

@@ -40,9 +40,9 @@ def is_protected(group: str) -> bool:
 
 
 def approval_of(metadata: JsonObject) -> Approval:
-    """Classify a CRD's ``api-approved.kubernetes.io`` annotation.
+    """Classify a CRD's ``api-approved.kubernetes.io`` annotation as missing, approved, bypassed or invalid.
 
-    A URL counts as approval, and a value that starts with "unapproved" bypasses the requirement.
+    A URL means approved, and a value that starts with "unapproved" means bypassed.
     """
     annotation = (metadata.get("annotations") or {}).get(ANNOTATION, "")
     if not annotation:

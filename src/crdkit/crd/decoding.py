@@ -23,17 +23,19 @@ _EMPTY: Final[tuple[Json, ...]] = ([], {})
 def decode(data: Json, *, kube: KubeVersion, duplicates: Iterable[str] = ()) -> Decoded:
     """Decode the JSON of a CRD. Return a copy without unknown fields, and errors for unknown and duplicate fields.
 
-    Unknown fields under ``items`` and ``additionalProperties`` are dropped without an error. Empty lists and maps
-    are kept, so that validation sees them. ``duplicates`` holds the JSON parser's "duplicate field" messages. Raises
-    `DecodeError` if a field has the wrong type.
+    As an exception, unknown fields inside a schema's ``items`` or ``additionalProperties`` cause no error. The copy
+    keeps empty lists and maps, because validation needs to see them.
+
+    ``duplicates`` holds the JSON parser's "duplicate field" messages. Raises `DecodeError` if a field has the wrong
+    type.
     """
     return decoding.decode(_TYPE, data, kube=kube, duplicates=duplicates, keep_empty=True)
 
 
 def normalize(crd: JsonObject, *, kube: KubeVersion) -> JsonObject:
-    """Return a decoded CRD as it is stored and served: in Go's field order and without empty optional fields.
+    """Return a copy of a CRD for storage, in kube-apiserver's field order and without empty optional fields.
 
-    Schemas make up nearly all of a CRD. If they need no changes, the result shares them with the input.
+    The copy may share its OpenAPI schemas with ``crd``, because they are slow to copy.
     """
     versions = crd["spec"].get("versions") or []
     shared = versions if _is_normalized([version_schema(version) for version in versions]) else []

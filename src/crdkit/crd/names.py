@@ -23,9 +23,8 @@ _NAMESPACES: Final = (
 def accept_names(crd: JsonObject, stored: Iterable[JsonObject], now: str) -> JsonObject | None:
     """Accept those of a CRD's ``spec.names`` that no other CRD in its API group uses.
 
-    Returns a copy with updated ``status.acceptedNames`` and conditions, or None if nothing changes. ``stored`` holds
-    at least all CRDs of the group, including this one. If the requested names already equal the accepted ones, the
-    conditions are left alone.
+    ``stored`` must include every CRD of the group. Returns a copy of ``crd`` with updated ``status.acceptedNames``
+    and conditions. Returns None if the requested names are already the accepted ones, or if nothing would change.
     """
     requested, current = _normalize(crd["spec"]["names"]), _normalize(crd["status"]["acceptedNames"])
     if requested == current:
@@ -70,7 +69,10 @@ def _normalize(names: JsonObject) -> JsonObject:
 
 
 def _established(crd: JsonObject, names_accepted: Condition) -> Condition:
-    """Return the Established condition to write alongside NamesAccepted. An established CRD stays established."""
+    """Return a CRD's Established condition, given its new NamesAccepted condition.
+
+    A CRD that is already established stays so, even if its names now conflict with another CRD's.
+    """
     if names_accepted.status == "True" and not is_true(crd, "Established"):
         return _INSTALLING
     entry = find(crd, "Established")

@@ -54,7 +54,7 @@ def _connect(url: str) -> socket.socket:
 
 
 def _address(url: str) -> tuple[str, int]:
-    """Return a URL's host and port, replacing "all interfaces" with loopback."""
+    """Return a URL's host and port. The hosts ``0.0.0.0`` and ``::`` become ``127.0.0.1`` and ``::1``."""
     parts = urlsplit(url)
     host = parts.hostname or "localhost"
     return {"0.0.0.0": "127.0.0.1", "::": "::1"}.get(host, host), parts.port or _DEFAULT_PORT  # noqa: S104
@@ -75,7 +75,10 @@ class _HealthServer(ThreadingTCPServer):
 
 
 class _HealthHandler(StreamRequestHandler):
-    """Responds to etcd's ``GET /health``. It does without `http.server`, whose import would slow every test suite."""
+    """Responds to the health checks (``GET /health``) that envtest sends to the fake etcd.
+
+    The request is parsed by hand, because importing `http.server` would slow down start-up.
+    """
 
     server: _HealthServer
 

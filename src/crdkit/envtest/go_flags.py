@@ -10,9 +10,9 @@ Flags = dict[str, list[str]]
 
 
 def parse(arguments: Iterable[str]) -> tuple[Flags, list[str]]:
-    """Split a command line into flags and positional arguments.
+    """Split a Go program's command line into flags and positional arguments.
 
-    A flag has one or two dashes and its value after ``=`` or in the next argument. Without a value it is ``true``.
+    For example, ``run --a=1 -a 2 --b`` gives ``({"a": ["1", "2"], "b": ["true"]}, ["run"])``.
     """
     flags: Flags = {}
     positional = []
@@ -30,7 +30,7 @@ def parse(arguments: Iterable[str]) -> tuple[Flags, list[str]]:
 
 
 def split_lists(values: Iterable[str]) -> list[str]:
-    """Return the items of a repeatable flag whose values are comma-separated lists."""
+    """Split the values of a repeated flag at commas: ``["a,b", "c"]`` gives ``["a", "b", "c"]``."""
     return [item.strip() for value in values for item in value.split(",") if item.strip()]
 
 

@@ -29,7 +29,7 @@ def decode(encoded: str) -> bytes:
 
 
 def _error_offset(encoded: str) -> int:
-    """Return the N of Go's message ``illegal base64 data at input byte N`` for an invalid string."""
+    """Return the N of Go's message ``illegal base64 data at input byte N``. For example, ``YW!j`` gives 2."""
     count = 0
     position = 0
     while position < len(encoded):
@@ -47,9 +47,10 @@ def _error_offset(encoded: str) -> int:
 
 
 def _padding_error_offset(encoded: str, position: int, count: int) -> int:
-    """Return the offset that Go reports for base64 whose ``=`` padding is misplaced or followed by more data.
+    """Return the error offset that Go reports for base64 with wrong padding: 1 for ``Y===``, 4 for ``YQ==x``.
 
-    ``position`` is the index of the first ``=``. ``count`` characters precede it in its block of four.
+    ``position`` is the index of the first ``=``. Base64 is read in blocks of four characters, and ``count`` is the
+    number of characters before that ``=`` in its block.
     """
     if count < 2:
         return position

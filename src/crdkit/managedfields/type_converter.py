@@ -170,7 +170,8 @@ def _reference(schema: JsonObject) -> str:
 def _list_semantics(schema: JsonObject) -> tuple[str | None, tuple[str, ...]]:
     """Return how server-side apply merges a list, as its list type and key fields, such as ``("map", ("name",))``.
 
-    Without ``x-kubernetes-list-type``, the strategic merge patch extensions decide. A type of None means atomic.
+    If the schema has no ``x-kubernetes-list-type``, the result is derived from ``x-kubernetes-patch-strategy`` and
+    ``x-kubernetes-patch-merge-key``. A list type of None means that the list is replaced as a whole.
     """
     if list_type := schema.get("x-kubernetes-list-type"):
         return list_type, tuple(schema.get("x-kubernetes-list-map-keys") or ())

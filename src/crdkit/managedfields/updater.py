@@ -48,7 +48,7 @@ class Updater:
     def create(self, empty: TypedObject, new: JsonObject, manager: ManagerId, now: str) -> ManagedFields:
         """Return the managedFields for the newly created object ``new``, with ``manager`` as the only owner.
 
-        ``empty`` is a blank object of the same kind. Fields that have the same value in both get no owner.
+        The owned fields are found by comparing ``new`` with ``empty``, a blank object of the same kind.
         """
         written = self._without_reset(compare(empty.type, empty.value, new).written, empty.api_version)
         owned = sets.difference(written, _NEVER_OWNED)
@@ -104,8 +104,8 @@ class Updater:
         Entries for API versions that no longer exist are dropped. If a map or list has become atomic, a manager that
         owned part of it now owns all of it.
 
-        ``current`` only saves time. It is a field set known to fit the present schema, so an entry with exactly
-        those fields is not checked.
+        To save time, the caller may pass fields that are known to fit the present schema as ``current``. An entry
+        that owns exactly those fields is kept without being checked.
         """
         result: ManagedFields = {}
         by_version: dict[str, TypedObject | None] = {live.api_version: live}
@@ -159,9 +159,10 @@ class Updater:
 
 
 def _updated_entry(entry: VersionedSet, change: Comparison, api_version: str, now: str) -> VersionedSet:
-    """Return a manager's Update entry in managedFields, with the fields that it just wrote added.
+    """Return a field manager's managedFields ``entry`` as it is after that manager made ``change`` in an update.
 
-    Fields that it removed are dropped. The entry's time is set to ``now`` only if it wrote a field.
+    The entry gains the written fields and loses the removed ones. Its time becomes ``now`` only if a field was
+    written.
     """
     kept, written = sets.difference(entry.fields, change.removed), sets.difference(change.written, _NEVER_OWNED)
     if written is not change.written:

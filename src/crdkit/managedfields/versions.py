@@ -22,7 +22,10 @@ class Versions(Protocol):
         """Return the schema by which server-side apply merges objects of ``api_version``, which must exist."""
 
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject | None:
-        """Return a copy of ``obj`` in ``api_version``, or None if that version is gone. Raises `ConversionFailed`."""
+        """Return a copy of ``obj`` converted to ``api_version``, or None if its kind no longer has that version.
+
+        Raises `ConversionFailed`.
+        """
 
 
 @record

@@ -1,7 +1,7 @@
-"""The setting that selects between interpreted and generated code for schemas and CEL expressions.
+"""Reads ``CRDKIT_CODEGEN``, which decides whether schemas and CEL rules are interpreted or compiled to Python.
 
-Generated Python runs several times faster than the interpreters, but compiling it costs as much as many
-interpreted runs. Both give the same results; ``always`` and ``never`` exist for testing and troubleshooting.
+Compiled code gives the same results several times faster, but compiling is slow. The default, ``auto``, therefore
+compiles only what is used often. The values ``always`` and ``never`` are for testing and troubleshooting.
 """
 
 from __future__ import annotations

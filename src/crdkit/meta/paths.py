@@ -22,11 +22,11 @@ class FieldPath:
         return FieldPath(self, "." + name)
 
     def index(self, position: int) -> FieldPath:
-        """Return the path of a list item."""
+        """Return this path with a list index appended, as in ``spec.ports[0]``."""
         return FieldPath(self, f"[{position}]")
 
     def key(self, key: str) -> FieldPath:
-        """Return the path of a map value."""
+        """Return this path with a map key appended, as in ``metadata.labels[app]``."""
         return FieldPath(self, f"[{key}]")
 
     def __str__(self) -> str:

@@ -41,7 +41,10 @@ class RoundTrip:
     problems: list[str] = field(default_factory=list)
 
     async def run(self, converter: Converter) -> None:
-        """Convert each object, and add its lost fields or the conversion error to ``problems``."""
+        """Convert the custom resources to the target API version and back, to see whether they survive.
+
+        Lost or changed fields are recorded in ``self.problems``. So is a conversion error, which ends the run.
+        """
         crd = self.crd.stored
         for obj in self.objects:
             original = deep_copy(obj)
@@ -66,10 +69,11 @@ async def run_round_trips(
     function: ConversionFunction | None,
     services: ServiceResolver,
 ) -> list[RoundTrip]:
-    """Convert the input's custom resources to ``version`` and back, and return what each round trip lost.
+    """Convert the custom resources in ``inputs`` to ``version`` and back, and return what each round trip lost.
 
-    Without ``version``, every other served or storage version is tried. If the input has only CRDs, objects that set
-    every field are generated. ``function`` stands in for the conversion webhook. Raises `InvalidInput`.
+    If ``version`` is None, all other served or storage versions are tried. If ``inputs`` has only CRDs, sample
+    objects with every field set are generated from their schemas. ``function``, if given, is called instead of the
+    conversion webhook. Raises `InvalidInput`.
     """
     crds, documents = split_inputs(inputs, kube)
     try:

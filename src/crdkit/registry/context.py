@@ -94,9 +94,9 @@ class WriteContext:
         return await run_by_size(len(self.request.body), function, *args, **kwargs)
 
     def run_coroutine(self, stage: Coroutine[Any, Any, T], *, calls_webhook: bool) -> Awaitable[T]:
-        """Return an awaitable that runs the CPU-bound coroutine ``stage``, in a worker thread if the object is large.
+        """Return an awaitable that runs ``stage``, a CPU-heavy step of this write, in a thread if the object is large.
 
-        The only I/O that ``stage`` may wait for is a call to a conversion webhook. Pass ``calls_webhook=True`` in
-        that case, which keeps ``stage`` on the event loop because network calls only work there.
+        Network calls work only on the event loop, so pass ``calls_webhook=True`` to stay there if ``stage`` may call
+        a conversion webhook. ``stage`` must not wait for any other I/O.
         """
         return run_coroutine_in_thread(stage) if self.use_thread and not calls_webhook else stage

@@ -23,9 +23,9 @@ _EXEC_GROUP: Final = "client.authentication.k8s.io"
 
 
 def default_paths() -> list[Path]:
-    """Return the kubeconfig files to read: those listed in ``KUBECONFIG``, or ``~/.kube/config`` if it is unset.
+    """Return the kubeconfig files to read: the existing ones in ``KUBECONFIG``, or by default ``~/.kube/config``.
 
-    Listed files that do not exist are left out. If none of them exists, the first is returned anyway.
+    If ``KUBECONFIG`` lists only missing files, the first is returned, so that reading it reports the mistake.
     """
     paths = [Path(part) for part in os.environ.get("KUBECONFIG", "").split(os.pathsep) if part]
     return [path for path in paths if path.exists()] or paths[:1] or [Path.home() / ".kube" / "config"]

@@ -45,11 +45,10 @@ class Defaulter:
         return child if schema.has_default or child._has_nested else None
 
     def apply(self, value: Json, budget: int = MAX_ADDED_BYTES) -> int:
-        """Apply the schema's defaults to the fields or items of a value, in place.
+        """Fill in the schema's defaults throughout the object or list ``value``, in place.
 
-        A default replaces a missing field or a non-nullable null, and then receives nested defaults itself.
-        ``budget`` is the number of bytes that defaults may add. Returns the unused part, or raises `StatusError`
-        (413) if it runs out.
+        A field gets its default if it is missing, or is null without being nullable. ``budget`` is the number of
+        bytes that defaults may add. Returns the remaining budget, or raises `StatusError` (413) if it is exceeded.
         """
         if type(value) is dict:
             return self._apply_to_object(value, budget)

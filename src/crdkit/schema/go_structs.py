@@ -18,9 +18,10 @@ _IRREGULAR_NAMES: Final = {"id": "ID", "url": "URL", "jsonPath": "JSONPath", "$r
 
 
 class GoType(NamedTuple):
-    """Describes how kube-apiserver prints values of one Go type in error messages.
+    """A Go type, with a function that prints its values as kube-apiserver's error messages do.
 
-    ``render`` takes a JSON value, or None for an unset field, and returns it both as JSON and in Go syntax.
+    ``render`` takes a JSON value, or None for an unset field. It returns both the JSON text and the Go syntax, such
+    as ``["a"]`` and ``[]string{"a"}``.
     """
 
     name: str
@@ -41,13 +42,16 @@ def _field_name(json_name: str) -> str:
 
 
 def pointer_to(target: GoType) -> GoType:
-    """Return a formatter for Go pointers to ``target``, which print like ``(*string)(0xc000000000)``."""
+    """Return the Go type "pointer to ``target``", whose values print in errors like ``(*string)(0xc000000000)``."""
     name = f"(*{target.name})"
     return _nillable(name, lambda value: Rendered(target.render(value).json, f"{name}({_ADDRESS})"))
 
 
 def slice_of(element: GoType, name: str = "") -> GoType:
-    """Return a formatter for Go slices, which print like ``[]string{"a"}``. ``name`` replaces the ``[]string`` part."""
+    """Return the Go type "slice of ``element``", whose values print in errors like ``[]string{"a"}``.
+
+    If ``name`` is given, it is printed in place of ``[]string``.
+    """
     name = name or f"[]{element.name}"
 
     def render(values: Json) -> Rendered:
@@ -68,9 +72,9 @@ def _map_of(element: GoType, name: str = "") -> GoType:
 
 
 def struct(name: str, fields: Mapping[str, GoType]) -> GoType:
-    """Return a formatter for the Go struct ``apiextensions.<name>``, for use in error messages.
+    """Return a Go struct type whose values print in errors like ``apiextensions.<name>{Rule:"a", Message:""}``.
 
-    ``fields`` maps the JSON name of each field to its type, in the order in which Go declares them.
+    ``fields`` maps the JSON name of each field to its Go type, in the order in which they are printed.
     """
     name = f"apiextensions.{name}"
     named = [(_field_name(key), key, type_) for key, type_ in fields.items()]
@@ -88,10 +92,10 @@ def _composite(name: str, entries: Mapping[str, Rendered], format_key: Callable[
 
 
 def _union(name: str, fields: Mapping[str, GoType], list_field: str = "") -> GoType:
-    """Return an error message formatter for a schema keyword that accepts several JSON types.
+    """Return the Go struct type for a schema keyword that has several forms, such as ``items`` (a schema or a list).
 
-    For example, ``items`` is a schema or a list. Go represents such a keyword as a struct with a field for each
-    alternative. ``list_field`` names the field for the list, if there is one.
+    The struct has one of ``fields`` for each form. When a value is printed in an error, a schema appears in the
+    field ``schema``, and a list in the field named by ``list_field``.
     """
     type_ = struct(name, fields)
 
@@ -103,7 +107,7 @@ def _union(name: str, fields: Mapping[str, GoType], list_field: str = "") -> GoT
 
 
 def schema_struct(schema: JsonObject) -> Rendered:
-    """Format a schema for an error message, as kube-apiserver prints its Go struct ``JSONSchemaProps``."""
+    """Format a schema as kube-apiserver prints it in errors: ``apiextensions.JSONSchemaProps{...}``, or as JSON."""
     return _SCHEMA_STRUCT.render(schema)
 
 
@@ -113,7 +117,7 @@ def rule_struct(rule: JsonObject) -> Rendered:
 
 
 def items_struct(items: Json) -> Rendered:
-    """Format a schema's ``items`` for an error message, as kube-apiserver prints ``JSONSchemaPropsOrArray``."""
+    """Format a schema's ``items`` for an error message: ``apiextensions.JSONSchemaPropsOrArray{...}``, or as JSON."""
     return _ITEMS.render(items)
 
 

@@ -50,9 +50,9 @@ def _validate_map_list(items: list[Json], keys: Sequence[str], at: FieldPath) ->
 
 
 def _key_part(value: Json) -> object:
-    """Return a hashable form of one key field's value, for lists with several ``x-kubernetes-list-map-keys``.
+    """Make the value of a list item's key field hashable, so that items with duplicate keys can be found.
 
-    kube-apiserver compares such composite keys as JSON, so 1 and 1.0 give the same result.
+    This is for lists with several ``x-kubernetes-list-map-keys``, in which kube-apiserver treats 1 and 1.0 as equal.
     """
     if type(value) is str or value is ABSENT:
         return value
@@ -60,9 +60,9 @@ def _key_part(value: Json) -> object:
 
 
 def duplicate_indexes(items: Iterable[Json]) -> list[int]:
-    """Return the index of the second occurrence of each duplicated item.
+    """Return the index at which each duplicated item first repeats: ``["a", "b", "a", "a"]`` gives ``[2]``.
 
-    Scalars are compared by type and value, lists and objects as JSON.
+    Scalars of different types, such as 1 and 1.0, are distinct. Lists and objects are compared by their JSON text.
     """
     counts: dict[object, int] = {}
     indexes = []

@@ -1,7 +1,8 @@
 """Formats values of built-in types for field errors: in Go syntax before Kubernetes 1.34, and as JSON from 1.34 on.
 
-kube-apiserver prints its internal Go types, such as ``apps.Deployment``, which have no JSON tags. crdkit only knows
-the public types, such as ``apps.v1.Deployment``, so it may print the fields of a large struct in a different order.
+The fields of a large struct may come out in a different order than in kube-apiserver. That is because kube-apiserver
+prints internal types, such as ``apps.Deployment``, and crdkit knows only public ones, such as
+``apps.v1.Deployment``.
 """
 
 from __future__ import annotations
@@ -31,10 +32,10 @@ _ADDRESS: Final = "0xc000000000"
 
 
 def error_value(expression: str, value: Json, kube: KubeVersion) -> Json:
-    """Wrap a value for a field error, so that the "Invalid value" message shows it as kube-apiserver does.
+    """Prepare ``value`` so that an "Invalid value" error prints it as kube-apiserver does.
 
-    ``expression`` is the value's Go type, such as ``map[string]string`` or ``*meta.v1.LabelSelector``. None is shown
-    as null for a pointer type, and as the zero value for any other type.
+    ``expression`` is the value's Go type. For example, ``["a"]`` of type ``[]string`` prints as ``[]string{"a"}``
+    before Kubernetes 1.34. None prints as null for a pointer type (``*T``), and otherwise as Go's zero value.
     """
     if value is None and expression.startswith("*"):
         return None

@@ -12,13 +12,16 @@ DATA_DIRECTORY: Final = Path(__file__).parent / "data"
 
 
 class Row(NamedTuple):
-    """One line of a data file about built-in types, split into bare ``words`` and ``key=value`` ``options``."""
+    """One parsed line of a file in ``scheme/data``, where the built-in Kubernetes types are defined.
+
+    For example, the line ``a b c=d`` has the ``words`` ``["a", "b"]`` and the ``options`` ``{"c": "d"}``.
+    """
 
     words: list[str]
     options: dict[str, str]
 
     def split_option(self, key: str) -> tuple[str, ...]:
-        """Return the items of this line's option ``key=a,b,c``, or an empty tuple if it is absent."""
+        """Split ``self.options[key]`` at commas: ``"a,b"`` gives ``("a", "b")``. A missing key gives ``()``."""
         return tuple(self.options[key].split(",")) if key in self.options else ()
 
 

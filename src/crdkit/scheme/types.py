@@ -1,7 +1,7 @@
-"""Describes the Go types of the built-in Kubernetes APIs, loaded from the files in ``scheme/data`` on first use.
+"""Provides the definitions of Kubernetes' built-in Go types, loaded from ``scheme/data`` on first use.
 
-A type is named by its package and Go name: ``core.v1.Pod``, ``resource.Quantity``. A type expression is such a name,
-a primitive, ``[]T`` or ``map[K]T``. The caches here are bounded by the size of those files.
+A type's ``name`` includes its package, as in ``core.v1.Pod``. A parameter called ``expression`` also accepts
+primitives, slices and maps, such as ``string`` or ``[]core.v1.Pod``.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ class Field:
 
     @property
     def go_name(self) -> str:
-        """The name of the field in Go."""
+        """The field's name in the Go struct, such as ``NodeName`` for the JSON field ``nodeName``."""
         return self.options.get("go") or self.name[0].upper() + self.name[1:]
 
     @property
@@ -103,9 +103,10 @@ def get_type(name: str, kube: KubeVersion) -> GoType:
 
 @cache
 def json_fields(name: str, kube: KubeVersion) -> Mapping[str, Field]:
-    """Return a struct's fields by JSON name, in Go's order and with embedded structs flattened.
+    """Return the fields of the Go struct ``name``, such as ``core.v1.Pod``, by JSON name and in declaration order.
 
-    The result is empty for a type that is not a struct in JSON.
+    The fields of embedded structs, such as TypeMeta's ``kind``, are included. The result is empty for other types,
+    and for structs with a special JSON form, such as ``meta.v1.Time``.
     """
     if name in PRIMITIVES or split_container(name)[0] or get_type(name, kube).underlying != STRUCT:
         return {}
@@ -121,7 +122,7 @@ def split_container(expression: str) -> tuple[str, str]:
 
 
 def go_type_name(expression: str) -> str:
-    """Format a type expression as Go prints it in errors, such as ``[]v1.Container``."""
+    """Shorten a type to the form in Go's error messages: ``[]core.v1.Container`` gives ``[]v1.Container``."""
     container, element = split_container(expression)
     if container == "[]":
         return f"[]{go_type_name(element)}"

@@ -185,9 +185,9 @@ class Server:
         return _tls_context(self._settings)
 
     def _root_ca(self) -> str | None:
-        """Return the CA bundle for the ``kube-root-ca.crt`` ConfigMaps, or None if they are not to be created.
+        """Return the CA bundle for the ``kube-root-ca.crt`` ConfigMaps, or None if those are turned off.
 
-        The bundle is empty for plain HTTP. This loads the TLS context first, which generates the CA if necessary.
+        The server's CA is generated if it does not exist yet. A server without TLS returns "".
         """
         if not self._settings.publish_root_ca:
             return None
@@ -245,7 +245,7 @@ class Server:
 
 
 class _LazyHandler:
-    """Creates a handler on the first request for a path that starts with ``prefix``."""
+    """Serves the URL paths under ``prefix`` with an HTTP handler that is created only when first needed."""
 
     def __init__(self, prefix: str, create: Callable[[], PathHandler]) -> None:
         self._prefix, self._handler = prefix, cache(create)

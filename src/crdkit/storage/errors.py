@@ -1,10 +1,13 @@
-"""Failures of the store itself, as opposed to a write whose precondition does not hold."""
+"""The exceptions for storage failures, such as a full disk, a corrupt database or an unreachable etcd."""
 
 from __future__ import annotations
 
 
 class StorageError(Exception):
-    """A storage operation failed. Except with `Unavailable`, a failed write had no effect."""
+    """The base class of storage failures.
+
+    A write that fails has changed nothing, unless it raises the subclass `Unavailable`: then the outcome is unknown.
+    """
 
 
 class DirectoryInUse(StorageError):

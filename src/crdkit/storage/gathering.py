@@ -1,4 +1,4 @@
-"""Delays work until the requests that have already arrived can share it, without adding latency to an idle server."""
+"""Briefly delays a storage operation, such as a commit, so that concurrent requests can join the same batch."""
 
 from __future__ import annotations
 
@@ -12,7 +12,11 @@ MAX_SECONDS: Final = 0.01
 
 
 def call_when_gathered(queue: Sized, callback: Callable[[], object]) -> None:
-    """Call ``callback`` once ``queue`` has not grown for a few event loop iterations, or after `MAX_SECONDS`."""
+    """Wait for concurrent requests to add their work to ``queue``, then call ``callback`` to process the batch.
+
+    The wait happens in the background. It ends when the queue has not grown for a few event loop iterations, or
+    after `MAX_SECONDS`.
+    """
     loop = asyncio.get_running_loop()
     loop.call_soon(_check, loop, queue, callback, monotonic() + MAX_SECONDS, len(queue), 0)
 

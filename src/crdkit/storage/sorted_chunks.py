@@ -46,7 +46,10 @@ class Chunk:
 
 
 class ChunkSlice(NamedTuple):
-    """The stored objects ``chunk.entries[begin:end]``, without a copy. It is valid only until the next write."""
+    """A view of consecutive objects in the watch cache's sorted index, namely ``chunk.entries[begin:end]``.
+
+    The objects are not copied, so the view is valid only until the index changes.
+    """
 
     chunk: Chunk
     begin: int

@@ -128,7 +128,10 @@ class Subscription:
             self._end_wait()
 
     def offer(self, event: Event, size: int) -> None:
-        """Buffer an event of ``size`` bytes. If that exceeds the limit, drop the buffer and fail the watch."""
+        """Queue an event of ``size`` bytes for the watcher to read.
+
+        If the watcher has fallen too far behind, its unread events are discarded and it gets `WatchOverflow`.
+        """
         if self._overflowed:
             return
         self._pending.append(event)
@@ -160,10 +163,10 @@ class Watchers:
     def join(
         self, prefix: str, *, backlog: Sequence[Event] = (), limit: BufferLimit = DEFAULT_BUFFER_LIMIT
     ) -> Subscription:
-        """Subscribe to the changes of keys under ``prefix``.
+        """Start a watch on the storage keys that begin with ``prefix``, and return its subscription.
 
-        ``backlog`` has past events, of which those under the prefix are delivered first. ``limit`` bounds how far
-        the watcher may fall behind.
+        The watch first receives the past events in ``backlog`` that match the prefix, and then new events. It fails
+        if its unread events exceed ``limit``.
         """
         subscription = Subscription(self, prefix, [event for event in backlog if event.key.startswith(prefix)], limit)
         self._by_prefix.add(prefix, subscription)

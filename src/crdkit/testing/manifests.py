@@ -19,16 +19,17 @@ _KUSTOMIZE_FILES: Final = ("kustomization", "kustomizeconfig")
 
 
 class ManifestObject(NamedTuple):
-    """An object and its origin, as ``file:line``."""
+    """A Kubernetes object read from a manifest. ``origin`` is its ``file:line``, for error messages."""
 
     value: JsonObject
     origin: str
 
 
 def read(manifest: Manifest, *, strict: bool) -> list[ManifestObject]:
-    """Return the objects of a manifest: CRDs, then namespaces, then the rest in order. Raises `ManifestError`.
+    """Return a manifest's objects in the order in which to apply them: CRDs, Namespaces, then all other kinds.
 
-    With ``strict``, duplicate keys are errors.
+    Raises `ManifestError` for an empty or invalid manifest. With ``strict``, a duplicate YAML or JSON key is
+    invalid.
     """
     objects = [_checked(document, strict=strict) for document in _documents(manifest)]
     if not objects:

@@ -41,7 +41,7 @@ async def call_webhook(caller: Caller, config: ClientConfig, body: bytes, *, tim
 
 
 def _status_message(body: bytes) -> str | None:
-    """Return the message if the body is a failure Status, otherwise None."""
+    """Return the ``message`` of a webhook's response body if that is a Status with ``status: Failure``, else None."""
     if not body:
         return None
     try:
@@ -70,7 +70,7 @@ def _generic_message(response: WebhookResponse) -> str:
 
 
 def _body_excerpt(response: WebhookResponse) -> str:
-    """Return the start of a ``text/*`` body, or "unknown" for other media types."""
+    """Return the start of a webhook's response body to quote in an error, or "unknown" if the body is not text."""
     media_type = response.content_type.partition(";")[0].strip().lower()
     if media_type and not media_type.startswith("text/"):
         return _UNKNOWN

@@ -1,4 +1,7 @@
-"""The ``Object{...}`` and ``JSONPatch{...}`` values that a MutatingAdmissionPolicy builds in CEL, and their JSON."""
+"""Implements the CEL literals ``Object{...}`` and ``JSONPatch{...}``, and converts their values to JSON.
+
+A MutatingAdmissionPolicy uses these literals to say how to change an object.
+"""
 
 from __future__ import annotations
 
@@ -154,7 +157,7 @@ def _encode_non_json(value: Value) -> Json:
 
 
 def non_finite_message(value: float) -> str:
-    """Return protobuf's error message for NaN or an infinity."""
+    """Return kube-apiserver's error message for a CEL double that JSON cannot represent: NaN or an infinity."""
     formatted = "NaN" if math.isnan(value) else "-Inf" if value < 0 else "+Inf"
     return f"proto: google.protobuf.Value.number_value: invalid {formatted} value"
 

@@ -24,7 +24,10 @@ _EXTRA_PREFIX: Final = "authentication.kubernetes.io/"
 
 
 class InvalidToken(Exception):
-    """A bearer token does not authenticate anyone. The message is empty if the token is not recognized at all."""
+    """Raised for a bearer token that is not a valid ServiceAccount token.
+
+    The message gives the reason, such as expiry. It is empty if the server does not recognize the token at all.
+    """
 
 
 class Authenticated(NamedTuple):
@@ -51,7 +54,8 @@ class ServiceAccountTokens:
     ) -> JsonObject:
         """Issue a ServiceAccount token that expires after ``seconds``, and return it as a TokenRequest's status.
 
-        ``account`` is the ServiceAccount's metadata. ``bound`` maps the kind of each bound object to its metadata.
+        ``account`` is the ServiceAccount's metadata. ``bound`` ties the token to other objects: with ``{"Pod":
+        pod_metadata}``, it is valid only while that Pod exists.
         """
         now = int(self._clock())
         references = {
@@ -102,7 +106,8 @@ class ServiceAccountTokens:
     def _check_objects(self, references: JsonObject) -> None:
         """Raise `InvalidToken` if a token's ServiceAccount, or the object it is bound to, was deleted or recreated.
 
-        ``references`` is the token's ``kubernetes.io`` claim. If it names a pod, the pod's node is not checked.
+        ``references`` is the token's ``kubernetes.io`` claim, which names those objects. For a token bound to a Pod,
+        the claim may also name the Pod's Node, but deleting that Node does not invalidate the token.
         """
         bound = [kind for kind in BINDABLE_KINDS.values() if kind.singular in references]
         for kind in (SERVICE_ACCOUNT, *bound[:1]):

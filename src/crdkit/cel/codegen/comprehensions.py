@@ -22,7 +22,7 @@ class Emitter(Protocol):
         """Emit the code that evaluates a syntax tree node, and return the variable that holds its value."""
 
     def condition(self, node: Node) -> Operand:
-        """Emit the code for a node of type bool, and return the variable that holds its value."""
+        """Generate Python code for a boolean CEL expression, and return the variable that holds its value."""
 
     def bind(self, variable: str, var: Operand) -> AbstractContextManager[None]:
         """Make the CEL name ``variable`` refer to the Python variable ``var`` inside a ``with`` block."""
@@ -83,11 +83,10 @@ class _Loop:
             then()
 
     def emit_loop(self, element: Operand, body: Callable[[], None], *, cost: int = 0, until: str = "") -> None:
-        """Generate a Python ``for`` loop with the variable ``element``.
+        """Generate the Python ``for`` loop of a CEL macro, with ``element`` as the loop variable.
 
-        The callback ``body`` generates its contents.
-
-        Each iteration first adds ``cost`` to the CEL cost, then breaks if the Python expression ``until`` is true.
+        Each iteration adds ``cost`` to the CEL cost, breaks if the Python expression ``until`` is true, and then
+        runs the code that the callback ``body`` generates.
         """
         writer = self.generator.writer
         with writer.block(f"for {element.name} in {self.iter_range.name}:"):

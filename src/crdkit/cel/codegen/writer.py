@@ -23,7 +23,7 @@ class Fallback(Exception):
 
 
 class OverLimit(Fallback):
-    """Generated code exceeded its cost limit."""
+    """Raised by the Python code generated for a CEL expression when evaluation exceeds the CEL cost limit."""
 
 
 class Unsupported(Exception):
@@ -59,16 +59,16 @@ class CodeWriter:
         self._cost = 0
 
     def line(self, code: str) -> None:
-        """Emit a line at the current indentation."""
+        """Append a line to the generated Python source, at the current indentation."""
         self.lines.append(" " * self._indent + code)
 
     def name(self) -> str:
-        """Allocate a variable name."""
+        """Return an unused variable name for the generated code, such as ``v3``."""
         self._names += 1
         return f"v{self._names}"
 
     def let(self, expression: str) -> str:
-        """Assign a Python expression to a new variable and return its name."""
+        """Generate an assignment such as ``v3 = <expression>``, and return the new variable's name."""
         name = self.name()
         self.line(f"{name} = {expression}")
         return name
@@ -105,7 +105,10 @@ class CodeWriter:
         self.line("check_time()")
 
     def charge(self, cost: int) -> None:
-        """Add a fixed amount to the CEL cost at this point in the code. Consecutive amounts become one statement."""
+        """Make the generated code add ``cost`` to its running total of CEL cost.
+
+        Consecutive calls are combined: ``charge(1)`` and ``charge(2)`` generate a single ``cost += 3``.
+        """
         self._cost += cost
 
     def flush_cost(self) -> None:
@@ -116,7 +119,10 @@ class CodeWriter:
 
     @contextmanager
     def block(self, head: str) -> Iterator[None]:
-        """Indent the body of an ``if``, ``else`` or ``for``. Raises `Unsupported` if it nests too deeply."""
+        """Generate the line ``head``, such as ``if v1:``, and indent the code generated inside the ``with`` block.
+
+        Raises `Unsupported` if blocks are nested too deeply.
+        """
         if self._indent >= _MAX_NESTING:
             raise Unsupported
         self.flush_cost()
@@ -134,7 +140,7 @@ class CodeWriter:
         return Checkpoint(len(self.lines), self._indent, self._cost)
 
     def rollback(self, checkpoint: Checkpoint) -> None:
-        """Discard everything emitted since a checkpoint."""
+        """Discard the Python source that was generated after ``checkpoint`` was taken."""
         del self.lines[checkpoint.lines :]
         self._indent, self._cost = checkpoint.indent, checkpoint.cost
 

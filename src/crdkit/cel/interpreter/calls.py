@@ -36,7 +36,10 @@ def dispatcher(function: Function, overloads: Sequence[Overload]) -> Implementat
 
 
 def _has_type(type_: Type, value: Value) -> bool:
-    """Return whether a value has a declared type. Like cel-go, this checks only the first element of a container."""
+    """Return whether the argument ``value`` of a CEL call fits the parameter type ``type_``.
+
+    As in cel-go, only the first element of a list or map is checked, so ``[1, 'a']`` fits ``list(int)``.
+    """
     if type_of(value).name != type_.name:
         return type_.kind in (Kind.DYN, Kind.PARAMETER)
     if type_.kind not in (Kind.LIST, Kind.MAP) or not len(value):
@@ -48,10 +51,10 @@ def _has_type(type_: Type, value: Value) -> bool:
 
 
 def runtime_cost(function: Function, overloads: Sequence[Overload]) -> Cost:
-    """Return the formula for the run-time cost of a CEL call.
+    """Return the formula that computes how much a call of a CEL function counts toward the cost limit.
 
-    ``overloads`` are the signatures that the type checker found possible. If there are several, the last one
-    decides.
+    ``overloads`` are the signatures that the type checker found possible for the call. If there are several, the
+    choice of formula is based on the last signature.
     """
     cost = overloads[-1].cost if len(overloads) == 1 or overloads[-1].cost.dynamic else CONSTANT
 
@@ -66,9 +69,9 @@ def runtime_cost(function: Function, overloads: Sequence[Overload]) -> Cost:
 def call(impl: Implementation, cost: Cost, arguments: Sequence[Evaluator], *, variadic: bool) -> Evaluator:
     """Return a function that evaluates the arguments of a CEL call, counts its ``cost`` and calls ``impl``.
 
-    Errors are handled as in cel-go, so that the costs match. Evaluation stops at the first argument that fails,
-    except that a non-variadic call with two arguments always evaluates both. ``cost`` is not counted if an argument
-    was skipped.
+    If an argument fails, the later arguments are skipped, and a call with skipped arguments does not count ``cost``.
+    The exception is a non-variadic call with two arguments, such as ``a + b``, which always evaluates both. These
+    rules make the total cost equal to cel-go's.
     """
     is_binary = len(arguments) == 2 and not variadic
 

@@ -52,9 +52,10 @@ class Loop:
 
 
 def accumulator_initializer(init: Evaluator) -> Evaluator:
-    """Wrap the function that computes a loop's initial result, so that an empty list or map becomes a mutable one.
+    """Return a function like ``init`` that gives a mutable CEL list or map in place of ``[]`` or ``{}``.
 
-    Macros such as ``map`` can then append to their result instead of copying it in each iteration.
+    ``init`` computes the value that a loop starts from. With a mutable value, a macro such as ``map`` can append to
+    its result instead of copying it in each iteration.
     """
 
     def evaluate(frame: Frame) -> Value:
@@ -74,7 +75,7 @@ def _elements(iter_range: Value) -> Iterable[Value]:
 
 
 def _pairs(iter_range: Value) -> Iterable[Value]:
-    """Return the index-element pairs of a list or the key-value pairs of a map."""
+    """Return the pairs that a two-variable CEL loop visits: (index, element) for a list, (key, value) for a map."""
     if isinstance(iter_range, MAPS):
         return ((key, find_or_error(iter_range, key)) for key in iter_range)
     if isinstance(iter_range, LISTS):

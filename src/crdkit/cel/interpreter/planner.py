@@ -26,8 +26,8 @@ from crdkit.meta.records import record
 class Interpretable:
     """A CEL expression converted to nested Python closures, ready to be evaluated.
 
-    Variable values are kept in a list of ``slot_count`` entries. ``variables`` gives the index of each input
-    variable.
+    During evaluation, the values of CEL variables are kept in a list of length ``slot_count``. ``variables`` maps
+    the name of each input, such as ``self``, to its index in that list.
     """
 
     root: Evaluator
@@ -192,9 +192,10 @@ class _Planner:
 
 
 def _fold_literal(evaluate: Evaluator, children: Sequence[Plan], cost: int) -> Plan:
-    """Compute a list or map literal ahead of time if all its ``children`` are constants.
+    """Precompute a CEL list or map literal whose elements (``children``) are all constant, such as ``[1, 2]``.
 
-    Otherwise, return a function that builds it with ``evaluate`` each time and adds ``cost`` to the CEL cost.
+    ``evaluate`` builds the list or map. For a literal such as ``[1, x]``, the result is instead a function that
+    calls ``evaluate`` at run time and adds ``cost`` to the CEL cost.
     """
     if not all(isinstance(child, Constant) for child in children):
         return with_cost(evaluate, cost)

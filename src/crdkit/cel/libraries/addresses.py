@@ -58,7 +58,7 @@ class Address(Opaque):
         return self._has_prefix(0xE, 4) if self.family == 4 else self._has_prefix(0xFF, 8)
 
     def is_link_local_multicast(self) -> bool:
-        """Return whether the address is in ``224.0.0.0/24`` or, ignoring the flag bits, ``ff02::/16``."""
+        """Return whether the address is in ``224.0.0.0/24`` or ``ffX2::/16``, where X is any hexadecimal digit."""
         return self._has_prefix(0xE00000, 24) if self.family == 4 else self.number >> 112 & 0xFF0F == 0xFF02
 
     def is_link_local_unicast(self) -> bool:
@@ -88,7 +88,7 @@ class Address(Opaque):
 
 
 class Network(Opaque):
-    """A CIDR: an address, including its host bits, and a prefix length."""
+    """The value of CEL's ``cidr('10.1.2.3/8')``. The address is kept as written, not reduced to ``10.0.0.0``."""
 
     __slots__ = ("address", "length")
     cel_type: ClassVar[Type] = CIDR
@@ -126,7 +126,10 @@ class Network(Opaque):
 
 
 def parse_address(string: str) -> Address:
-    """Parse an IP address, rejecting zones and IPv4-mapped addresses. Raises `AddressError`."""
+    """Parse an IP address for CEL. Raises `AddressError` if it is invalid.
+
+    An address with a zone (``fe80::1%eth0``) and an IPv4-mapped address (``::ffff:1.2.3.4``) count as invalid.
+    """
     try:
         number, bits, zone = netip.parse_address(string)
     except AddressError as error:
@@ -137,7 +140,7 @@ def parse_address(string: str) -> Address:
 
 
 def parse_network(string: str) -> Network:
-    """Parse ``address/length``. Raises `AddressError`."""
+    """Parse a CIDR such as ``10.0.0.0/8``. Raises `AddressError` if it is invalid."""
     try:
         (number, bits, _), length = netip.parse_prefix(string)
     except AddressError as error:

@@ -22,7 +22,10 @@ def adapt_date(string: str) -> Timestamp:
 
 
 def adapt_date_time(string: str) -> Timestamp:
-    """Convert an RFC 3339 timestamp. The offset is optional, and an empty string is the Unix epoch."""
+    """Convert a string of OpenAPI format ``date-time``, such as ``2024-01-02T03:04:05Z``, to a CEL timestamp.
+
+    A missing time zone means UTC, and an empty string means the Unix epoch.
+    """
     if not string:
         return Timestamp(0)
     for candidate in (string, f"{string}Z"):
@@ -40,7 +43,7 @@ def adapt_duration(string: str) -> Duration:
 
 
 def adapt_bytes(string: str) -> bytes:
-    """Decode a base64 string."""
+    """Convert a string of OpenAPI format ``byte``, which is base64, to CEL bytes."""
     try:
         return std_base64.decode(string)
     except std_base64.CorruptInput as error:

@@ -61,7 +61,10 @@ class TokenStream:
         return [Issue(start, f"Syntax error: token recognition error at: '{piece}'") for start, piece in pieces]
 
     def between(self, start: int, end: int) -> str:
-        """Return the source text between two offsets for an error message, omitting anything that is not a token."""
+        """Return the part of the CEL expression from offset ``start`` to ``end``, to quote in a syntax error.
+
+        Characters that the lexer rejected are left out, so ``a$b`` gives ``ab``.
+        """
         parts = []
         for skipped, following in self.unrecognized:
             if start <= skipped < end:
@@ -100,7 +103,10 @@ def _kind(group: str, text: str) -> Kind:
 
 
 def _error_end(text: str, start: int) -> int:
-    """Return where the invalid token at ``start`` ends: just after the first character that makes it invalid."""
+    """Return the end offset of the invalid CEL token that begins at ``start``.
+
+    The token includes the first character that makes it invalid. In ``a &bc``, the invalid token is ``&b``.
+    """
     char = text[start]
     if prefix := _PREFIX.get(char):
         found = prefix.match(text, start)

@@ -7,7 +7,10 @@ from typing import Final, NamedTuple
 
 
 class Kind(IntEnum):
-    """The kind of a CEL token. ``EPSILON`` is not a real token: it marks where a grammar rule is allowed to end."""
+    """The kind of a CEL token, such as ``AND`` for ``&&``.
+
+    No token has the kind ``EPSILON``. The parser uses it to mean "the current grammar rule may end here".
+    """
 
     EPSILON = -2
     EOF = -1

@@ -1,4 +1,4 @@
-"""List and map operations: indexing, membership, size, and the insertion that ``transformMap`` uses."""
+"""CEL's operations on lists and maps, such as ``x[i]``, ``a in x`` and ``size(x)``."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ _SIZED: Final = (str, bytes, *LISTS, *MAPS)
     Overload((_A, _MAP), BOOL, id="in_map"),
 )
 def contained(element: Value, container: Value) -> bool:
-    """Return whether a list contains an element or a map contains a key."""
+    """Implement CEL's ``element in container``, which searches the items of a list or the keys of a map."""
     if isinstance(container, LISTS):
         return list_contains(container, element)
     if isinstance(container, MAPS):

@@ -75,14 +75,14 @@ def _decoded_size(site: CallSite) -> Interval:
 
 @LIBRARY.function("bytes", (STRING,), BYTES, cost=traversal(0, dynamic=False), size=_encoded_size)
 def string_to_bytes(string: str) -> bytes:
-    """Encode a string as UTF-8."""
+    """Implement CEL's ``bytes(string)``, which encodes the string as UTF-8."""
     reserve(len(string))
     return string.encode("utf-8", "surrogatepass")
 
 
 @LIBRARY.function("double", (STRING,), DOUBLE)
 def string_to_double(string: str) -> float:
-    """Parse a number as Go's strconv.ParseFloat does."""
+    """Implement CEL's ``double(string)`` with the syntax of Go's strconv.ParseFloat: ``'1e3'`` gives 1000.0."""
     value = _parse_double(string)
     if value is None:
         raise conversion_error(string, DOUBLE)
@@ -104,7 +104,7 @@ def _parse_double(string: str) -> float | None:
 
 @LIBRARY.function("int", (DOUBLE,), INT)
 def double_to_int(value: float) -> int:
-    """Implement CEL's ``int(double)``, truncating toward zero. As in cel-go, -2**63 already counts as an overflow."""
+    """Implement CEL's ``int(double)``: -1.9 gives -1. The value must be strictly between -2**63 and 2**63."""
     if not float(MIN_INT) < value < float(MAX_INT):
         raise EvaluationError("integer overflow")
     return int(value)
@@ -112,7 +112,7 @@ def double_to_int(value: float) -> int:
 
 @LIBRARY.function("int", (STRING,), INT)
 def string_to_int(string: str) -> int:
-    """Parse decimal digits with an optional sign."""
+    """Implement CEL's ``int(string)``, which accepts decimal digits with an optional sign, such as ``'-42'``."""
     if _INT.match(string) and MIN_INT <= (value := numeric.parse_decimal(string)) <= MAX_INT:
         return value
     raise conversion_error(string, INT)
@@ -120,7 +120,7 @@ def string_to_int(string: str) -> int:
 
 @LIBRARY.function("uint", (DOUBLE,), UINT)
 def double_to_uint(value: float) -> Uint:
-    """Truncate a double toward zero."""
+    """Implement CEL's ``uint(double)``, which drops the fraction: 1.9 gives 1."""
     if not 0 <= value < 2.0**64:
         raise EvaluationError("unsigned integer overflow")
     return Uint(value)
@@ -128,7 +128,7 @@ def double_to_uint(value: float) -> Uint:
 
 @LIBRARY.function("uint", (STRING,), UINT)
 def string_to_uint(string: str) -> Uint:
-    """Parse decimal digits without a sign."""
+    """Implement CEL's ``uint(string)``, which accepts decimal digits without a sign, such as ``'42'``."""
     if _UINT.match(string) and (value := numeric.parse_decimal(string)) < 2**64:
         return Uint(value)
     raise conversion_error(string, UINT)
@@ -136,7 +136,7 @@ def string_to_uint(string: str) -> Uint:
 
 @LIBRARY.function("string", (BYTES,), STRING, cost=traversal(0, dynamic=False), size=_decoded_size)
 def bytes_to_string(value: bytes) -> str:
-    """Decode bytes as UTF-8."""
+    """Implement CEL's ``string(bytes)``, which decodes the bytes as UTF-8."""
     reserve(len(value))
     try:
         return value.decode()
@@ -146,7 +146,7 @@ def bytes_to_string(value: bytes) -> str:
 
 @LIBRARY.function("string", (DOUBLE,), STRING)
 def double_to_string(value: float) -> str:
-    """Format a double as Go's ``%g`` does."""
+    """Implement CEL's ``string(double)`` in Go's ``%g`` format: 2.0 gives ``2``, and 1000000.0 gives ``1e+06``."""
     return format_float(value, high=6)
 
 

@@ -119,7 +119,7 @@ def _read_variables(inputs: _Inputs, kube: KubeVersion) -> expressions.Variables
 
 
 def _read_field(file: str, path: str, version: str | None, kube: KubeVersion) -> tuple[SchemaField, str]:
-    """Return the schema field selected by --field, and the kind that the CRD defines."""
+    """Read the CRD in ``file``, and return the schema of its field at ``path`` and its ``spec.names.kind``."""
     try:
         crds = [document.value for document in documents.read_file(file) if is_crd(document.value)]
     except OSError as error:

@@ -26,8 +26,9 @@ class OwnerResolver:
     def state(self, reference: JsonObject, namespace: str) -> OwnerState | None:
         """Look up whether the owner in an ownerReference exists, is gone or is in foreground deletion.
 
-        ``namespace`` is that of the object with the reference. It is empty for a cluster-scoped object, for which a
-        namespaced owner is ``INVALID``. Returns None if the state is unknown because the owner's kind is not served.
+        ``namespace`` is the namespace of the dependent object, or "" if that object is cluster-scoped. Returns
+        ``INVALID`` if a cluster-scoped object names a namespaced owner, and None if the state is unknown because the
+        owner's kind is not served.
         """
         location = self._kinds.locate(reference.get("apiVersion", ""), reference.get("kind", ""))
         if location is not None and location.namespaced and not namespace:

@@ -26,9 +26,10 @@ WORKLOADS: Final = (DEPLOYMENT, REPLICA_SET, STATEFUL_SET, DAEMON_SET, JOB)
 
 
 def key_of(kind: BuiltinKind, neighbor: JsonObject, name: str = "") -> str:
-    """Return the storage key of the object ``name`` of a kind, in the same namespace as the object ``neighbor``.
+    """Return the storage key for ``kind`` and ``name``, such as ``/registry/pods/default/web``.
 
-    Without a name, return the key prefix of all objects of the kind in that namespace.
+    The namespace is taken from the object ``neighbor``. Without a name, the result is a key prefix such as
+    ``/registry/pods/default/``.
     """
     namespace = kind.namespaced and neighbor["metadata"].get("namespace")
     return f"{kind.prefix}{namespace}/{name}" if namespace else kind.prefix + name
@@ -47,7 +48,7 @@ def controller_key(obj: JsonObject, kinds: Sequence[BuiltinKind]) -> str | None:
 
 
 def reference(obj: JsonObject) -> JsonObject:
-    """Return an ObjectReference to an object."""
+    """Return an ObjectReference with the apiVersion, kind, namespace, name and UID of ``obj``."""
     identity = {name: value for name, value in obj["metadata"].items() if name in ("namespace", "name", "uid")}
     return {"apiVersion": obj["apiVersion"], "kind": obj["kind"], **identity}
 

@@ -36,18 +36,18 @@ def from_paths(*paths: Sequence[Element]) -> FieldSet:
 
 
 def is_member(node: FieldSet) -> bool:
-    """Return whether a node of a FieldsV1 tree stands for a field in the set, rather than only a parent of some.
+    """Return whether a field's FieldsV1 subtree includes the field itself, and not just fields nested in it.
 
-    Such a node is either empty or has the key ``"."``.
+    This is true for ``{}`` and ``{".": {}, "f:a": {}}``, and false for ``{"f:a": {}}``.
     """
     return not node or SELF in node
 
 
 def make_node(children: FieldSet, *, member: bool) -> FieldSet | None:
-    """Build the FieldsV1 node for a field, given the nodes of the fields nested in it.
+    """Build a field's FieldsV1 subtree from its nested fields, ``children``. ``member`` adds the field itself.
 
-    With ``member``, the set contains the field itself as well as ``children``. Returns None if the node would
-    contain no field at all.
+    For example, ``{"f:a": {}}`` with ``member`` gives ``{".": {}, "f:a": {}}``. Returns None if there are no
+    children and ``member`` is false.
     """
     if not children:
         return LEAF if member else None
@@ -89,9 +89,9 @@ def union_nodes(left: FieldSet, right: FieldSet) -> FieldSet:
 
 
 def union_all(parts: Sequence[FieldSet], merge: Callable[[FieldSet, FieldSet], FieldSet] = union) -> FieldSet:
-    """Return the union of one or more sets, or of subtrees if ``merge`` is `union_nodes`.
+    """Return the union of one or more FieldsV1 trees. For subtrees of one field, pass ``merge=union_nodes``.
 
-    They are merged in pairs, as in merge sort, because adding them one by one takes quadratic time.
+    The trees are merged in pairs, as in merge sort, because adding them one by one takes quadratic time.
     """
     middle = len(parts) // 2
     return merge(union_all(parts[:middle], merge), union_all(parts[middle:], merge)) if middle else parts[0]
@@ -175,7 +175,8 @@ def format_path(path: Path) -> str:
 def decode(fields: Json) -> FieldSet:
     """Validate and normalize the ``fieldsV1`` of a managedFields entry from a client. Raises `InvalidElement`.
 
-    Keys with an unknown prefix are dropped, since a later Kubernetes version may have added them.
+    Each key has a prefix, such as the ``f:`` in ``f:spec``. A key with an unknown prefix is dropped instead of
+    rejected, because it may come from a later Kubernetes version.
     """
     return _children(_decode_node(fields))
 

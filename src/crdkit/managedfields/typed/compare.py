@@ -118,8 +118,8 @@ def _group_items(list_: ListType, items: list[Json]) -> dict[Element, list[Json]
 def _compare_items(type_: Type, old: list[Json], new: list[Json]) -> _Nodes:
     """Compare the old and new versions of a list item, and return the ``(written, removed)`` fields.
 
-    ``old`` and ``new`` hold all items with a particular key, such as ``name: web``. That is normally one item or
-    none. Duplicates are treated together as one atomic value.
+    The item is identified by a key, such as ``name: web``. ``old`` and ``new`` are lists because that key may occur
+    once, several times or not at all. Items with the same key are compared together, not field by field.
     """
     if len(old) == len(new) == 1:
         return _compare(type_, old[0], new[0])
@@ -135,7 +135,10 @@ def _item_fields(type_: Type, items: list[Json]) -> FieldSet | None:
 
 
 def _all_fields(type_: Type, value: Json) -> FieldSet:
-    """Return the field set that contains an added or removed value and everything inside that value."""
+    """Return a FieldsV1 subtree that covers all of ``value``: ``{"a": 1}`` gives ``{".": {}, "f:a": {}}``.
+
+    A map or list that the schema ``type_`` marks as atomic counts as a single field.
+    """
     if value and type(value) is dict and (map_ := type_.map) and not map_.atomic:
         node, fields, undeclared = {SELF: LEAF}, map_.fields, map_.values or UNTYPED_ATOMIC
         for name in sorted(value):

@@ -27,7 +27,7 @@ def validate_suite(suite: JsonObject) -> Iterator[tuple[FieldPath, str]]:
 
 
 def validate_case(case: Json, path: FieldPath) -> Iterator[tuple[FieldPath, str]]:
-    """Yield the path and message of each error in a test case."""
+    """Check the format of one test case in a ``crdkit test`` file, yielding each mistake's path and message."""
     if errors := (
         list(_validate_fields(case, path, _CASE_FIELDS, required=("name", "object")))
         or list(_validate_fields(case.get("expect", {}), path / "expect", _EXPECT_FIELDS))

@@ -91,7 +91,7 @@ class _Automaton:
     def close(self, states: frozenset[int], anchors: str) -> frozenset[int]:
         """Return ``states`` plus every state of the regex machine that they lead to without reading a character.
 
-        ``anchors`` lists those that match at this position: ``^`` at the start of the string and ``$`` at its end.
+        ``anchors`` says where the machine is in its input. It contains ``^`` at the start and ``$`` at the end.
         """
         reached, pending = set(states), list(states)
         while pending:

@@ -26,11 +26,11 @@ class _Rule(NamedTuple):
 
 
 def compare_rules(old: Node, new: Node, path: SchemaPath, altered: set[str]) -> Iterator[Difference]:
-    """Yield the differences between the CEL rules of a field in the old and the new schema.
+    """Yield the CEL rules of a field that the new schema adds, removes, or gives different error details.
 
-    A rule can be added, be removed, or get different error details. ``altered`` names nested fields whose values the
-    new schema may change, for example through a new default. An added rule that reads such a field is never
-    classified as compatible.
+    An added rule is compatible if the old schema already guarantees that it passes. That guarantee does not hold for
+    a rule that reads a field in ``altered``. Those are the nested fields whose values the new schema may change, for
+    example through a new default.
     """
     if old.schema.validations == new.schema.validations:
         return

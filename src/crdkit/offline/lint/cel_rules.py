@@ -38,7 +38,10 @@ def rule_reads_optional_field(node: Node) -> Iterator[Violation]:
     fix="Make the field required, or add a rule such as !has(oldSelf.a) || has(self.a) to its parent.",
 )
 def immutable_but_optional(node: Node) -> Iterator[Violation]:
-    """Report immutable fields that an update can remove. Status fields, which only controllers write, are exempt."""
+    """Report an optional field with the rule ``self == oldSelf``, which does not stop an update from removing it.
+
+    Fields under ``status`` are not reported, because only controllers write them.
+    """
     if node.is_status or not node.may_be_absent or not any(term in _IMMUTABLE for term in _terms(node)):
         return
     if not any(_protects(term, ancestor, node) for ancestor in node.ancestors() for term in _terms(ancestor)):
@@ -74,7 +77,7 @@ def _tested_fields(term: Term, node: Node) -> Iterator[str]:
 def _required_values(term: Term) -> Iterator[Term]:
     """Yield the expressions that a CEL rule requires to be non-empty: ``self.b`` in ``!self.a || self.b != ''``.
 
-    The rule is meant to fail if such a field is missing, so reading it without ``has()`` is no mistake.
+    The linter does not ask for a ``has()`` test of these fields, since the rule is meant to fail without them.
     """
     match term:
         case ("_?_:_", _, *operands) | ("_&&_", *operands):

@@ -1,4 +1,4 @@
-"""Resolves JSONPath expressions against a schema."""
+"""Finds the schema of the field that a JSONPath selects, such as a printer column's ``.status.phase``."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def find(root: JsonObject, path: str) -> JsonObject | Unresolved:
 
 
 def _name(step: re.Match[str]) -> str | None:
-    """Return the field name in a path step, or None if the step selects list items."""
+    """Return the field name in one step of a JSONPath: ``a`` for ``.a`` or ``['a']``, and None for ``[0]``."""
     if step["name"] is not None:
         return re.sub(r"\\(.)", r"\1", step["name"])
     quoted = _QUOTED.match(step["inside"])

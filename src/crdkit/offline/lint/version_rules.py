@@ -28,7 +28,7 @@ _COLUMN_TYPES: Final = {
     severity=Severity.NOTE,
 )
 def status_without_subresource(version: CRDVersion) -> Iterator[Violation]:
-    """Report a status field without the status subresource."""
+    """Report a CRD version whose schema declares ``status`` but which does not enable the status subresource."""
     if "status" in (version.schema.get("properties") or {}) and not version.has_status:
         yield Violation(
             "schema.openAPIV3Schema.properties[status]", "status is declared without the status subresource"
@@ -113,7 +113,7 @@ def deprecated_without_replacement(version: CRDVersion) -> Iterator[Violation]:
     severity=Severity.NOTE,
 )
 def no_description(version: CRDVersion) -> Iterator[Violation]:
-    """Report fields without a description, once per version."""
+    """Report how many fields of a CRD version lack a description, as a single violation."""
     standard = (".apiVersion", ".kind", ".metadata")
     fields = [
         node
@@ -136,7 +136,7 @@ def no_description(version: CRDVersion) -> Iterator[Violation]:
     severity=Severity.NOTE,
 )
 def unknown_format(version: CRDVersion) -> Iterator[Violation]:
-    """Report the first use of each format that the API server does not validate."""
+    """Report each schema ``format`` that the API server does not validate, at the first field that uses it."""
     reported = set()
     for node in root(version).walk():
         name = node.schema.get("format")

@@ -23,7 +23,10 @@ def is_revision(name: str) -> bool:
 
 
 def read_revision(source: str) -> list[Input]:
-    """Return the documents in the file or directory ``REVISION:PATH`` (see gitrevisions(7)). Raises `NoInput`."""
+    """Read and parse the manifests in a file or directory at a git revision, such as ``main:config/crds``.
+
+    Raises `NoInput` if they cannot be read.
+    """
     object_id = _git(source, "rev-parse", "--verify", "--end-of-options", source).decode().strip()
     is_file = _git(source, "cat-file", "-t", object_id).strip() == b"blob"
     files = [(source, object_id)] if is_file else _manifests_in(source, object_id)

@@ -17,12 +17,15 @@ _TIMEOUT_SECONDS: Final = 30
 
 
 def is_remote(source: str) -> bool:
-    """Return whether a source is a URL or a cluster."""
+    """Return whether a manifest location is an HTTP(S) URL or ``cluster:[CONTEXT]``, rather than a local path."""
     return source.startswith(("https://", "http://", CLUSTER))
 
 
 def expand(sources: Sequence[str], exclude: Sequence[str] = ()) -> list[str]:
-    """Replace directories and glob patterns with their files, except for excluded ones. Raises `NoInput`."""
+    """Replace the directories and glob patterns in a list of manifest locations with the files in them.
+
+    Files that match a pattern in ``exclude`` are left out. Raises `NoInput`.
+    """
     local = [source for source in sources if not is_remote(source)]
     return [*filter(is_remote, sources), *documents.expand_paths(local, exclude)]
 
@@ -69,9 +72,10 @@ def _download(url: str) -> bytes:
 
 
 def fetch_objects(source: str, api_version: str, kind: str, plural: str) -> Iterator[tuple[str, bytes]]:
-    """List a resource in the cluster ``source`` (``cluster:[CONTEXT]``), yielding each object's label and JSON.
+    """List the objects of a kind in a live cluster, yielding a display name and the JSON of each.
 
-    The label, such as ``cluster:prod/web``, serves as a file name in reports. Raises `NoInput` if the request fails.
+    ``source`` is ``cluster:[CONTEXT]``. Reports show the display name, such as ``cluster:prod/web``, in place of a
+    file name. Raises `NoInput` if the request fails.
     """
     from lightkube import ConfigError  # noqa: PLC0415 (most runs read only files)
 

@@ -11,7 +11,10 @@ from crdkit.meta.types import JsonObject
 
 
 class Severity(enum.StrEnum):
-    """How serious a finding is, declared from most to least. ``ERROR`` means the API server would reject the object."""
+    """How serious a problem in a manifest is. ``ERROR`` means that the API server would reject the object.
+
+    The enum members are ordered from most to least serious.
+    """
 
     ERROR = "error"
     WARNING = "warning"
@@ -31,9 +34,10 @@ class Subject:
 
 @record
 class Finding:
-    """An error, warning or note. ``field`` is the path as the server prints it, or empty for the whole object.
+    """An error, warning or note about a manifest.
 
-    ``rule``, ``why`` and ``fix`` are set only by lint rules.
+    ``field`` is a path such as ``spec.size``, or "" for the whole object. A finding from ``crdkit lint`` also has
+    the lint rule's ID (``rule``), an explanation (``why``) and a suggested ``fix``.
     """
 
     subject: Subject
@@ -52,14 +56,14 @@ class Finding:
 
     @property
     def text(self) -> str:
-        """The message with its field path and rule ID."""
+        """The finding as ``field.path: message [lint-rule-id]``. The path and the ID are omitted if empty."""
         message = f"{self.field}: {self.message}" if self.field else self.message
         return f"{message} [{self.rule}]" if self.rule else message
 
 
 @record(frozen=False)
 class Report:
-    """The findings of a run, and the objects that it checked or skipped."""
+    """The result of validating or linting manifests: the problems found, and the objects checked or skipped."""
 
     findings: list[Finding] = field(default_factory=list)
     checked: list[Subject] = field(default_factory=list)

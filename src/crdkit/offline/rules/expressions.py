@@ -50,7 +50,10 @@ class SchemaField:
 
 
 def find_field(crd: JsonObject, path: str, version: str | None = None) -> SchemaField:
-    """Resolve a field path in a CRD version, by default the storage version. Raises `FieldPathError`."""
+    """Find the schema of the field at ``path``, such as ``spec.size``, in a CRD. Raises `FieldPathError`.
+
+    ``version`` defaults to the CRD's storage version.
+    """
     spec = crd.get("spec") or {}
     for candidate in spec.get("versions") or ():
         if candidate.get("name") == version if version else candidate.get("storage"):
@@ -112,10 +115,10 @@ def field_value(value: Json, field: SchemaField, *, is_resource: bool) -> Json:
 
 @record
 class Variables:
-    """The JSON values of the variables that a CEL expression can read, by name.
+    """The inputs of a CEL expression run by ``crdkit cel``. ``values`` maps variable names to JSON values.
 
-    ``field`` is the CRD field whose schema gives ``self`` and ``oldSelf`` their type; without it they are untyped.
-    ``optional_old_self`` has the effect of a rule's ``optionalOldSelf``.
+    If the CRD field ``field`` is given, its schema determines the type of ``self`` and ``oldSelf``.
+    ``optional_old_self`` makes ``oldSelf`` a CEL optional, as ``optionalOldSelf`` does in a validation rule.
     """
 
     values: Mapping[str, Json]
@@ -150,7 +153,7 @@ class CompiledExpression:
 
     @property
     def type(self) -> str:
-        """The name of the result type."""
+        """The CEL type that the expression evaluates to, such as ``bool``."""
         return str(self.expression.type)
 
     @property

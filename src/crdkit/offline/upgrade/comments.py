@@ -1,4 +1,4 @@
-"""Edits of ruamel.yaml trees that preserve comments."""
+"""Renames and removes keys in YAML parsed by ruamel.yaml, without losing the user's comments."""
 
 from __future__ import annotations
 

@@ -56,7 +56,10 @@ def _nodes(
 
 
 def _merge_int_or_string(node: Any) -> None:
-    """Replace ``oneOf`` or ``anyOf`` of integer and string with x-kubernetes-int-or-string."""
+    """Replace ``anyOf: [{type: integer}, {type: string}]`` in a schema node with x-kubernetes-int-or-string.
+
+    The same is done for ``oneOf``.
+    """
     for combinator in _COMBINATORS:
         branches = node.get(combinator)
         if "type" in node or not isinstance(branches, list):

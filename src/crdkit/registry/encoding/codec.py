@@ -26,9 +26,10 @@ class ObjectDecodeError(Exception):
 
     @property
     def converter_message(self) -> str:
-        """This error in the wording that kube-apiserver uses for strategic merge patches and server-side apply.
+        """The message to show if the object that failed to decode came from a strategic merge patch or an apply.
 
-        It decodes their results with its unstructured converter, whose messages differ from its JSON parser's.
+        kube-apiserver decodes such objects with its "unstructured converter", which words errors differently from
+        its JSON parser.
         """
         return converter_message(self.__cause__) if isinstance(self.__cause__, DecodeError) else str(self)
 
@@ -58,8 +59,8 @@ class Codec(ABC):
     def decode_applied(self, obj: JsonObject) -> AppliedValues:
         """Decode and default the object that a server-side apply produced, in place. Raises `ObjectDecodeError`.
 
-        Decoding drops some values that kube-apiserver stores after an apply, such as ``labels: {}``. The result
-        records them, so that they can be put back before the object is stored.
+        Returns the values, such as ``labels: {}``, that decoding dropped but that kube-apiserver keeps after an
+        apply. They must be put back before the object is stored.
         """
         self.decode_object(obj)
         return NO_APPLIED_VALUES
@@ -80,7 +81,7 @@ class Codec(ABC):
     def to_external(self, obj: JsonObject) -> JsonObject:
         """Convert an object from the form used inside the server to the form that clients and webhooks see.
 
-        By default the two are the same.
+        This base implementation returns ``obj`` unchanged. Kinds whose two forms differ override it.
         """
         return obj
 

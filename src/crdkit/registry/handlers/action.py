@@ -36,7 +36,10 @@ class ActionEndpoint(Endpoint):
 
 
 async def perform_action(store: Store, endpoint: ActionEndpoint, request: Request) -> Response:
-    """Decode and admit the request body, then run the endpoint's handler. Raises `StatusError`."""
+    """Handle a POST whose body is acted on instead of stored, such as a TokenReview. Raises `StatusError`.
+
+    The body is decoded, goes through admission unless it is a review, and is passed to ``endpoint.handler``.
+    """
     options = write_options(request, store.kube)
     ctx = WriteContext(endpoint.resource.info, request, options, store.cluster, needs_thread(request))
     body = await decode_new_object(ctx, endpoint)

@@ -58,7 +58,7 @@ async def delete(store: Store, endpoint: Endpoint, request: Request) -> Response
 
 
 async def delete_collection(store: Store, endpoint: Endpoint, request: Request) -> Response:
-    """Delete every object that matches the request's selectors. The response lists the objects in their prior state.
+    """Delete every object that matches the request's selectors, and return them as they were before deletion.
 
     Raises `StatusError` at the first object that cannot be deleted.
     """
@@ -162,7 +162,10 @@ def _duration(seconds: int) -> timedelta:
 
 
 def _mark_for_finalizers(strategy: Strategy, obj: JsonObject, options: DeleteOptions) -> JsonObject | None:
-    """Mark an object as terminating and return it, or return None if no finalizer delays its removal."""
+    """Set the deletionTimestamp of an object whose deletion must wait for finalizers, and return the object.
+
+    Returns None if there are no finalizers to wait for.
+    """
     meta = obj["metadata"]
     current = meta.get("finalizers") or []
     finalizers = strategy.deletion_finalizers(current, options)

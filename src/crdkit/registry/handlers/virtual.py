@@ -1,4 +1,4 @@
-"""Endpoints whose responses are computed instead of read from storage."""
+"""Defines `VirtualEndpoint`, an API endpoint that computes its responses instead of serving stored objects."""
 
 from __future__ import annotations
 

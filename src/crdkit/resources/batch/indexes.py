@@ -34,7 +34,7 @@ def parse_indexes(string: str, completions: int) -> list[range]:
 
 
 def first_overlap(intervals: Iterable[range]) -> int | None:
-    """Return the lowest index that is in more than one interval."""
+    """Return the lowest Job completion index that is in two intervals, or None: ``1-4`` and ``3-5`` give 3."""
     ordered = sorted(intervals, key=lambda interval: interval.start)
     return next((after.start for before, after in pairwise(ordered) if after.start < before.stop), None)
 

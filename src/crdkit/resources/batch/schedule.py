@@ -1,6 +1,8 @@
 """Validation of a CronJob's schedule and time zone.
 
-Cron libraries for Python accept more than Kubernetes does, such as ``L`` and weekday 7, and word errors differently.
+This module has its own parser, because Python's cron libraries accept syntax that Kubernetes rejects, such as
+weekday 7, and word errors differently.
+
 See https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#schedule-syntax.
 """
 
@@ -39,7 +41,7 @@ class _ScheduleError(ValueError):
 
 
 def validate_schedule(schedule: str, path: FieldPath) -> Iterator[FieldError]:
-    """Validate a schedule of five fields or a macro such as ``@daily``."""
+    """Validate a CronJob's schedule, such as ``*/5 * * * *`` or ``@daily``."""
     if not schedule:
         yield errors.required(path)
         return

@@ -138,7 +138,7 @@ class CustomResource(Resource):
         return await (self._batcher.convert(entry) if self.needs_webhook(entry) else super().serialize(entry))
 
     def _decode_stored(self, value: bytes) -> JsonObject:
-        """Decode, prune and default a stored value by the schema of the version that it was stored in."""
+        """Parse a stored custom resource, then prune and default it by the schema of its own apiVersion."""
         obj: JsonObject = json.decode(value)
         group, _, name = obj["apiVersion"].rpartition("/")
         version = self.crd.version(name) if group == self.crd.group else None
@@ -169,9 +169,9 @@ class CustomResource(Resource):
         return converted
 
     async def _serialize_batch(self, entries: Sequence[Entry]) -> list[Encoded]:
-        """Convert stored objects to this API version and encode them as JSON, in the given order.
+        """Return the JSON of each stored custom resource in ``entries``, converted to the API version served here.
 
-        The conversion webhook is called once for each other version in which they are stored.
+        The objects are grouped by their stored apiVersion, so that each group needs at most one webhook call.
         """
         by_version: dict[str, dict[int, JsonObject]] = {}
         async for index, entry in time_sliced(enumerate(entries)):

@@ -1,7 +1,4 @@
-"""The /scale subresource of custom resources.
-
-It has its own decoder for Scale objects, because kube-apiserver's errors here differ from those for built-in kinds.
-"""
+"""Implements the /scale subresource of custom resources, which reads and sets their replica count."""
 
 from __future__ import annotations
 
@@ -88,8 +85,8 @@ class CustomScaleEndpoint(ScaleEndpoint):
 class _ScaleCodec(Codec):
     """Decodes the autoscaling/v1 Scale objects that clients send to a custom resource's /scale.
 
-    After a mutating admission patch, kube-apiserver holds the Scale as an untyped map and checks its field types
-    only later. This class does the same, so that error messages and the order of JSON keys match.
+    Built-in kinds use a different codec, because kube-apiserver's errors and JSON key order differ between the two.
+    For example, the field types of a custom resource's Scale are not checked right after an admission patch.
     """
 
     kind = "Scale"
@@ -177,7 +174,7 @@ def _sort_keys(obj: JsonObject) -> JsonObject:
 
 
 def _truncate_replicas(part: Json) -> Json:
-    """Return a Scale's spec or status with ``replicas`` wrapped around to an int32, as Go's integer conversion does.
+    """Return a Scale's spec or status with ``replicas`` cut to 32 bits, as Go does: 2**32 + 5 becomes 5.
 
     The input is returned unchanged if ``replicas`` is not a whole number.
     """

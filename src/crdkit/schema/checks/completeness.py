@@ -10,10 +10,10 @@ from crdkit.schema.structural import Structural
 
 
 def check_completeness(root: Structural, at: FieldPath) -> Iterator[FieldError]:
-    """Report fields and list items that a schema mentions in allOf, anyOf, oneOf or not, but does not declare outside.
+    """Report fields that a schema mentions in its top-level allOf, anyOf, oneOf or not, but does not declare.
 
-    If ``spec`` is reported, the fields in it are not. Like kube-apiserver, this starts only from the allOf, anyOf,
-    oneOf and not at the root of the schema.
+    For example, ``anyOf: [{properties: {spec: ...}}]`` requires ``spec`` in the schema's own ``properties``. The
+    same applies to the ``items`` of lists.
     """
     yield from _check_junctors(root, root, at, at)
 
@@ -29,9 +29,10 @@ def _check_junctors(node: Structural, outer: Structural, at: FieldPath, branch_a
 def _check_branch(
     branch: Structural, outer: Structural | None, at: FieldPath, branch_at: FieldPath
 ) -> Iterator[FieldError]:
-    """Report properties and items that a branch of allOf, anyOf, oneOf or not specifies but ``outer`` does not.
+    """Report each of the ``properties`` and ``items`` that the schema ``branch`` has but ``outer`` lacks.
 
-    ``outer`` is the schema of the same value outside those keywords. ``at`` is its path, ``branch_at`` the branch's.
+    ``branch`` lies inside an allOf, anyOf, oneOf or not. ``outer`` is the regular declaration of the same field, or
+    None if there is none. ``branch_at`` and ``at`` are their respective paths in the CRD.
     """
     if outer is None:
         yield required(at, f"because it is defined in {branch_at}")

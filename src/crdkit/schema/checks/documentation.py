@@ -1,6 +1,6 @@
-"""Hides the keywords ``externalDocs`` and ``example`` from CRD checks, for Kubernetes versions that ignore them.
+"""Hides the schema keywords ``externalDocs`` and ``example`` from CRD validation, as some Kubernetes versions do.
 
-This matters where most keywords are forbidden, such as in the schema of ``metadata``.
+Those versions accept the two keywords even where most others are forbidden, such as in the schema of ``metadata``.
 """
 
 from __future__ import annotations

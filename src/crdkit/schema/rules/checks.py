@@ -23,8 +23,9 @@ from crdkit.schema.structural import Structural
 class RuleChecker:
     """Checks the CEL rules in a CRD's schema: they must compile, be cheap enough and accept the schema's defaults.
 
-    Costs accumulate, so use one instance per schema. ``existing`` holds the expressions that the CRD had before this
-    update. Without ``enforce_expression_limit``, only the schema's total cost is limited.
+    An instance adds up the estimated cost of all rules, so use one per schema. ``enforce_expression_limit`` also
+    limits the cost of each rule on its own. ``existing`` holds the expressions already stored in the CRD, which may
+    use CEL functions that are too recent to be allowed in new expressions.
     """
 
     def __init__(
@@ -104,10 +105,10 @@ class RuleChecker:
 
 
 def view_of(site: RuleSite, kube: KubeVersion) -> Structural | None:
-    """Return the schema that gives ``self`` its type in the CEL rules of the schema node at ``site``.
+    """Return the schema of ``self`` for the CEL rules at ``site``, a position in a CRD's schema.
 
-    Unlike the schema written in the CRD, it includes implicit fields such as ``metadata.name``. Returns None if CEL
-    has no type for the node, or for any of its ancestors up to the outermost one that has rules.
+    The result includes fields that CEL can read without their being declared, such as ``metadata.name``. It is None
+    if CEL has no type for the field at ``site``, or for a field through which an enclosing rule would reach it.
     """
     chain = [site, *site.ancestors()]
     while len(chain) > 1 and not chain[-1].node.validations:
@@ -123,10 +124,9 @@ def view_of(site: RuleSite, kube: KubeVersion) -> Structural | None:
 
 
 def _child_view(parent: Structural, site: RuleSite) -> Structural | None:
-    """Look up the schema of a property, of list items or of map values in the enclosing schema ``parent``.
+    """Return the direct subschema of ``parent`` that ``site`` names: a property, the list items or the map values.
 
-    ``site`` is the position of the wanted node in the CRD's schema. Returns None if ``parent`` has no such child, or
-    if the property's name cannot be written in CEL.
+    Returns None if there is no such subschema, or if the property's name cannot be written in CEL.
     """
     if site.step is Step.ITEMS:
         return parent.items

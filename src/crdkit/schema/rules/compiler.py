@@ -36,8 +36,9 @@ _BYTES_PER_RULE_CHARACTER: Final = 200
 class CompiledRule:
     """The result of compiling one entry of ``x-kubernetes-validations``.
 
-    ``expression`` is the type-checked rule. ``program`` is its executable form, or None if the rule is blank or
-    failed with ``error``. The three ``message`` attributes hold the same for the messageExpression.
+    ``expression`` is the type-checked rule, and ``program`` is its executable form. ``program`` is None if the rule
+    is blank, or if it did not compile, in which case ``error`` says why. ``message_expression``, ``message`` and
+    ``message_error`` are their counterparts for the entry's messageExpression.
     """
 
     expression: Expression | None = None
@@ -76,7 +77,10 @@ class RuleTypes:
 
     @cached_property
     def declared(self) -> DeclType:
-        """The CEL type of ``self``. By default the type's name is unpredictable, so that rules cannot refer to it."""
+        """The CEL type of ``self``, derived from its schema.
+
+        Unless a type name was given, one like ``selfType48213`` is made up, so that rules cannot depend on it.
+        """
         declared = schema_decl_type(self._schema, self._name or f"selfType{time.time_ns() % 1_000_000_000}")
         assert declared is not None
         return declared
@@ -169,5 +173,8 @@ def _compile(key: _RuleKey, types: RuleTypes) -> CompiledRule:
 
 
 def _mentions_old_self(expression: Expression) -> bool:
-    """Return whether a CEL expression contains the name ``oldSelf``, even as a loop variable (as in kube-apiserver)."""
+    """Return whether a CEL expression uses ``oldSelf``.
+
+    As in kube-apiserver, a loop variable of that name also counts: ``self.all(oldSelf, oldSelf > 0)``.
+    """
     return any(isinstance(node, Ident) and node.name.removeprefix(".") == OLD_SELF for node in walk(expression.root))

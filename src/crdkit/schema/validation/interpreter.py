@@ -63,8 +63,9 @@ class NodeValidator:
     ) -> Report:
         """Validate a value against this schema node, and return a report of the violations.
 
-        On update, ``correlated`` pairs the value with its old value, and unchanged parts are skipped. With
-        ``inline``, work that would block the event loop raises `BudgetExceeded`.
+        On update, ``correlated`` supplies the old value, so that unchanged parts can be skipped. Pass
+        ``inline=True`` when running on the event loop: a slow check then raises `BudgetExceeded` instead of blocking
+        other requests.
         """
         report = Report(inline=inline)
         try:

@@ -28,9 +28,9 @@ _PRIMITIVE_CODECS: Final[Mapping[str, Codec]] = {
 
 @cache
 def codec_for(name: str, kube: KubeVersion) -> Codec:
-    """Return the codec of a primitive or a named type such as ``core.v1.Pod``.
+    """Return the protobuf codec (encoder and decoder) for a Go type, such as ``string`` or ``core.v1.Pod``.
 
-    Decoded objects may contain zero values that were on the wire; `crdkit.scheme.decoding` removes them.
+    The codec keeps empty fields, such as ``nodeName: ""``, when it decodes. `crdkit.scheme.decoding` removes them.
     """
     if name in _PRIMITIVE_CODECS:
         return _PRIMITIVE_CODECS[name]
@@ -56,9 +56,10 @@ def _message_field(field: types.Field, kube: KubeVersion) -> Field:
 
 
 def _resolve(expression: str, kube: KubeVersion) -> str:
-    """Return the type that protobuf uses for a Go type: ``string`` for ``core.v1.Protocol``, for example.
+    """Return the type as which the Go type ``expression`` is encoded in protobuf.
 
-    A type that has its own protobuf message is returned unchanged.
+    For example, ``core.v1.Protocol`` gives ``string``. ``core.v1.Pod`` is returned unchanged, because it has its own
+    protobuf message.
     """
     if expression in types.PRIMITIVES or types.split_container(expression)[0]:
         return expression

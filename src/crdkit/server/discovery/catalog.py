@@ -30,7 +30,7 @@ class CRDLister(Protocol):
 
 
 class APIResource(NamedTuple):
-    """A resource as discovery describes it."""
+    """The names, scope and verbs that API discovery lists for one resource, such as ``pods``."""
 
     plural: str
     singular: str

@@ -15,7 +15,7 @@ from crdkit.server.discovery.catalog import APIResource, Catalog
 
 
 def api_versions(address: str) -> JsonObject:
-    """Return the document at ``/api`` for a server at ``host:port``."""
+    """Return the APIVersions response for ``GET /api``. ``address`` is the server's ``host:port``."""
     return {
         "kind": "APIVersions",
         "versions": ["v1"],
@@ -24,12 +24,12 @@ def api_versions(address: str) -> JsonObject:
 
 
 def group_list(catalog: Catalog) -> JsonObject:
-    """Return the document at ``/apis``."""
+    """Return the APIGroupList response for ``GET /apis``."""
     return {"kind": "APIGroupList", "apiVersion": "v1", "groups": [_group(catalog, name) for name in catalog if name]}
 
 
 def api_group(catalog: Catalog, name: str) -> JsonObject | None:
-    """Return the document at ``/apis/GROUP``, or None if the group is not served."""
+    """Return the APIGroup response for ``GET /apis/<name>``, or None if the group is not served."""
     return {"kind": "APIGroup", "apiVersion": "v1", **_group(catalog, name)} if name in catalog else None
 
 
@@ -68,7 +68,11 @@ def _entries(resource: APIResource) -> Iterator[JsonObject]:
 
 
 def _subresource_kind(resource: APIResource, subresource: Subresource) -> JsonObject:
-    """Return a subresource's kind, with its group and version if they differ from the resource's."""
+    """Return the fields of a discovery entry that say which kind a subresource serves.
+
+    For pods/status, that is ``{"kind": "Pod"}``. A kind from another API, such as Scale, also gets ``group`` and
+    ``version``.
+    """
     group, _, version = subresource.api_version.rpartition("/")
     return ({"group": group, "version": version} if version else {}) | {"kind": subresource.kind or resource.kind}
 

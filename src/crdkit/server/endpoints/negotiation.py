@@ -57,7 +57,10 @@ class Media(NamedTuple):
 
 
 class Payload(enum.IntEnum):
-    """The content of a response (custom resources, built-in objects or a Status), which limits its encodings."""
+    """Says whether a response holds custom resources, built-in objects or a Status.
+
+    This decides which formats a client may ask for. For example, a Status cannot be sent as a Table.
+    """
 
     CUSTOM = enum.auto()
     """The response formats of custom resources. Protobuf is available only for their metadata."""
@@ -76,7 +79,7 @@ def for_objects(accept: str, payload: Payload = Payload.CUSTOM) -> Media:
 
 
 def for_error(accept: str) -> Media:
-    """Negotiate the encoding of a Status, falling back to indented JSON."""
+    """Choose how to encode an error response, given the Accept header. If nothing fits, use indented JSON."""
     return _negotiate(accept[:MAX_HEADER_LENGTH], Payload.STATUS) or Media(pretty=True)
 
 
@@ -168,7 +171,7 @@ def _parse_clause(clause: str) -> Clause | None:
 def check_route_produces(accept: str, types: Sequence[str]) -> None:
     """Raise `StatusError` (406) if an Accept header lists neither one of ``types`` nor ``*/*``.
 
-    For built-in APIs, kube-apiserver's router makes this check before content negotiation, with its own message.
+    This reproduces the error that kube-apiserver's router gives for built-in APIs, before content negotiation.
     """
     if accept and _without_parameters(accept).isdisjoint((*types, "*/*")):
         message = f"406: Not Acceptable\n\nAvailable representations: {', '.join(types)}"
@@ -176,9 +179,9 @@ def check_route_produces(accept: str, types: Sequence[str]) -> None:
 
 
 def check_route_consumes(content_type: str, types: Sequence[str]) -> None:
-    """Raise `StatusError` (415) unless Content-Type is one of ``types``.
+    """Raise `StatusError` (415) unless a request's Content-Type is one of ``types``.
 
-    For built-in APIs, kube-apiserver's router makes this check before the handler does, with its own message.
+    This reproduces the error that kube-apiserver's router gives for built-in APIs, before the body is decoded.
     """
     if _without_parameters(content_type).isdisjoint(types):
         raise StatusError(failure(415, "UnsupportedMediaType", "415: Unsupported Media Type", {}))
@@ -202,7 +205,10 @@ def check_body_type(content_type: str) -> str:
 
 @cache_short_strings
 def _parse_media_type(header: str) -> str | None:
-    """Return the lowercase type of ``type/subtype; name=value``, or None if the header is malformed."""
+    """Return the media type in a Content-Type header, or None if the header is malformed.
+
+    For example, ``Application/JSON; charset=utf-8`` gives ``application/json``.
+    """
     media_type = _MEDIA_TYPE.match(header)
     if not media_type:
         return None
@@ -214,7 +220,10 @@ def _parse_media_type(header: str) -> str | None:
 
 
 def wants_indentation(query: Query, media: Media, user_agent: str) -> bool:
-    """Return whether to indent JSON: on request, and by default for curl, wget and browsers."""
+    """Return whether to indent a JSON response.
+
+    A client can choose with the ``pretty`` parameter. Otherwise, only curl, wget and browsers get indented JSON.
+    """
     if media.pretty:
         return True
     if pretty := query.first("pretty"):

@@ -67,7 +67,7 @@ class Listener:
         self._sweep()
 
     async def stop(self, grace_period: float) -> None:
-        """Close the socket, wait up to ``grace_period`` seconds for responses in flight, then abort the rest."""
+        """Stop listening, give requests up to ``grace_period`` seconds to finish, then abort all open connections."""
         self._stopping = True
         self._timer.cancel()
         self._loop.remove_reader(self._socket.fileno())
@@ -88,9 +88,9 @@ class Listener:
         await asyncio.sleep(0)  # transports close their sockets in a callback
 
     async def _close_finished(self) -> None:
-        """During shutdown, abort the connections whose clients have received everything or have stopped reading.
+        """During shutdown, abort the connections whose clients have received their responses or stopped reading.
 
-        An orderly close would wait for the client's TLS close_notify, which idle pooled connections do not send.
+        They are aborted because a normal TLS close waits for the client's reply, which an idle client never sends.
         """
         flushed = {connection for connection in self._connections if _is_flushed(connection)}
         await asyncio.sleep(SHUTDOWN_POLL_INTERVAL)  # check twice: the event loop may still have had data buffered

@@ -74,7 +74,10 @@ class Operation:
 
 
 class Route(NamedTuple):
-    """A path template with its operations and the parameters that all of them share."""
+    """One entry of OpenAPI's ``paths``: a URL such as ``/api/v1/nodes/{name}`` and the operations on it.
+
+    ``parameters`` apply to all of the operations.
+    """
 
     path: str
     operations: list[Operation]
@@ -82,7 +85,7 @@ class Route(NamedTuple):
 
 
 def build_routes(kinds: Iterable[BuiltinKind], versions: Iterable[CRDVersion], kube: KubeVersion) -> list[Route]:
-    """Return the routes of built-in kinds and CRD versions, sorted by path."""
+    """Return the entries of OpenAPI's ``paths`` for the given built-in kinds and CRD versions, sorted by URL."""
     resources = [*map(_builtin_resource, kinds), *map(_custom_resource, versions)]
     routes = [route for resource in resources for route in resource.routes(kube)]
     return sorted(routes, key=lambda route: route.path)

@@ -98,7 +98,10 @@ class FaultInjector:
         self.faults = []
 
     def end_watches(self, matcher: RequestMatcher, *, expire: bool) -> int:
-        """End the matching watches and return their number. With ``expire``, their last event is a 410 error."""
+        """Close the open watches that ``matcher`` selects, and return how many there were.
+
+        With ``expire``, each watch first receives a 410 "too old resource version" error.
+        """
         status = resource_version.expired(f"too old resource version: {_MESSAGE}").status
         streams = [stream for stream, watch in self._watches.items() if not stream.ended and matcher.matches(*watch)]
         for stream in streams:

@@ -1,7 +1,7 @@
 """The thread that commits SQLite transactions, so that the event loop does not wait for the disk.
 
-The event loop still prepares each batch of writes and hands out the results. Doing that in this thread would be
-slower, because the Python objects involved would have to move between CPU caches.
+The thread does only the database work. Preparing writes and delivering their results is faster on the event loop,
+where the Python objects involved are already in the CPU cache.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ class Committer:
         self._thread = threading.Thread(target=self._run, name="crdkit-commit", daemon=True)
 
     def start(self) -> None:
-        """Start the thread."""
+        """Start the thread that commits SQLite transactions."""
         self._thread.start()
 
     def submit(self, item: Batch | Job) -> None:
@@ -58,7 +58,7 @@ class Committer:
         self._queue.put(item)
 
     def join(self) -> None:
-        """Wait for the thread to exit after its last job."""
+        """Block until the thread that commits SQLite transactions has exited."""
         self._thread.join()
 
     def _run(self) -> None:

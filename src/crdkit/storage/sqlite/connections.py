@@ -39,7 +39,7 @@ WRITE_BUSY_TIMEOUT_MS: Final = 5_000
 
 
 def create(path: Path) -> sqlite3.Connection:
-    """Open the write connection, creating or upgrading the schema. Raises `StorageError`."""
+    """Open the SQLite database for writing, and create or upgrade its tables. Raises `StorageError`."""
     with translated(path):
         _require_writable(path)
         connection = connect(path)

@@ -124,10 +124,10 @@ def _status(kube: KubeVersion, pod: JsonObject) -> str:
 
 
 def _container_summary(pod: JsonObject, statuses: list[JsonObject], kube: KubeVersion) -> str:
-    """Return the Status column text that a pod's containers call for, such as ``CrashLoopBackOff``, or "" if none.
+    """Summarize a pod's container ``statuses`` for the Status column of ``kubectl get pods``.
 
-    This is normally the reason of the first waiting or terminated container. However, one completed container does
-    not make the pod ``Completed`` while another is running and ready.
+    The result is normally the reason of the first waiting or terminated container, such as ``CrashLoopBackOff``, or
+    "" if there is none. ``Completed`` is not returned while another container is running and ready.
     """
     reason = next(filter(None, map(_reason, statuses)), "")
     if reason != "Completed":

@@ -16,7 +16,7 @@ PREFERRED: Final = "preferredDuringSchedulingIgnoredDuringExecution"
 
 
 def items(parent: JsonObject, name: str, path: FieldPath) -> list[tuple[Json, FieldPath]]:
-    """Return each item of the list ``parent[name]`` with its path. ``path`` is that of the parent."""
+    """Pair each item of the list ``parent[name]`` with its field path, ``<path>.<name>[<index>]``."""
     if not (values := parent.get(name)):
         return []
     path /= name

@@ -55,10 +55,10 @@ def count(used: ResourceList, quota: JsonObject, resource: str, obj: JsonObject)
 
 
 def _unspecified_resources(spec: JsonObject, tracked: list[str]) -> Iterator[str]:
-    """Yield a phrase such as ``limits.cpu for: app,proxy`` for each CPU or memory value that containers fail to set.
+    """Find the containers of a pod that omit a CPU or memory value which a ResourceQuota requires them to set.
 
-    ``tracked`` lists the names that a ResourceQuota limits. Every container must set those, unless the pod has
-    pod-level resources.
+    ``tracked`` lists the quota's keys, such as ``limits.cpu``. Yields phrases for the error message, such as
+    ``limits.cpu for: app,proxy``. A pod that sets ``spec.resources`` is exempt.
     """
     if spec.get("resources"):
         return

@@ -97,9 +97,9 @@ class Allocator:
             yield number
 
     async def reserve(self, ctx: WriteContext, slots: set[Slot]) -> None:
-        """Reserve cluster IPs and node ports until a write ends.
+        """Reserve the cluster IPs and node ports in ``slots`` until the Service write ``ctx`` succeeds or fails.
 
-        Raises `ResourceChanged` if another server has allocated one of them first.
+        Raises `ResourceChanged` if another server that shares the same etcd has allocated one of them first.
         """
         self._cache.require_readable(self._prefix)
         self._reserved |= slots

@@ -63,10 +63,11 @@ def requested_size(claim: JsonObject) -> Quantity:
 
 
 def _normalize_data_sources(spec: JsonObject, old: JsonObject) -> None:
-    """Copy a PVC's ``dataSource`` to ``dataSourceRef``, or the reverse, if only one is set (KEP-1495, KEP-3294).
+    """Make a PVC's ``dataSource`` and ``dataSourceRef`` agree if only one is set (KEP-1495, KEP-3294).
 
-    A ``dataSourceRef`` that names a namespace is dropped. A ``dataSource`` without a ``dataSourceRef`` is dropped
-    unless it names a PVC or a VolumeSnapshot. Neither field is dropped if the stored spec ``old`` already has it.
+    A supported value is copied to the other field. An unsupported value is dropped, unless the stored spec ``old``
+    already has that field. A ``dataSourceRef`` is unsupported if it names a namespace, and a ``dataSource`` if it
+    names neither a PVC nor a VolumeSnapshot.
     """
     if spec.get("dataSourceRef", {}).get("namespace") and "dataSourceRef" not in old:
         del spec["dataSourceRef"]

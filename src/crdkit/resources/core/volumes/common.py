@@ -29,7 +29,7 @@ _ACCESS_MODES: Final = {
 
 
 def annotated_class(obj: JsonObject) -> str | None:
-    """Return the StorageClass in the deprecated annotation of a volume or claim."""
+    """Return a PV's or PVC's deprecated ``volume.beta.kubernetes.io/storage-class`` annotation, or None."""
     return (obj["metadata"].get("annotations") or {}).get(CLASS_ANNOTATION)
 
 
@@ -59,7 +59,7 @@ def drop_attributes_class(spec: JsonObject, old: JsonObject, kube: KubeVersion) 
 
 
 def validate_sizes(sizes: Mapping[str, str], path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    """Reject the negative quantities in a resource list."""
+    """Yield an error for each negative quantity in a map of volume sizes, such as ``{"storage": "-1Gi"}``."""
     for name, size in sizes.items():
         if quantity(size).number < 0:
             yield errors.invalid(path.key(name), milli_value(size) // 1000, "must be a valid resource quantity")

@@ -77,9 +77,9 @@ WITHOUT_MOUNT_ANNOTATION: Final = (
 
 
 def sources_of(spec: JsonObject) -> JsonObject:
-    """Return the volume source fields, such as ``csi``, that a PersistentVolumeSpec sets. A valid spec has one.
+    """Return the volume source fields that a PersistentVolume's spec sets, such as ``{"csi": {...}}``.
 
-    They are in the order in which kube-apiserver checks them.
+    If an invalid spec sets several, they are returned in the order in which kube-apiserver checks them.
     """
     return {name: spec[name] for name in _PRECEDENCE if name in spec}
 

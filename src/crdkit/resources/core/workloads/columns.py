@@ -10,7 +10,7 @@ from crdkit.registry.tables.builder import TableColumn, column
 
 
 def count_column(name: str, description: str, path: str, cell_type: str = "integer") -> TableColumn:
-    """Define a column with the integer at a path such as ``status.replicas``."""
+    """Return a ``kubectl get`` column that shows the integer field at ``path``, such as ``status.replicas``."""
     section, field = path.split(".")
     return column(name, description, lambda obj: obj[section].get(field, 0), cell_type=cell_type)
 

@@ -96,7 +96,7 @@ def validate_annotation_update(new: JsonObject, old: JsonObject, scope: PodScope
 
 
 def validate_profiles_match(pod: JsonObject, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
-    """Validate that the seccomp and AppArmor annotations of a Pod or template agree with its fields."""
+    """Validate that a pod's seccomp and AppArmor annotations name the same profiles as its securityContext fields."""
     if not (annotations := pod["metadata"].get("annotations")):
         return
     spec, path = pod["spec"], path / "spec"

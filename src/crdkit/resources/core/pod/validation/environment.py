@@ -108,7 +108,10 @@ def _validate_file_volume(name: str, path: FieldPath, scope: PodScope) -> Iterat
 
 
 def _name_prefix(name: str) -> list[str]:
-    """Return the problems with a ConfigMap or Secret name in ``envFrom``, where kube-apiserver allows a final dash."""
+    """Return the reasons why a ConfigMap or Secret name in ``envFrom`` is invalid.
+
+    kube-apiserver validates it as a name prefix, so a trailing dash, as in ``config-``, is accepted.
+    """
     return names.dns1123_subdomain(f"{name[:-2]}a" if name[1:].endswith("-") else name)
 
 

@@ -76,10 +76,10 @@ def _validate_label_keys(term: JsonObject, path: FieldPath, scope: Scope) -> Ite
 
 
 def _validate_merged_keys(term: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    """Reject a key that the client put in both ``matchLabelKeys`` and ``labelSelector``.
+    """Reject a label key that the client put in both ``matchLabelKeys`` and ``labelSelector``.
 
-    ``term`` is a pod affinity term or topology spread constraint. When a Pod is created, the server itself copies
-    the matchLabelKeys into the selector. A key is therefore rejected only if the selector has it twice.
+    ``term`` is a pod affinity term or topology spread constraint. The server copies a new Pod's matchLabelKeys into
+    the selector before validation, so such a key is recognized by appearing in the selector twice.
     """
     positions = {key: index for index, key in enumerate(term.get("matchLabelKeys", ()))}
     for _, key in repeated(_selector_keys(term)):

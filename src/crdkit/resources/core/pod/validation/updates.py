@@ -29,7 +29,8 @@ _IMAGES: Final = each(struct(image=Required(TRIMMED_IMAGE)))
 def validate_spec_update(new: JsonObject, old: JsonObject, scope: Scope) -> Iterator[FieldError]:
     """Validate that an update changes only the mutable parts of a Pod's spec, such as images and tolerations.
 
-    Like kube-apiserver, this validates those fields again, so a client may see the same error twice.
+    The new values of those parts are checked too. As in kube-apiserver, that can repeat an error from the validation
+    of the whole Pod.
     """
     if new == old:
         return
