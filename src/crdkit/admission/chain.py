@@ -36,9 +36,9 @@ class _Instances(Generic[T]):
         self._built: dict[str, tuple[JsonObject, T]] = {}
 
     def refresh(self, configurations: Configurations, kube: KubeVersion) -> list[T]:
-        """Return the current policies, bindings or webhook lists of this cache's kind, sorted by object name.
+        """Update the cache from the stored admission configuration, and return its contents sorted by name.
 
-        Only those whose stored object is new or has changed since the last call are built again.
+        A policy, binding or webhook list is rebuilt only if its stored object is new or has changed.
         """
         previous, self._built = self._built, {}
         for name, obj in sorted(configurations.objects(self._kind).items()):

@@ -1,7 +1,7 @@
-"""Speeds up writes by skipping admission webhooks and policies when clearly none of them applies.
+"""A quick check that lets a write skip admission webhooks and policies when none of them can apply.
 
-The check ignores API versions, scopes, object names, exclusions and match conditions, so it can only rule a match
-out. For the remaining writes, `crdkit.admission.matching` makes the exact decision.
+It compares only API groups, resources, operations and label selectors. If those match, the slower
+`crdkit.admission.matching` makes the exact decision.
 """
 
 from __future__ import annotations
@@ -28,9 +28,9 @@ _MATCH_ALL: Final = {"apiGroups": ["*"], "operations": ["*"], "resources": ["*/*
 
 
 class Candidate(NamedTuple):
-    """A webhook or bound policy that may apply to a write, represented only by its label selectors.
+    """The label selectors that a write must match for one admission webhook or policy to apply.
 
-    It applies only if all selectors match. There can be two of each sort: the policy's and the binding's.
+    The fields are lists because a policy and its binding can each have a namespace and an object selector.
     """
 
     namespace_selectors: Sequence[JsonObject] = ()
@@ -49,7 +49,11 @@ class Prefilter:
         self._rules_by_group: dict[str, list[tuple[JsonObject, list[Candidate]]]] = {}
 
     def candidates(self, target: Target, operation: str, subresource: str) -> list[Candidate]:
-        """Return the selectors of the webhooks and policies whose rules cover a CREATE, UPDATE or DELETE."""
+        """Return a `Candidate` for each webhook or policy whose rules cover this operation and resource.
+
+        If one has no label selectors, or the selectors are too large to check quickly, the result is a single
+        candidate that matches every write.
+        """
         self._refresh()
         if not self._rules_by_group or target.requested.resource[::2] in _EXEMPT:
             return []
@@ -68,7 +72,7 @@ class Prefilter:
                     yield from candidates
 
     def _refresh(self) -> None:
-        """Index the rules again if a webhook configuration, policy or binding has changed."""
+        """Rebuild the index of webhook and policy rules by API group, if the admission configuration has changed."""
         configurations = self._configurations
         if self._generation == configurations.generation:
             return
@@ -126,6 +130,6 @@ def _candidate(*criteria: JsonObject) -> Candidate:
 
 
 def _count_terms(selector: JsonObject) -> int:
-    """Count the labels, expressions and expression values of a selector."""
+    """Measure how much work matching a label selector takes, by counting its labels, expressions and their values."""
     expressions = selector.get("matchExpressions") or ()
     return len(selector.get("matchLabels") or ()) + sum(1 + len(each.get("values") or ()) for each in expressions)

@@ -44,9 +44,9 @@ class WorkingCopy:
         self._kind = attributes.target.requested.kind
 
     async def convert_to(self, kind: GroupVersionKind) -> None:
-        """Convert the new and the old object to the API version that the next webhook needs.
+        """Convert the request's new and old object to the API version that the next webhook needs.
 
-        A patched object is first converted back to the client's version. Raises `ConversionFailed`.
+        Earlier webhooks' patches are kept, by first saving them to the request. Raises `ConversionFailed`.
         """
         if kind != self._kind:
             old = await _convert(self.attributes.target, self.attributes.old, kind)
@@ -59,9 +59,9 @@ class WorkingCopy:
         self.objects, self.dirty = Objects(obj, self.objects.old), True
 
     async def write_back(self) -> None:
-        """Convert the patched object, if any, to the client's API version and make it the request's object.
+        """Save the webhooks' patches by replacing the request's object with the patched copy, if there is one.
 
-        Raises `ConversionFailed`.
+        The copy is converted back to the API version that the client used. Raises `ConversionFailed`.
         """
         if self.dirty and self.objects.new is not None:
             self.attributes.obj = await self.attributes.target.to_request_version(self.objects.new)

@@ -12,7 +12,7 @@ from crdkit.meta.records import record
 
 @record
 class AccessControl:
-    """A server's authorizer and authenticator. The defaults allow every request and know no tokens."""
+    """A server's authorizer and authenticator. By default, every request is authorized and no token is valid."""
 
     authorizer: Authorizer = field(default_factory=AlwaysAllow)
     authenticator: Authenticator = field(default_factory=lambda: Authenticator({}))

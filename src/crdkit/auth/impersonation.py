@@ -86,9 +86,10 @@ def _parse_headers(headers: Sequence[tuple[str, str]]) -> User:
 
 
 def _constrained_modes(user: User, target: User) -> Sequence[str]:
-    """Return the constrained impersonation modes, such as ``user-info``, in which ``user`` could act as ``target``.
+    """Return the constrained impersonation modes (KEP-5284) to try when ``user`` asks to act as ``target``.
 
-    There are none if the target is a node or a ServiceAccount and also has a UID, groups or extras.
+    For example, an ordinary target needs ``user-info`` and a ServiceAccount needs ``serviceaccount``. Nodes and
+    ServiceAccounts can be impersonated by name only, so no mode applies if they have a UID, groups or extras.
     """
     node = _node_name(target)
     if not node and not split_service_account(target.name):
@@ -157,8 +158,8 @@ def _authorize_constrained(
 def _prohibited_values(target: User, resource: str) -> Iterator[tuple[str, str]]:
     """Find the groups or extras of ``target`` that constrained impersonation never allows, such as system:masters.
 
-    ``resource`` selects what to check: ``groups`` or ``userextras``. Yields ``(name, reason)`` pairs for the
-    Forbidden error. The name is the group's, or "" for an extra.
+    If ``resource`` is ``groups``, yield ``(group, reason)`` for each such group. If it is ``userextras``, yield
+    ``("", reason)`` for each such extra.
     """
     if resource == "groups":
         for group in ("", MASTERS):

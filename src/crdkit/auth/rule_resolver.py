@@ -24,7 +24,10 @@ class RoleNotFound(Exception):
 
 
 class _BoundSubject(NamedTuple):
-    """One subject of a binding. Sorting puts ClusterRoleBindings first, the order in which RBAC evaluates them."""
+    """A user, group or ServiceAccount named in an RBAC binding, together with that binding and its role.
+
+    Instances sort in the order in which RBAC evaluates them, with ClusterRoleBindings first.
+    """
 
     namespace: str
     binding: str
@@ -42,7 +45,7 @@ class _BoundSubject(NamedTuple):
 
 
 class Grant(NamedTuple):
-    """The rules that a user gets from one binding. ``str(source)`` names the binding, its role and the subject."""
+    """The RBAC ``rules`` that one RoleBinding or ClusterRoleBinding, identified by ``source``, gives a user."""
 
     rules: tuple[PolicyRule, ...]
     source: _BoundSubject
@@ -66,7 +69,7 @@ class RuleResolver:
                 self._add(kind, entry.key, json.decode(entry.value))
 
     def close(self) -> None:
-        """Stop following changes to roles and bindings."""
+        """Stop watching for changes to RBAC roles and bindings."""
         for unsubscribe in self._unsubscribe:
             unsubscribe()
 

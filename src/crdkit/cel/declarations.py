@@ -1,4 +1,4 @@
-"""Function declarations. One registration gives an overload's signature, cost rule and implementation.
+"""Registers Python functions as CEL functions, each with its argument types, result type and cost formula.
 
 >>> LIBRARY = Library("strings")
 >>> @LIBRARY.member("lowerAscii", (STRING,), STRING, cost=traversal(0), size=same_size(0))
@@ -129,9 +129,10 @@ class Library:
         return register
 
     def operator(self, name: str, *overloads: Overload) -> Callable[[F], F]:
-        """Return a decorator that registers one Python function for all overloads of a CEL function or operator.
+        """Return a decorator that makes one Python function implement all ``overloads`` of a CEL operator or function.
 
-        The Python function must check the types of its arguments itself.
+        For example, one function implements ``+`` for numbers, strings and lists. It can be called with arguments of
+        any type, so it must check them.
         """
 
         def register(impl: F) -> F:

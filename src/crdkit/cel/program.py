@@ -22,8 +22,8 @@ _CODEGEN_COST: Final = 10_000
 class Program:
     """A thread-safe evaluator for one CEL expression.
 
-    The expression is interpreted until its cumulative cost reaches a threshold; then ``generate`` compiles it to
-    Python.
+    The expression is interpreted at first. Once it has run enough to be worth speeding up, the ``generate`` callback
+    translates it into a Python function, which later evaluations use.
     """
 
     __slots__ = ("_cost_until_codegen", "_generate", "_generated", "_interpretable")
@@ -38,8 +38,7 @@ class Program:
         """Evaluate the CEL expression and return its value and cost. ``activation`` maps variable names to values.
 
         Raises `EvaluationError` or `Panic` if evaluation fails, and `CostLimitExceeded` if the cost exceeds
-        ``limit``. Callers that must not block the event loop pass a ``limit`` below the default, which also lowers
-        the CPU time and memory allowed.
+        ``limit``. A lower ``limit`` also allows less CPU time and memory, so use one on the event loop.
         """
         if self._cost_until_codegen <= 0 and (generate := self._generate) is not None:
             self._generated, self._generate = generate(), None

@@ -1,7 +1,6 @@
-"""CEL types, as used by the checker and returned by ``type(x)``.
+"""Represents CEL types, such as ``int`` and ``list(string)``, for type checking and for CEL's ``type(x)``.
 
-Two types are equal if their kinds, names and parameters are. Run-time types have no parameters: ``type([1])`` is
-`LIST`.
+Element types are known only during type checking. At run time, ``type([1])`` is plain ``list``.
 """
 
 from __future__ import annotations
@@ -105,7 +104,7 @@ def optional_of(type_: Type) -> Type:
 
 
 def opaque(name: str, *parameters: Type) -> Type:
-    """Return an abstract type that only a library's functions operate on, such as ``net.IP``."""
+    """Return a CEL type without fields, such as ``net.IP``, whose values are used only through library functions."""
     return Type(Kind.OPAQUE, name, parameters)
 
 
@@ -141,7 +140,7 @@ class TypeProvider(Protocol):
 
 @runtime_checkable
 class MessageProvider(TypeProvider, Protocol):
-    """Describes CEL object types, and also creates objects from literals such as ``Object{spec: ...}``."""
+    """A `TypeProvider` that can also create objects, which CEL literals such as ``Object{spec: ...}`` require."""
 
     def make(self, type_name: str, fields: Mapping[str, Any]) -> Any:
         """Build the value of a CEL object literal such as ``Object{spec: ...}``. Raises `EvaluationError`."""

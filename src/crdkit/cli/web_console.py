@@ -14,7 +14,10 @@ from crdkit.server.directories import ADMIN_TOKEN
 
 
 def create(port: int, port_option: str, inputs: Sequence[Input] = ()) -> Console:
-    """Return a console that holds its port until the command ends. ``port_option`` is named if the port is taken."""
+    """Create the web console on ``port``, and close it when the current CLI command ends.
+
+    If the port is unavailable, the error tells the user to pick another with ``port_option``, such as ``--port``.
+    """
     try:
         console = Console(port, inputs)
     except OSError as error:
@@ -25,7 +28,7 @@ def create(port: int, port_option: str, inputs: Sequence[Input] = ()) -> Console
 
 
 def instructions(console: Console, data_directory: Path) -> str:
-    """Return a paragraph with a new sign-in link, followed by a blank line."""
+    """Return the start-up message that tells the user how to sign in to the web console, with a one-time link."""
     return f"""Console: {console.sign_in_url()}
   The link signs you in once, within {CODE_LIFETIME_SECONDS // 60} minutes.
   After that, use the token in {data_directory / ADMIN_TOKEN}

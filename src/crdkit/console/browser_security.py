@@ -1,4 +1,4 @@
-"""Defenses against other web sites, and against markup in objects."""
+"""Protects the web console against requests from other web sites, and against scripts injected through objects."""
 
 from __future__ import annotations
 
@@ -19,9 +19,10 @@ _LOOPBACK_HOSTS: Final = ("127.0.0.1", "localhost", "[::1]")
 
 
 def check_host_and_origin(request: HttpRequest) -> None:
-    """Raise `StatusError` (403) for a cross-origin request, or a host name that DNS rebinding could have supplied.
+    """Raise `StatusError` (403) if another web site may have made the browser send this request to the console.
 
-    The Host header may have any port, so that the console works through a forwarded one.
+    The Host header must name the local machine, on any port, which defeats DNS rebinding. An Origin header must
+    match the Host header.
     """
     host = request.headers.get(b"host").lower()
     name, _, port = host.rpartition(":")
@@ -32,7 +33,10 @@ def check_host_and_origin(request: HttpRequest) -> None:
 
 
 def page_policy(style_nonce: str) -> str:
-    """Return the Content Security Policy of the page. The editor needs the nonce, and data URLs for its markers."""
+    """Return the Content-Security-Policy header for the web console's HTML page.
+
+    It allows inline styles marked with ``style_nonce`` and ``data:`` images, which the page's code editor needs.
+    """
     return (
         f"default-src 'none'; script-src 'self'; style-src 'self' 'nonce-{style_nonce}'; connect-src 'self'; "
         "img-src 'self' data:; font-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "

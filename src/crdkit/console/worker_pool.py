@@ -21,7 +21,7 @@ TIMEOUT_SECONDS: Final = 60.0
 
 
 class WorkerPool:
-    """A bounded queue in front of worker processes, which start on first use."""
+    """Runs the web console's CRD analyses in worker processes, rejecting requests if too many are waiting."""
 
     def __init__(self) -> None:
         self._workers = [_Worker() for _ in range(WORKERS)]
@@ -87,7 +87,7 @@ def _spawn() -> subprocess.Popen[bytes]:
 
 
 def _exchange(process: subprocess.Popen[bytes], request: bytes) -> HttpResponse:
-    """Send a request line and wait for the response line."""
+    """Write a JSON request to a worker process's stdin, and block until it prints its one-line response."""
     assert process.stdin is not None
     assert process.stdout is not None
     with contextlib.suppress(OSError):  # reading reports that the process has exited

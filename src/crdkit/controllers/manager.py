@@ -54,10 +54,10 @@ class CRDControllers(_ControllerSet):
 
 
 class ControllerManager(_ControllerSet):
-    """The equivalent of kube-controller-manager: garbage collection, namespace deletion and the like.
+    """Runs crdkit's equivalents of kube-controller-manager's controllers, such as the garbage collector.
 
-    ``--no-controllers`` disables it. ``grace`` is the seconds to wait before emptying a deleted namespace.
-    ``root_ca`` is the PEM bundle to publish in every namespace, if any. ``simulate`` adds simulated workloads.
+    ``grace`` is the number of seconds to wait before emptying a deleted namespace. ``root_ca`` is the PEM bundle for
+    each namespace's ``kube-root-ca.crt`` ConfigMap. ``simulate`` adds controllers that pretend to run workloads.
     """
 
     def __init__(

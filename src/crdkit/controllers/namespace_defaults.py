@@ -23,8 +23,8 @@ _ROOT_CA: Final = "kube-root-ca.crt"
 class NamespaceDefaultsController(Controller):
     """Creates the ``default`` ServiceAccount and the ``kube-root-ca.crt`` ConfigMap in every namespace.
 
-    The ConfigMap holds the PEM bundle ``root_ca``, and is left out if that is None. Both objects are written
-    straight to storage, which keeps start-up fast. The work queue holds namespace names.
+    The ConfigMap holds the PEM bundle ``root_ca``, and is not created if that is None. To keep start-up fast, both
+    objects are written directly to storage instead of through API requests.
     """
 
     prefix = NAMESPACE.prefix

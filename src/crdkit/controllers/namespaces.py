@@ -68,7 +68,7 @@ def _describe(counts: Counter[str], link: str) -> str:
 
 
 def with_conditions(namespace: JsonObject, remaining: RemainingContent, now: str) -> JsonObject:
-    """Return a copy of a namespace whose conditions describe its remaining content."""
+    """Return a copy of a terminating Namespace whose status conditions report what could not be deleted yet."""
     status = namespace.get("status") or {}
     by_type = {condition["type"]: condition for condition in status.get("conditions") or ()}
     for name, state, reason, message in conditions(remaining):
@@ -97,7 +97,7 @@ def _needs_finalizing(namespace: JsonObject) -> bool:
 class NamespaceController(Controller):
     """Deletes everything in a terminating namespace, then removes the namespace's ``kubernetes`` finalizer.
 
-    It starts ``grace`` seconds after the namespace is deleted. The work queue holds namespace names.
+    The cleanup begins ``grace`` seconds after the request to delete the namespace.
     """
 
     prefix = NAMESPACE.prefix

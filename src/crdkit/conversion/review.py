@@ -87,7 +87,10 @@ class ReviewResponse:
 
 
 def _split_container(source: str) -> list[str]:
-    """Split a valid JSON array into its items, or a valid JSON object into alternating keys and values."""
+    """Return the original JSON text of each item of an array, or of each key and value of an object.
+
+    For example, ``'{"a": [1, 2]}'`` gives ``['"a"', '[1, 2]']``. ``source`` must be valid JSON.
+    """
     decoder, parts, end = JSONDecoder(parse_int=str), [], 1
     while (token := _NEXT_TOKEN.search(source, end)) and token[0] not in "]}":
         end = decoder.raw_decode(source, token.start())[1]

@@ -1,4 +1,4 @@
-"""The defaults of a CRD: singular and list kind, conversion strategy, webhook port and stored versions."""
+"""Fills in the fields that a CRD may omit, such as ``spec.names.listKind`` and ``spec.conversion.strategy``."""
 
 from __future__ import annotations
 

@@ -16,7 +16,7 @@ _CHANGED: Final = (
 
 
 def begin(crd: JsonObject, migration: str, now: str) -> JsonObject:
-    """Return a copy of the CRD with its StorageMigrating condition set for the named migration."""
+    """Return a copy of a CRD whose status says that the storage version migration named ``migration`` is running."""
     condition = Condition(_TYPE, "True", "MigrationRunning", f"Migration {migration} is running")
     return _set_observed_generation(with_conditions(crd, condition, now=now))
 
@@ -28,10 +28,10 @@ def start_generation(crd: JsonObject) -> int | None:
 
 
 def finish(crd: JsonObject, now: str, *, succeeded: bool, started_at_generation: int | None) -> JsonObject:
-    """Return a copy of the CRD whose status records the end of a storage version migration.
+    """Return a copy of a CRD whose status records the end of a storage version migration.
 
-    If the CRD's generation still equals ``started_at_generation``, storedVersions is reduced to the storage version.
-    As in Kubernetes, this happens even if the migration failed.
+    The old versions are also removed from ``status.storedVersions``, unless the CRD's generation changed during the
+    migration. Kubernetes removes them even after a failed migration, so this does too.
     """
     unchanged = started_at_generation == crd["metadata"].get("generation")
     reason, message = "MigrationFailed", "The migration has failed"

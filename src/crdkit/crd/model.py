@@ -252,7 +252,7 @@ class CRD:
 
     @cached_property
     def fully_named(self) -> bool:
-        """Whether ``status.acceptedNames`` has the plural, singular, kind and listKind that serving requires."""
+        """Whether the CRD's plural, singular, kind and listKind are all set in ``status.acceptedNames``."""
         names = self.names
         return bool(names.plural and names.singular and names.kind and names.list_kind)
 

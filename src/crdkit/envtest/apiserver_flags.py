@@ -72,7 +72,7 @@ def _is_supported(name: str, value: str) -> bool:
 
 
 def _certificate_options(cert_dirs: list[str]) -> Iterator[str]:
-    """Yield the TLS options for ``crdkit serve`` if kube-apiserver's ``--cert-dir`` contains a serving certificate."""
+    """Translate kube-apiserver's ``--cert-dir`` into TLS options for ``crdkit serve``, if it holds apiserver.crt."""
     if cert_dirs and (certificate := Path(cert_dirs[-1], "apiserver.crt")).exists():
         yield f"--tls-cert-file={certificate}"
         yield f"--tls-private-key-file={certificate.with_suffix('.key')}"

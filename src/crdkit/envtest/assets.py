@@ -24,7 +24,7 @@ _GO_ARCHITECTURES: Final = {"x86_64": "amd64", "aarch64": "arm64"}
 
 @record
 class Assets:
-    """The settings written into the shell scripts that envtest runs in place of kube-apiserver and etcd."""
+    """Writes the shell scripts that make envtest start crdkit in place of kube-apiserver and etcd."""
 
     version: str
     """The Kubernetes version as the user spelled it. The patch level only appears in a directory name."""
@@ -32,10 +32,10 @@ class Assets:
     """Options of ``crdkit serve``, with absolute paths."""
 
     def write(self, directory: Path, log: Path | None = None) -> None:
-        """Write the ``kube-apiserver``, ``etcd`` and ``kubectl`` scripts to a directory.
+        """Write the scripts that stand in for ``kube-apiserver``, ``etcd`` and ``kubectl`` to ``directory``.
 
-        They are also linked into ``k8s/VERSION-OS-ARCH`` below it, where fabric8's Java tests look for them. ``log``
-        is the file to which they append their messages for the user.
+        For Java tests that use fabric8, the subdirectory ``k8s/VERSION-OS-ARCH`` gets links to the scripts. When the
+        scripts run, they append messages for the user to the file ``log``.
         """
         versioned = directory / "k8s" / self._versioned_name()
         versioned.mkdir(parents=True)
@@ -81,10 +81,10 @@ class Assets:
 
 
 def _script(log: Path | None, module: str, *arguments: str) -> str:
-    """Return a shell script that runs ``python -m <module> <arguments> "$@"``.
+    """Return a shell script for envtest that runs ``python -m <module> <arguments> "$@"``.
 
-    envtest passes ``--help`` at every start, so the script handles that flag without starting Python. ``log`` is the
-    file to which the module appends its messages for the user.
+    To save time, the script handles ``--help`` itself, since envtest calls that before every start. It tells the
+    module to append messages for the user to the file ``log``.
     """
     return f"""#!/bin/sh
 case "$1" in -h | --help)
@@ -97,7 +97,10 @@ exec {shlex.join((sys.executable, "-P", "-m", module, *arguments))} "$@"
 
 
 def environment(directory: Path) -> dict[str, str]:
-    """Return the environment variables that make Go and Java tests run the fake programs in ``directory``."""
+    """Return environment variables, such as KUBEBUILDER_ASSETS, that make Go and Java tests use crdkit.
+
+    ``directory`` holds the scripts that stand in for kube-apiserver and etcd.
+    """
     return {
         "KUBEBUILDER_ASSETS": str(directory),
         # kubebuilder's Makefile overwrites KUBEBUILDER_ASSETS, but these take precedence.

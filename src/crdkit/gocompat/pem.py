@@ -1,4 +1,4 @@
-"""Extraction of PEM blocks (RFC 7468), such as certificates. As in Go, any text around them is ignored."""
+"""Finds the PEM blocks (RFC 7468), such as certificates, in a file's content, ignoring any text between them."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ class Block(NamedTuple):
 
 
 def blocks(data: bytes) -> list[Block]:
-    """Return the blocks that have matching BEGIN and END lines."""
+    """Parse each ``-----BEGIN X-----`` ... ``-----END X-----`` block in PEM data, skipping unterminated ones."""
     result = []
     for section in data.split(b"-----BEGIN ")[1:]:
         first_line, _, rest = section.partition(b"\n")

@@ -1,6 +1,6 @@
-"""Regular expressions with the syntax and error messages of Go's regexp package, run by RE2.
+"""Regular expressions with the syntax and error messages of Go's regexp package, run by the RE2 library.
 
-RE2 holds the GIL while it compiles, so patterns have lower size limits than in Go.
+Some very large patterns that Go accepts are rejected, because compiling them would stall all Python threads.
 """
 
 from __future__ import annotations
@@ -113,10 +113,10 @@ def split_alternatives(pattern: str) -> list[str]:
 
 
 def _check_before_compiling(pattern: str) -> None:
-    """Raise `PatternError` for a regex that the RE2 library would accept but that must be rejected.
+    """Raise `PatternError` for problems in a regular expression that the RE2 library would not catch.
 
-    These are patterns too large to compile quickly, and those that Go rejects: very deeply nested ones, and those
-    with RE2's escape for a single byte.
+    The pattern may be too large to compile quickly, be nested more deeply than Go allows, or use the escape
+    backslash-C (any byte), which Go does not support.
     """
     # RE2 expands each Unicode class, and scans the rest of the pattern for the end of each unclosed "[:".
     slow_to_parse = pattern.lower().count(r"\p") + pattern[pattern.rfind(":]") + 1 :].count("[:") // 2

@@ -28,7 +28,7 @@ def is_date(string: str) -> bool:
 def is_date_time(string: str) -> bool:
     """Return whether a string has the OpenAPI format ``date-time``, such as ``2026-01-31T12:00:00Z``.
 
-    Like Kubernetes, this ignores anything from a second ``T`` on.
+    Kubernetes stops reading at a second ``T``, so ``2026-01-31T12:00:00ZTjunk`` is accepted too.
     """
     parts = string.lower().split("t")
     if len(parts) < 2 or not is_date(parts[0]):

@@ -31,11 +31,11 @@ from crdkit.meta.version import KubeVersion
 class FieldManager:
     """Performs server-side apply and updates managedFields for one API version of a resource or subresource.
 
-    ``reset`` gives, per API version, the fields that this endpoint cannot write, such as ``status``.
+    ``reset`` gives, per API version, the fields that requests here cannot change, such as ``status``.
 
-    ``empty`` is given only for built-in kinds. It is the JSON that Go produces for an object with nothing set; the
-    client that creates an object does not come to own the fields in it. For built-in kinds, `create` and `update`
-    also skip checking field types, because request decoding has done that, unless a list item could lack its key.
+    For a built-in kind, pass ``empty``: the JSON that Go produces for an object with nothing set, such as ``{"spec":
+    {}}``. Creating an object gives no ownership of those fields. Passing it also lets `create` and `update` skip
+    most type checks, since built-in kinds are checked when the request is decoded.
     """
 
     def __init__(
@@ -58,7 +58,7 @@ class FieldManager:
         self._empty = self._typed({"metadata": {}, **(empty or {}), "apiVersion": api_version, "kind": kind})
 
     def create(self, obj: JsonObject, manager: str, now: str) -> None:
-        """Replace the managedFields of a new, defaulted object with one entry that owns all its fields."""
+        """Set the managedFields of an object being created, so that ``manager`` owns its fields, including defaults."""
         obj["metadata"].pop("managedFields", None)
         if self._needs_type_check and find_errors(self._type, obj | {"metadata": None}, duplicates=True):
             return
@@ -131,10 +131,10 @@ class FieldManager:
         return ManagerId(manager or UNKNOWN, UPDATE, self.api_version, self.subresource)
 
     def _initial_entries(self, live: JsonObject, requested: Json) -> ManagedFields:
-        """Return the managedFields that an update starts from: those ``requested`` by the client, or the stored ones.
+        """Choose the managedFields to which an update's changes will be added.
 
-        The client's are used if they are valid and the write is not to a subresource. ``[]`` and ``[{}]`` clear
-        them.
+        Normally these are the ones in the stored object ``live``. Except through a subresource, a client can replace
+        them by sending valid ones (``requested``), or clear them by sending ``[]`` or ``[{}]``.
         """
         stored = live["metadata"].get("managedFields")
         if requested is not None and not self.subresource and requested != stored:
@@ -163,8 +163,8 @@ class FieldManager:
     def _validate(self, obj: JsonObject, context: str, *, duplicates: bool) -> None:
         """Raise `StatusError` (500) if an object has wrong types or unknown fields, which prevent server-side apply.
 
-        ``context`` starts the message, with ``{}`` for the object's name and kind. ``duplicates`` allows list items
-        that have the same key.
+        ``context`` is a format string for the message's prefix, where ``{}`` becomes the object's name and kind.
+        List items with the same key are also an error, unless ``duplicates`` is true.
         """
         try:
             validate(self._type, obj, duplicates=duplicates)
@@ -178,7 +178,10 @@ class FieldManager:
 
 
 def ignore_timestamp_changes(new: JsonObject, live: JsonObject) -> None:
-    """Restore the old managedFields if only their timestamps changed, making the update a no-op."""
+    """Avoid a needless write when ``new`` differs from the stored object ``live`` only in managedFields timestamps.
+
+    In that case the stored managedFields are put into ``new``, which makes the two objects equal.
+    """
     updated, stored = new["metadata"].get("managedFields"), live["metadata"].get("managedFields")
     if (
         updated
@@ -199,10 +202,10 @@ def without_managed_fields(obj: JsonObject) -> JsonObject:
 
 
 def _content(obj: JsonObject, *, shared_with: JsonObject) -> JsonObject:
-    """Return the top-level fields of an updated object whose types still need checking against the schema.
+    """Return the top-level fields that an update replaced, other than metadata, so that only they are type-checked.
 
-    Fields carried over from the stored object ``shared_with`` (compared with ``is``) need no check. Neither does
-    metadata, which was checked when the request was decoded.
+    A field of ``obj`` counts as replaced unless the stored object, ``shared_with``, holds the very same Python
+    value.
     """
     return {name: value for name, value in obj.items() if name != "metadata" and value is not shared_with.get(name, ())}
 
@@ -221,7 +224,7 @@ def _set_managed_fields(obj: JsonObject, managed: ManagedFields) -> None:
 
 
 def _has_managed_fields(config: JsonObject) -> bool:
-    """Return whether an applied configuration sets ``metadata.managedFields`` to a list of objects, even if empty."""
+    """Return whether the body of a server-side apply has a ``metadata.managedFields`` list, which is not allowed."""
     metadata = config.get("metadata")
     value = metadata.get("managedFields") if isinstance(metadata, dict) else None
     return isinstance(value, list) and all(isinstance(entry, dict) for entry in value)

@@ -35,10 +35,10 @@ class Pruner(NamedTuple):
         return await self._convert(pruned, merged.api_version, "") or merged
 
     async def _add_back_owned(self, merged: TypedObject, pruned: TypedObject, managed: ManagedFields) -> TypedObject:
-        """Put back the fields that server-side apply removed from an object but that some field manager still owns.
+        """Return ``pruned`` with every field restored that some field manager still owns.
 
-        ``merged`` and ``pruned`` are the object before and after the removal. Fields owned in the object's own API
-        version are restored first, since conversion to other versions may need them.
+        Server-side apply first removes all fields of the client's previous apply from ``merged``, giving ``pruned``.
+        Fields owned in the object's own API version are restored first, since converting the object may need them.
         """
         by_version: dict[str, list[FieldSet]] = {}
         for owned in sorted(managed.values(), key=lambda owned: owned.api_version != merged.api_version):
@@ -53,10 +53,10 @@ class Pruner(NamedTuple):
         return pruned
 
     async def _add_back_dangling(self, merged: TypedObject, pruned: TypedObject, last: FieldSet) -> TypedObject:
-        """Restore fields, such as defaults, that pruning removed although the client had never applied them.
+        """Undo the removal of fields, such as defaults, that server-side apply dropped only as a side effect.
 
-        Server-side apply may only remove fields of the client's previous apply, which are given in ``last``.
-        ``merged`` is the object before pruning, and ``pruned`` is the object after it.
+        ``merged`` and ``pruned`` are the object before and after the removal. A field stays removed only if it is in
+        ``last``, the fields of the client's previous apply.
         """
         context = "failed add back dangling items: failed to convert pruned object to last applied version: "
         partial = await self._convert(pruned, merged.api_version, context)

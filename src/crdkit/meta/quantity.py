@@ -36,9 +36,9 @@ class QuantityError(ValueError):
 class Quantity:
     """A resource quantity such as ``500m`` or ``2Gi``, with the value ``number * 10 ** exponent``.
 
-    ``format`` is its style of suffix, and ``str()`` returns the form that Kubernetes stores. Kubernetes holds a
-    quantity either as a scaled int64 or with arbitrary precision. CEL rules can observe the difference, so
-    ``is_int64`` records it.
+    ``format`` is its style of suffix, such as BinarySI, and ``str()`` returns the form that Kubernetes stores.
+    ``is_int64`` is false if Kubernetes would hold the number with arbitrary precision instead of in an int64, which
+    affects CEL functions such as ``isInteger()``.
     """
 
     __slots__ = ("_string", "exponent", "format", "is_int64", "number")
@@ -75,9 +75,9 @@ class Quantity:
         return (self.number > 0) - (self.number < 0)
 
     def as_int64(self) -> int | None:
-        """Return the quantity as an integer, or None where Kubernetes' ``AsInt64`` fails.
+        """Return the quantity as an integer, such as 2000 for ``2k``, or None if it is too large or fractional.
 
-        That is the case for very large values and for those written with a fraction, even ``1.0`` or ``1000m``.
+        As in Kubernetes, the spelling decides what is fractional, so ``1.0`` and ``1000m`` also give None.
         """
         return _scale_int64(self.number, self.exponent) if self.is_int64 and self.exponent >= 0 else None
 
@@ -162,8 +162,8 @@ def _parse_suffix(suffix: str) -> tuple[int, str]:
 def _keeps_spelling(digits: str, scale: int, format: str) -> bool:
     """Return whether Kubernetes stores a quantity exactly as the user wrote it instead of normalizing it.
 
-    It does so when the digits look normalized already, which is why ``+1`` keeps its sign. ``scale`` is the power of
-    ten by which ``digits`` are multiplied.
+    For example, ``+1`` is kept, but ``1000m`` becomes ``1``. For the latter, ``digits`` is "1000" and ``scale`` is
+    -3.
     """
     if format == BINARY_SI:
         return int(digits) % 8 != 0

@@ -12,7 +12,7 @@ if hasattr(os, "register_at_fork"):
 
 
 def random_bytes() -> bytes:
-    """Return 16 secure random bytes. They are read in batches, because every system call releases the GIL."""
+    """Return 16 cryptographically secure random bytes, from a buffer that saves a system call on most calls."""
     try:
         return _pool.pop()
     except IndexError:

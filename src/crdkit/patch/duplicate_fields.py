@@ -1,6 +1,6 @@
-"""Reports keys that are repeated inside a JSON Patch's ``value``, under their paths in the patched object.
+"""Reports duplicate keys inside the values of a JSON Patch, as kube-apiserver's field validation does.
 
-kube-apiserver copies such values verbatim, so its field validation sees the duplicates in the result.
+For example, setting ``/spec`` to ``{"a": 1, "a": 2}`` gives ``duplicate field "spec.a"``.
 """
 
 from __future__ import annotations

@@ -61,7 +61,10 @@ class AdmissionPlugin:
 
 @record
 class _Steps:
-    """The admission steps that can apply to one operation on one endpoint, in the order in which they run."""
+    """The admission plugins, webhooks and policies that may apply to one sort of write, such as creating a Pod.
+
+    The fields are listed in the order in which they run.
+    """
 
     mutating_plugins: Sequence[AdmissionPlugin]
     mutating: Sequence[Candidate]
@@ -74,7 +77,7 @@ class _Steps:
 class AdmissionChain:
     """The admission plugins, webhooks and policies that a server runs on writes.
 
-    An instance created without arguments admits everything. Offline validation uses one.
+    ``AdmissionChain()`` has none of them and so admits every write, as offline validation needs.
     """
 
     dynamic: Admission | None = None
@@ -138,7 +141,10 @@ class RequestAdmission:
         return view
 
     async def validate(self, obj: JsonObject) -> None:
-        """Run validating admission, then prune the unknown fields that mutations added. Raises `StatusError`."""
+        """Run the validating plugins, policies and webhooks. Raises `StatusError` if one denies the write.
+
+        If mutating admission added fields that the schema does not know, they are removed from ``obj`` afterwards.
+        """
         for plugin in self._steps.validating_plugins:
             await plugin.validate(self._ctx, obj, self._old)
         if dynamic := self._dynamic_if_selected(self._steps.validating, obj):
@@ -158,10 +164,10 @@ class RequestAdmission:
             await dynamic.validate(attributes)
 
     def _dynamic_if_selected(self, candidates: Sequence[Candidate], new: JsonObject | None) -> Admission | None:
-        """Return the server's dynamic admission (webhooks and policies), or None if this write can skip it.
+        """Return the object that runs admission webhooks and policies, or None if none of them applies to this write.
 
-        ``candidates`` are the webhooks and policies whose rules cover the write. They can be skipped if their
-        namespace and object selectors do not match.
+        None applies if the labels of the object and its namespace match none of the ``candidates``, which hold the
+        label selectors of the webhooks and policies for this resource.
         """
         if not candidates or self._dynamic is None:
             return None
@@ -191,10 +197,10 @@ class RequestAdmission:
         )
 
     def _decode_mutated(self, mutated: JsonObject, original: JsonObject) -> JsonObject:
-        """Decode the object that mutating admission returned, and check its metadata again.
+        """Decode the object that mutating webhooks and policies returned, and check or repair its metadata.
 
-        A webhook may have changed the namespace, repeated an ownerReference or corrupted managedFields. Corrupt
-        managedFields are restored from ``original``, the object before the mutation.
+        A changed namespace is rejected and duplicate ownerReferences are removed. Invalid managedFields are replaced
+        with those of ``original``, the object before the mutation.
         """
         request, endpoint = self._ctx.request, self._endpoint
         raw = mutated.get("metadata", {})
@@ -213,10 +219,10 @@ class RequestAdmission:
         return view
 
     def _with_raw_metadata(self, view: JsonObject) -> JsonObject:
-        """Return a copy of an object with its metadata as mutating admission set it, including malformed values.
+        """Return a copy of the object ``view`` with any malformed metadata that mutating admission set put back.
 
-        kube-apiserver drops malformed metadata only when it stores the object, so validating webhooks and policies
-        see it. crdkit drops it earlier, and has to put it back for them.
+        crdkit has already dropped such values, for example ``labels: 5``. kube-apiserver drops them later, so its
+        validating webhooks and policies see them, and ours must too.
         """
         meta = view["metadata"]
         raw = {name: value for name, (value, decoded) in self._raw_metadata.items() if meta.get(name) == decoded}
@@ -224,10 +230,7 @@ class RequestAdmission:
 
 
 class _EndpointTarget(Target):
-    """Tells admission webhooks and policies which resource is being written, and converts its objects for them.
-
-    `crdkit.admission` cannot import the registry, so it reaches the resource through the `Target` interface.
-    """
+    """Tells admission webhooks and policies which resource is being written, and converts between its API versions."""
 
     def __init__(self, endpoint: Endpoint) -> None:
         self._endpoint = endpoint

@@ -41,9 +41,10 @@ def needs_thread(request: Request, stored: bytes = b"", default_growth: int = 1)
 
 
 def check_size(key: str, value: bytes, expected_revision: int) -> None:
-    """Raise kube-apiserver's `StatusError` (500) if an encoded object exceeds etcd's default request size limit.
+    """Raise kube-apiserver's `StatusError` (500) if the encoded object ``value`` is too large for etcd.
 
-    ``key`` and ``expected_revision`` (0 on create) only affect the request size that the message quotes.
+    The message may state the size of the whole etcd request, which includes the storage ``key`` and
+    ``expected_revision`` (0 on create).
     """
     if len(value) <= MAX_ETCD_REQUEST_BYTES:
         return

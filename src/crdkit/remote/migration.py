@@ -89,8 +89,8 @@ def predict_losses(crd: JsonObject) -> list[str]:
 def scan(client: Client, crd: JsonObject, advance: Callable[[], None]) -> list[ObjectReference]:
     """List the names and resourceVersions of a CRD's objects, calling ``advance`` for each to show progress.
 
-    One object that cannot be converted fails a whole list, so every served version is tried, starting with the old
-    stored ones. Raises `ApiError` if all fail.
+    Listing in one API version fails if any object cannot be converted to it. The served versions are therefore tried
+    in turn until one works. Raises `ApiError` if none does.
     """
     stored, target = _stored_versions(crd), storage_version(crd)
     errors = []
@@ -170,7 +170,10 @@ def _rewrite(client: Client, crd: JsonObject, version: str, reference: ObjectRef
 
 
 def _trim_stored_versions(client: Client, crd: JsonObject) -> list[str]:
-    """Set a CRD's storedVersions to its storage version and return any failure messages."""
+    """Finish a migration by removing the old versions from a CRD's ``status.storedVersions``.
+
+    Returns an empty list on success, or else a list with the error message.
+    """
     path = f"{_CRDS}/{crd['metadata']['name']}"
     current = client.call("GET", path)["metadata"]
     if current.get("generation") != crd["metadata"].get("generation"):

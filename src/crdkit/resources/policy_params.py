@@ -22,7 +22,10 @@ class Params:
     find_kind: Callable[[str, str], Resource | None]
 
     def find(self, api_version: str, kind: str) -> ParamObjects | None:
-        """Return a reader for the stored objects of a kind, or None if the kind is not served or not stored."""
+        """Return a `ParamObjects` for reading the objects of an admission policy's ``paramKind``.
+
+        Returns None if the kind is unknown or, like TokenReview, has no stored objects.
+        """
         resource = self.find_kind(api_version, kind)
         return ParamObjects(self.cache, resource) if resource and resource.info.prefix else None
 

@@ -42,9 +42,9 @@ class StoredValueDecoder:
         )
 
     def handles(self, key: str) -> bool:
-        """Return whether crdkit reads an etcd key: one for its own state, a served built-in kind or a custom resource.
+        """Return whether an etcd key holds a custom resource, a built-in kind that crdkit serves, or crdkit's state.
 
-        A key belongs to a custom resource if the segment after ``/registry/`` has a dot, as ``example.com`` does.
+        Custom resources are recognized by the dot in their API group, as in ``/registry/example.com/kites/a``.
         """
         group = key.removeprefix("/registry/").partition("/")[0]
         return key.startswith(self._prefixes) or "." in group

@@ -67,10 +67,10 @@ class CompiledSchema:
         return unknown
 
     def coerce(self, obj: JsonObject, *, drop_invalid: bool = False) -> list[str]:
-        """Normalize all metadata, prune unknown fields and drop disallowed nulls. Return the unknown fields' paths.
+        """Remove unknown fields, disallowed nulls and empty metadata fields from a custom resource, in place.
 
-        Raises `ValueError` with a message for the client if a metadata field has the wrong type. With
-        ``drop_invalid`` that field is dropped instead.
+        Returns the paths of the unknown fields. A metadata field of the wrong type raises `ValueError` with a
+        message for the client, or is removed if ``drop_invalid`` is set.
         """
         unknown = self.coerce_metadata(obj, drop_invalid=drop_invalid)
         if not self.preserve_unknown_fields:
@@ -90,7 +90,10 @@ class CompiledSchema:
         return [f"metadata.{path}" for path in unknown]
 
     def coerce_applied(self, obj: JsonObject) -> None:
-        """Normalize all metadata after a server-side apply, dropping top-level metadata fields of the wrong type."""
+        """Remove unknown and empty metadata fields from the result of a server-side apply, in place.
+
+        This includes embedded resources. Fields of the wrong type are removed only from the object's own metadata.
+        """
         self.coerce_metadata(obj, drop_invalid=True)
         if self.has_embedded:
             with contextlib.suppress(CoercionError):  # Validation reports malformed embedded resources.
@@ -111,7 +114,7 @@ class CompiledSchema:
 
     @cached_property
     def default_growth(self) -> int:
-        """An estimate of how many times larger defaulting can make an object, counted in JSON values."""
+        """The estimated factor by which this schema's defaults can multiply the number of JSON values in an object."""
         return self._defaulter.growth
 
     @cached_property
@@ -147,8 +150,9 @@ class CompiledSchema:
     ) -> list[FieldError]:
         """Validate only the status of a custom resource, for a write to ``/status``.
 
-        Values unchanged from ``old``, the stored object, may stay invalid. With ``inline``, work that would block
-        the event loop raises `BudgetExceeded`.
+        Errors in values that are the same in the stored object ``old`` are ignored (ratcheting). Set ``inline`` when
+        calling from the event loop: too much work then raises `BudgetExceeded`, so that it can be redone in a
+        thread.
         """
         if "status" not in obj:
             return []
@@ -199,10 +203,10 @@ class CompiledSchema:
 
     @property
     def has_cold_rules(self) -> bool:
-        """Whether the schema has CEL rules that are not loaded yet. Loading them should happen off the event loop."""
+        """Whether the schema has CEL rules that still need their slow first-time setup, which belongs in a thread."""
         return self.has_rules and "rules" not in self.__dict__
 
     @staticmethod
     def blocks_rules(errors: Iterable[FieldError]) -> bool:
-        """Return whether these errors prevent running CEL rules, which rely on the declared types and sizes."""
+        """Return whether an object's schema errors, such as a wrong type, mean that its CEL rules must be skipped."""
         return any(error.kind in _BLOCKING_ERRORS for error in errors)

@@ -57,7 +57,7 @@ def limit_errors(errors: Iterable[FieldError], kube: KubeVersion, *, inline: boo
 
 
 def format_paths(paths: Iterable[FieldPath]) -> list[str]:
-    """Convert field paths to strings, omitting the rest once they total about 16 MiB, to bound the response size."""
+    """Convert field paths to strings for a response, stopping early once the strings total about 16 MiB."""
     budget, formatted = ErrorBudget(), []
     for path in map(str, paths):
         formatted.append(path)

@@ -31,10 +31,10 @@ class NotStructural(Exception):
 
 @record(frozen=False)
 class Structural:
-    """One node of a CRD's OpenAPI schema, with an attribute for each keyword.
+    """One node of a CRD's OpenAPI schema, with an attribute for each keyword, such as ``max_length`` for maxLength.
 
-    Unset keywords are "", False, None, empty or `ABSENT`. The branches of allOf, anyOf, oneOf and not are nodes too.
-    Apart from the pruning of defaults, nodes are not modified once built.
+    An unset keyword is empty, False, None or `ABSENT`. Nested schemas, as in ``items`` or ``any_of``, are nodes too.
+    Treat nodes as read-only: the only later change is that unknown fields are removed from ``default`` values.
     """
 
     type: str = ""
@@ -161,9 +161,9 @@ _UNBOUNDED_TYPES: Final[Mapping[str, type]] = {"string": str, "boolean": bool, "
 
 
 def is_unconstrained_scalar(schema: JsonObject) -> bool:
-    """Return whether a schema node has a scalar ``type`` and at most a ``format`` and a ``description`` besides.
+    """Return whether a schema is as simple as ``{"type": "string"}``, so that CRD validation need not check it.
 
-    Most properties in a CRD are this simple. Such a property is always valid, so CRD validation can skip it.
+    The type must be scalar, and the only other keywords allowed are ``format`` and ``description``.
     """
     return schema.get("type") in _SCALAR_TYPES and _DESCRIPTIVE.issuperset(schema)
 
@@ -187,7 +187,7 @@ def build(schema: JsonObject) -> Structural:
 
 
 def _convert_keywords(schema: JsonObject) -> dict[str, Json]:
-    """Return the `Structural` fields that correspond to the keywords of one schema node."""
+    """Convert a JSON schema node to arguments for `Structural`: ``{"maxLength": 3}`` gives ``{"max_length": 3}``."""
     fields: dict[str, Json] = {}
     for keyword, value in schema.items():
         if value is None:

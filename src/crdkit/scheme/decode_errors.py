@@ -16,8 +16,8 @@ class DecodeError(ValueError):
 class TypeMismatch(DecodeError):
     """Raised when a JSON value has the wrong type, such as a string for ``spec.replicas``.
 
-    ``struct`` names the Go struct that has the field, and ``fields`` is its path without list indexes and map keys.
-    ``from_converter`` is the alternative message for a value that came from a strategic merge patch.
+    In that example, ``struct`` could be the Go type ``DeploymentSpec``, and ``fields`` is ``("spec", "replicas")``.
+    kube-apiserver words the error differently after a strategic merge patch; ``from_converter`` is that wording.
     """
 
     def __init__(self, actual: str, expected: str, struct: str, fields: tuple[str, ...], from_converter: str) -> None:
@@ -38,8 +38,8 @@ def converter_message(error: DecodeError) -> str:
 def converter_mismatch(value: Json, go_name: str, reflect_kind: str) -> str:
     """Return kube-apiserver's message for a value of the wrong type in the result of a strategic merge patch.
 
-    ``go_name`` is the expected Go type, and ``reflect_kind`` its category, such as ``struct``, ``slice`` or
-    ``int32``.
+    An example is ``cannot restore slice from string``. ``go_name`` is the expected Go type, and ``reflect_kind`` is
+    its category, such as ``struct`` or ``slice``.
     """
     actual = json_type_name(value)
     actual = {"array": "slice", "object": "map", "number": "int64" if type(value) is int else "float64"}.get(
@@ -67,5 +67,8 @@ def json_type_name(value: Json) -> str:
 
 
 def cannot_unmarshal(value: Json, target: str, go_type: str) -> str:
-    """Return Go's message for a JSON value of the wrong type. ``target`` is "value" or names a struct field."""
+    """Return a message such as ``json: cannot unmarshal string into Go value of type int32``.
+
+    ``target`` is the part after "Go": either ``value`` or ``struct field <name>``.
+    """
     return f"json: cannot unmarshal {json_type_name(value)} into Go {target} of type {go_type}"

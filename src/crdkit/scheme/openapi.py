@@ -1,4 +1,4 @@
-"""OpenAPI v3 schemas of the built-in types, without descriptions. Server-side apply derives its types from them too."""
+"""Builds the OpenAPI v3 schemas of built-in types, without their descriptions, for publishing and server-side apply."""
 
 from __future__ import annotations
 
@@ -67,12 +67,15 @@ def openapi_schema(openapi_name: str, kube: KubeVersion) -> JsonObject:
 
 
 def reference(openapi_name: str) -> JsonObject:
-    """Return a reference to a named schema."""
+    """Return the OpenAPI ``{"$ref": ...}`` that points to a schema such as ``io.k8s.api.core.v1.Pod``."""
     return {"$ref": REF_PREFIX + openapi_name}
 
 
 def annotate(schema: JsonObject, keywords: JsonObject) -> JsonObject:
-    """Return a schema with additional keywords. A reference moves into ``allOf``, since ``$ref`` allows no siblings."""
+    """Return a copy of an OpenAPI schema with ``keywords``, such as a description, added.
+
+    OpenAPI ignores keywords next to ``$ref``, so such a schema becomes ``{"allOf": [schema], **keywords}``.
+    """
     return {"allOf": [schema], **keywords} if keywords and "$ref" in schema else schema | keywords
 
 
@@ -115,9 +118,9 @@ def _expression_schema(expression: str, kube: KubeVersion) -> JsonObject:
 
 
 def _zero_default(expression: str, kube: KubeVersion) -> JsonObject:
-    """Return the OpenAPI ``default`` that a Go type's zero value implies, such as ``{"default": ""}`` for a string.
+    """Return the OpenAPI default for the Go type named by ``expression``: ``string`` gives ``{"default": ""}``.
 
-    The result is empty for types without such a default, such as slices, maps and timestamps.
+    The default is the type's zero value. Types such as slices, maps and timestamps have none and give ``{}``.
     """
     if expression not in types.PRIMITIVES and not types.split_container(expression)[0]:
         expression = get_type(expression, kube).underlying

@@ -150,9 +150,10 @@ def _in_dependency_order(desired: dict[str, Entry]) -> tuple[list[str], list[str
 async def _set(
     driver: Driver, key: str, desired: Entry | None, existing: Entry | None, semaphore: asyncio.Semaphore
 ) -> None:
-    """Make a key hold the value of ``desired``, or delete it if that is None, retrying after conflicts.
+    """Restore one storage key to ``desired``, its entry in the backup, or delete the key if ``desired`` is None.
 
-    ``existing`` is the key's last known entry. ``semaphore`` limits the number of concurrent writes.
+    ``existing`` is the entry last seen in the store; the write is retried if that has changed. ``semaphore`` limits
+    the number of concurrent writes.
     """
     async with semaphore:
         while (desired.value if desired else None) != (existing.value if existing else None):
@@ -214,7 +215,7 @@ def repair_directory(directory: Path, *, dry_run: bool) -> dict[str, Path]:
 
 @contextlib.contextmanager
 def _atomic_write(path: Path) -> Iterator[Path]:
-    """Yield a temporary path, then flush it and rename it to ``path``."""
+    """Give a ``with`` block a temporary path to write to, and atomically replace ``path`` with that file on success."""
     temporary = path.with_name(f".{path.name}.unfinished")
     with connections.translated(path):
         temporary.unlink(missing_ok=True)

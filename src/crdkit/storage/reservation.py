@@ -19,9 +19,9 @@ BLOCK_SIZE: Final = 10_000
 class RevisionReservation:
     """Keeps an in-memory store from reusing revision numbers after a restart.
 
-    An upper bound, well above the current revision, is saved as the name of an empty file in ``directory``. The next
-    run starts at the highest such number. Creating a file is atomic, so servers can share the directory without a
-    lock. The constructor raises `OSError` if the directory is not writable.
+    It reserves a large range of revisions by creating an empty file in ``directory``, named after the end of the
+    range. After a restart, revisions continue from the highest such name. Several servers can share the directory.
+    The constructor raises `OSError` if it is not writable.
     """
 
     def __init__(self, directory: Path) -> None:
@@ -32,7 +32,7 @@ class RevisionReservation:
         self._reserve(self.start)
 
     def cover(self, revision: Revision) -> None:
-        """Ensure that the next server run starts above ``revision``, by raising the bound on disk if needed."""
+        """Ensure that ``revision`` is not reused after a restart, by reserving more revisions on disk if needed."""
         if revision < self._bound:
             return
         try:

@@ -45,7 +45,7 @@ class CompactionSchedule:
 
     @property
     def due(self) -> bool:
-        """Whether it is time to compact again, because `mark` has not been called in the last `INTERVAL` seconds."""
+        """Whether it is time to look for old revisions to compact, which is done every `INTERVAL` seconds."""
         return not self._marks or self._clock() >= self._marks[-1][0] + INTERVAL
 
     def mark(self, newest: Revision) -> Revision:

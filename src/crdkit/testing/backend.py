@@ -105,7 +105,10 @@ class Backend:
         self._checkpoint = _Checkpoint(await self.server.snapshot(), dict(self.webhook_routes), dict(self.last_applied))
 
     async def reset(self) -> None:
-        """Cancel unfinished requests, return to the checkpoint, and clear faults and recorded requests."""
+        """Restore the test server to the state saved by `checkpoint`, so that the next test starts clean.
+
+        This also cancels unfinished requests, and clears injected faults and recorded requests.
+        """
         self.injector.clear()
         unfinished = set(self._in_flight)
         for timeout in unfinished:

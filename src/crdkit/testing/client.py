@@ -220,10 +220,9 @@ class Client:
         return None if response.code == 404 else _checked(response)
 
     def _describe(self, obj: JsonObject | None, name: str) -> str:
-        """Format an object and related Events for the message of a `WaitTimeout`.
+        """Format the object that a test waited for, and related Events, for the message of a `WaitTimeout`.
 
-        An Event is related if it is about one of the object's owners, or about anything called ``<name>`` or
-        ``<name>-...``, such as a Deployment's pods.
+        For the name ``web``, these are the Events about ``web``, its owners, and objects named like ``web-abc12``.
         """
         owners = [owner["uid"] for owner in obj["metadata"].get("ownerReferences", ())] if obj else []
         events = [

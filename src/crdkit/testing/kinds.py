@@ -30,7 +30,7 @@ class RESTMapping(NamedTuple):
         return "".join(f"/{quote(str(part), safe='')}" for part in parts if part)
 
     def has_name(self, qualified_name: str) -> bool:
-        """Return whether a name of the form ``name[[.version].group]`` refers to this resource."""
+        """Return whether a kubectl-style name, such as ``deploy`` or ``deployments.v1.apps``, means this resource."""
         name, _, qualifier = qualified_name.lower().partition(".")
         names = (self.resource.kind.lower(), self.resource.plural, self.resource.singular, *self.resource.short_names)
         return name in names and qualifier in ("", self.group, f"{self.version}.{self.group}".rstrip("."))

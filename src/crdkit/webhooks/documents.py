@@ -44,7 +44,7 @@ def is_large_document(data: bytes) -> bool:
 
 
 def decode_document(data: bytes) -> Document:
-    """Decode a JSON or YAML object of any kind. Raises `DocumentError`."""
+    """Parse the JSON or YAML body of a webhook's response. Raises `DocumentError` if it is malformed."""
     raw = data
     try:
         if data.lstrip(_WHITESPACE).startswith(b"{"):
@@ -69,10 +69,10 @@ def check_kind(
     known_kinds: frozenset[tuple[str, str]],
     kube: KubeVersion,
 ) -> None:
-    """Raise `DocumentError` if a webhook's response states an unexpected apiVersion or kind. It may omit both.
+    """Raise `DocumentError` if a webhook's response has the wrong apiVersion or kind. Omitting them is allowed.
 
-    ``known_kinds`` lists the ``(apiVersion, kind)`` pairs of the API group and only affects the message. As in
-    kube-apiserver, those get "unknown conversion" instead of "no kind ... is registered".
+    As in kube-apiserver, the message says "unknown conversion" if the wrong ``(apiVersion, kind)`` is in
+    ``known_kinds``, and "no kind ... is registered" for an unknown one.
     """
     expected = f"{group}/{version}"
     actual_version, actual_kind = _api_version(document, expected), document.kind or kind
@@ -116,9 +116,9 @@ def select_review_version(accepted: Sequence[str]) -> str | None:
 
 
 def type_meta_error(document: Document, api_version: str, kind: str) -> str:
-    """Return "" if a webhook's response states exactly this apiVersion and kind, and otherwise an error message.
+    """Return an error message if a webhook's response has a missing or wrong apiVersion or kind, and otherwise "".
 
-    A v1 AdmissionReview or ConversionReview must state both, whereas v1beta1 may omit them.
+    Use this only for v1 AdmissionReviews and ConversionReviews, since v1beta1 responses may omit both fields.
     """
     if (document.api_version, document.kind) == (api_version, kind):
         return ""

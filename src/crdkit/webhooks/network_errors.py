@@ -38,7 +38,7 @@ _TLS_MESSAGES: Final = (
 
 
 def post_failed(url: str, reason: str) -> CallFailed:
-    """Build the error for a failed request, in the format of Go's url.Error."""
+    """Build the error for a failed webhook call, worded as in Go: ``Post "<url>": <reason>``."""
     return CallFailed(f"Post {fmt.quote(url)}: {reason}")
 
 
@@ -68,7 +68,7 @@ def _tls_message(error: Exception) -> str:
 
 
 def _name_server() -> str:
-    """Return the address of the system's first DNS server, which Go names in lookup errors."""
+    """Return the system's first DNS server, such as ``10.0.0.2:53``, to quote in Go-style "no such host" errors."""
     try:
         match = _NAMESERVER.search(_RESOLV_CONF.read_text(encoding="utf-8"))
     except (OSError, UnicodeError):

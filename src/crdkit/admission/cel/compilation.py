@@ -100,10 +100,10 @@ class CompiledExpression:
 class Compiler:
     """Compiles the CEL expressions of one admission policy or webhook.
 
-    ``has_params`` and ``has_variables`` declare the CEL variables ``params`` and ``variables``.
+    ``has_params`` and ``has_variables`` say whether the expressions may refer to ``params`` and ``variables``.
 
-    So that a cluster can be rolled back, new expressions may not use CEL libraries added in the current release.
-    Expressions already saved in the cluster may. Pass their source in ``stored``, or None to treat all as saved.
+    ``stored`` holds the source of the expressions already saved in the cluster; None means that all are saved. Only
+    saved expressions may use CEL libraries added in the current release, so that rollbacks stay possible.
     """
 
     def __init__(
@@ -123,7 +123,10 @@ class Compiler:
         self.variables: dict[str, CompiledExpression] = {}
 
     def add_variable(self, name: str, source: str) -> CompiledExpression:
-        """Compile a policy variable. Later expressions may refer to it even if it fails to compile."""
+        """Compile an item of a policy's ``spec.variables``, and let later expressions use it as ``variables.<name>``.
+
+        The name is declared even if ``source`` does not compile.
+        """
         self.variables[name] = self._compile(source, ())
         return self.variables[name]
 
@@ -194,7 +197,7 @@ def _variable_type(type_: Type) -> Type:
 
 
 class _TypeProvider:
-    """Describes the fields of ``request``, ``namespaceObject`` and ``variables`` to the CEL type checker."""
+    """Tells the CEL type checker which fields ``request``, ``namespaceObject`` and ``variables`` have."""
 
     def __init__(self, variables: Mapping[str, CompiledExpression]) -> None:
         self._variables = variables

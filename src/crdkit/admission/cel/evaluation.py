@@ -36,9 +36,10 @@ class ExpressionFailed(Exception):
 
 
 class Activation(NamedTuple):
-    """The data that a CEL admission expression can read: the request, its objects, its namespace and ``params``.
+    """The data that a CEL admission expression can read, such as ``request``, ``object`` and ``params``.
 
-    ``obj`` and ``old`` have been converted to ``matched``, the API version that the policy or webhook matched.
+    A policy or webhook may ask for another API version than the client used. ``matched`` is the resource in that
+    version, and the new and old object, ``obj`` and ``old``, have been converted to it.
     """
 
     attributes: Attributes

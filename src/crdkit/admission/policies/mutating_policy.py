@@ -67,7 +67,10 @@ class MutatingPolicy(Policy):
 
 
 def _apply_json_patch(value: Value, obj: JsonObject, converter: GoValueConverter) -> JsonObject:
-    """Apply a list of JSONPatch values. A failed ``test`` operation skips the whole patch without an error."""
+    """Return a copy of ``obj`` patched with ``value``, the JSON Patch that a policy's CEL expression returned.
+
+    If a ``test`` operation fails, ``obj`` is returned unchanged. Other failures raise `MutationFailed`.
+    """
     operations = [_encode_operation(operation, converter) for operation in value]
     try:
         return json_patch.apply_patch(deep_copy(obj), operations)

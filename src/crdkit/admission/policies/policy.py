@@ -19,7 +19,7 @@ from crdkit.meta.version import KubeVersion
 
 
 class Policy(ABC):
-    """An admission policy. Await `compile` before evaluating it."""
+    """The base class of validating and mutating admission policies. Call `compile` before evaluating a policy."""
 
     variables: Mapping[str, CompiledExpression]
     conditions: MatchConditions
@@ -67,7 +67,7 @@ class Binding:
 
 
 def denial_error(attributes: Attributes, reason: str, messages: Sequence[str]) -> StatusError:
-    """Build the 403 error for a request that policies deny, with one cause per message."""
+    """Build the 403 error for a request denied by admission policies, listing ``messages`` in ``details.causes``."""
     name, metadata = attributes.name, (attributes.obj or {}).get("metadata")
     if not name and isinstance(metadata, dict):
         candidates = (metadata.get("name"), metadata.get("generateName"))

@@ -59,7 +59,7 @@ class KeySet:
 
 
 def generate_key() -> bytes:
-    """Return a new PEM signing key. It is ECDSA because generating an RSA key would delay the first token."""
+    """Generate a PEM private key for signing ServiceAccount tokens. It uses ECDSA, as RSA keys are slow to generate."""
     key = ec.generate_private_key(ec.SECP256R1())
     return key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, serialization.NoEncryption())
 

@@ -45,11 +45,10 @@ class Condition:
 
 @record
 class Variables:
-    """Tells generated code how validation rules receive a field's new and old value.
+    """The names by which CEL rules refer to a field's ``new`` and ``old`` value, usually ``self`` and ``oldSelf``.
 
-    ``new`` and ``old`` are the CEL variable names, usually ``self`` and ``oldSelf``. When generated code has to call
-    the interpreter, ``bind`` builds these variables from the two JSON values. ``bind_optional`` does the same but
-    wraps the old value in a CEL optional.
+    Generated Python code works on plain JSON, but the CEL interpreter needs CEL values. Before calling the
+    interpreter, the code converts both values with ``bind``, or with ``bind_optional`` if ``oldSelf`` is optional.
     """
 
     new: str
@@ -61,9 +60,9 @@ class Variables:
 def generate_conditions(conditions: Sequence[Condition], variables: Variables, *, limit: int) -> EvaluateConditions:
     """Translate boolean CEL expressions into one Python function, called as ``function(new, old, failed)``.
 
-    It evaluates them on a new and an old JSON value, appends the name of each false one to the list ``failed``, and
-    returns the CEL cost. If it raises, as when a loop exceeds the cost ``limit``, the caller must use the
-    interpreter.
+    ``new`` and ``old`` are a field's JSON values. The function appends the name of each false condition to the list
+    ``failed`` and returns the CEL cost. It may give up by raising an exception, for example when a loop exceeds the
+    cost ``limit``. The caller must then evaluate the conditions with the CEL interpreter.
     """
     return _ConditionsGenerator(variables).write(conditions, limit)
 

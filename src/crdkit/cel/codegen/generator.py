@@ -29,7 +29,10 @@ _INDEXES: Final = frozenset({"index_list", "index_map"})
 
 @runtime_checkable
 class Layout(Protocol):
-    """Maps CEL object types to their JSON form, so that generated code can read JSON without converting it."""
+    """Tells the CEL-to-Python translator where an object's fields are in its JSON.
+
+    This lets ``self.a__dash__b`` become a plain dict lookup of the key ``a-b``.
+    """
 
     def find_field(self, type_name: str, field: str) -> Type | None:
         """Return the type of an object type's field, or None if there is no such field."""
@@ -45,10 +48,9 @@ class Layout(Protocol):
 
 
 def layout_of(provider: TypeProvider | None) -> Layout | None:
-    """Return ``provider`` if it implements the `Layout` protocol, and otherwise None.
+    """Return ``provider`` if it can also map CEL fields to JSON keys (the `Layout` protocol), and otherwise None.
 
-    Translating CEL into Python requires that protocol, to find the JSON key of each field. The check uses
-    ``issubclass`` because ``isinstance`` is slow for protocols.
+    This is tested with ``issubclass``, because ``isinstance`` is slow for protocols.
     """
     return cast("Layout", provider) if issubclass(type(provider), Layout) else None
 
@@ -106,7 +108,7 @@ class Generator:
         return evaluate
 
     def type(self, node: Node) -> Type:
-        """Return the checked type of a node."""
+        """Return the type that the CEL type checker inferred for a subexpression."""
         return self._checked.type(node)
 
     @contextmanager
@@ -117,7 +119,10 @@ class Generator:
         self._locals[variable].pop()
 
     def condition(self, node: Node) -> Operand:
-        """Emit the code for a node of type bool, and return the variable with its value. Raises `Unsupported`."""
+        """Generate Python code for a boolean CEL subexpression, and return the variable that holds its value.
+
+        Raises `Unsupported` if the subexpression is not a boolean or cannot be translated.
+        """
         var = self.node(node)
         if var.type != BOOL:
             raise Unsupported
@@ -187,16 +192,19 @@ class Generator:
         return isinstance(node, Call) and len(overloads) == 1 and overloads[0].id in _INDEXES
 
     def _attribute(self, node: Node) -> Operand:
-        """Generate code for an access such as ``a.b[0]``. Its CEL cost is 1 per step, and usually 1 for ``a``."""
+        """Generate Python code that evaluates a CEL access such as ``a.b[0]`` and counts its runtime cost.
+
+        That example costs 3: one each for ``a``, ``.b`` and ``[0]``.
+        """
         var = self.resolve(node)
         if not (isinstance(node, Select) and node.test_only) and not self._selects_from_conditional(node):
             self.writer.charge(1)
         return var
 
     def _selects_from_conditional(self, node: Node) -> bool:
-        """Return whether a chain of field and index accesses starts at a conditional, as in ``(c ? a : b).x[0]``.
+        """Return whether a CEL field or index access reads from the result of ``? :``, as ``(c ? a : b).x[0]`` does.
 
-        Such a chain is not charged the usual CEL cost of 1 for reading its starting value.
+        This matters for the runtime cost: cel-go charges 1 for the ``a`` in ``a.x``, but not in ``(c ? a : b).x``.
         """
         while isinstance(node, Select) or (isinstance(node, Call) and self._is_index(node)):
             node = node.operand if isinstance(node, Select) else node.arguments[0]
@@ -204,10 +212,10 @@ class Generator:
         return len(overloads) == 1 and overloads[0].id == "conditional"
 
     def resolve(self, node: Node) -> Operand:
-        """Generate code for an access such as ``a.b[0]``, and return the Python variable that holds the result.
+        """Generate code for a CEL access such as ``a.b[0]``, and return the Python variable that holds the result.
 
-        The steps ``.b`` and ``[0]`` each add 1 to the CEL cost. Charging for ``a`` is left to the caller, because
-        cel-go does not charge for it in a branch of ``? :`` or inside an index.
+        The code counts a runtime cost of 1 for ``.b`` and 1 for ``[0]``. The cost of reading ``a`` depends on the
+        surrounding expression, so the caller adds it.
         """
         if isinstance(node, Ident):
             stack = self._locals.get(node.name)
@@ -311,9 +319,9 @@ class Generator:
         return Operand(result, self.type(node), raw=raws[0])
 
     def _membership(self, element: Node, container: Node) -> Operand:
-        """Generate code for CEL's ``element in container``. Raises `Unsupported` unless the element is a string.
+        """Generate Python code for CEL's ``element in container``, such as ``self.mode in ['a', 'b']``.
 
-        Searching a list of literals, such as ``['a', 'b']``, adds nothing to the CEL cost.
+        Raises `Unsupported` for cases that need the interpreter, such as an element that is not a string.
         """
         writer, var = self.writer, self.node(element)
         if var.type != STRING:
@@ -388,9 +396,9 @@ class Generator:
 
 
 def _can_inline(overload: Overload, operands: Sequence[Operand]) -> bool:
-    """Return whether a CEL call can be written as a plain Python expression, such as ``a == b``.
+    """Return whether the operands' types allow translating a CEL call to a plain Python expression.
 
-    The operands must have the declared types. For a generic function, they must all have the same scalar type.
+    For example, CEL's ``a == b`` can use Python's ``==`` for two strings, but not for two lists.
     """
     for expected, var in zip(overload.arguments, operands, strict=True):
         if expected.kind is Kind.PARAMETER and (var.type not in SCALARS or var.type != operands[0].type):

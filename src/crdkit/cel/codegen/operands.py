@@ -32,14 +32,17 @@ class Operand:
 
     @property
     def is_value(self) -> bool:
-        """Whether the variable can be used as a CEL value without conversion. Plain JSON lists and objects cannot."""
+        """Whether this variable of the generated code holds a CEL value, rather than JSON that needs converting.
+
+        Scalars such as strings are the same in both forms, so they always count as CEL values.
+        """
         return not self.raw or self.type in SCALARS
 
 
 def guard_type(writer: CodeWriter, var: Operand) -> Operand:
-    """Generate a check that ``var`` holds its expected type, and return ``var``.
+    """Generate Python code that checks the value in the variable ``var`` against ``var.type``, and return ``var``.
 
-    If the check fails at run time, the generated code gives up and the interpreter evaluates the CEL expression.
+    On a mismatch, such as a string in an integer field, the generated code hands over to the CEL interpreter.
     """
     if var.type.kind not in _JSON_CLASSES:
         raise Unsupported

@@ -40,9 +40,9 @@ def _literal_size(literal: Value, default: int) -> int:
 
 
 def _cost_by_result(size: Estimate) -> Cost:
-    """Return the cost formula for a CEL function whose cost grows with the length of the list that it returns.
+    """Return the cost formula for a CEL function, such as ``slice``, that is charged per element of its result.
 
-    ``size`` estimates that length at compile time.
+    ``size`` predicts the number of elements, so that the cost can be estimated without running the function.
     """
     return Cost(
         lambda site: _list_cost(1, size(site)), lambda _, result: size_of(result) + _BASE_COST, uses_result=True
@@ -50,7 +50,10 @@ def _cost_by_result(size: Estimate) -> Cost:
 
 
 def _slice_size(site: CallSite) -> Interval:
-    """Estimate the length of ``list.slice(start, end)``. As in cel-go, a negative length wraps to a huge number."""
+    """Estimate the length of the result of CEL's ``slice``, such as 2 for ``list.slice(1, 3)``.
+
+    For ``list.slice(3, 1)`` the estimate is huge, because cel-go subtracts unsigned integers.
+    """
     size = (_literal_size(site[2].literal, site[0].size.high) - _literal_size(site[1].literal, 0)) & MAX_COST
     return Interval.exactly(size)
 
@@ -84,9 +87,9 @@ def _flatten_cost(arguments: Sequence[Value], _result: Value) -> int:
 
 
 def _panic(string: str) -> Panic:
-    """Build the error for a list function that was called with an argument of the wrong type.
+    """Build the error ``interface conversion: <string>`` for a CEL list function's argument of the wrong type.
 
-    cel-go panics while computing the cost of such a call. ``string`` is the end of its panic message.
+    This is the message of the Go panic that such a call causes in kube-apiserver.
     """
     return Panic(f"interface conversion: {string}")
 
@@ -140,11 +143,10 @@ def _squared(position: int) -> Callable[[CallSite], Interval]:
 
 
 def _quadratic_cost(position: int, element: Type | None = None, *, dynamic: bool = True) -> Cost:
-    """Return the cost formula for ``sort`` or ``distinct``: about ``2 * n * n`` for a list of ``n`` elements.
+    """Return the cost formula for CEL's ``sort`` or ``distinct``: about ``2 * n * n`` for a list of ``n`` elements.
 
-    ``position`` says which argument is the list. ``element`` is its element type; strings and bytes cost a little
-    more. If ``dynamic`` is false, the formula applies only to calls whose overload is known at compile time, and
-    other calls cost 1.
+    ``position`` is the list's index among the arguments. If its ``element`` type is string or bytes, the factor is
+    2.1. With ``dynamic=False``, a call whose overload is only chosen at run time costs 1 instead.
     """
     size, factor = _squared(position), 2.1 if element in (STRING, BYTES) else 2.0
 
@@ -176,7 +178,7 @@ _sort_key: Final = cmp_to_key(compare_or_tie)
 
 
 def _sorted_by(values: Value, keys: Value) -> Value:
-    """Sort a list by a parallel list of keys."""
+    """Sort ``values``, using ``keys[i]`` as the sort key of ``values[i]``."""
     if len(values) != len(keys):
         raise EvaluationError(
             "@sortByAssociatedKeys() expected a list of the same size as the associated keys list, "
@@ -222,7 +224,7 @@ _INPUT: Final = "@__sortBy_input__"
 
 
 def _sort_by(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
-    """Expand ``l.sortBy(x, key)``: bind ``l`` to a variable and sort it by ``l.map(x, key)``."""
+    """Expand the CEL macro ``items.sortBy(x, x.age)`` into a call that sorts ``items`` by ``items.map(x, x.age)``."""
     keys = expand_map(factory, factory.ident(_INPUT), arguments)
     return factory.bind(_INPUT, target, factory.member("@sortByAssociatedKeys", factory.ident(_INPUT), keys))
 

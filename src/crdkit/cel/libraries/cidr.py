@@ -30,9 +30,10 @@ def _masked_comparison(size: int) -> int:
 
 
 def _contains_cost(rule: Callable[[int], int], *, parsed: bool) -> Cost:
-    """Return the cost rule for ``containsIP`` or ``containsCIDR``.
+    """Return the cost formula for CEL's ``containsIP`` or ``containsCIDR``.
 
-    ``rule`` maps the network's size in bytes to a cost. ``parsed`` adds the cost of parsing a string argument.
+    ``rule`` computes the cost of the comparison from the network prefix's length in bytes. Set ``parsed`` if the
+    argument is a string, as in ``containsIP('10.0.0.1')``, to add the cost of parsing it.
     """
     bytes_cost = Interval(rule(_ADDRESS_BYTES.low), rule(_ADDRESS_BYTES.high))
 
@@ -81,7 +82,7 @@ LIBRARY.member("containsIP", (CIDR, IP), BOOL, cost=_contains_cost(_comparison, 
 
 @LIBRARY.member("containsCIDR", (CIDR, STRING), BOOL, cost=_contains_cost(_masked_comparison, parsed=True))
 def contains_cidr_string(network: Network, string: str) -> bool:
-    """Return whether a network contains all of another network."""
+    """Implement CEL's ``containsCIDR`` for a string: ``cidr('10.0.0.0/8').containsCIDR('10.1.0.0/16')`` is true."""
     return network.contains_network(cidr(string))
 
 

@@ -36,7 +36,7 @@ def is_semver(string: str, normalize: bool = False) -> bool:
 
 
 def _signed(number: int) -> int:
-    """Reinterpret a uint64 as an int64, as kube-apiserver does."""
+    """Convert a part of a version number to a CEL int, overflowing as in Go: ``2**64 - 1`` becomes -1."""
     return number - 2**64 if number >= 2**63 else number
 
 

@@ -42,7 +42,10 @@ class UrlValue(Opaque):
 
 
 def _estimate_equality(site: CallSite) -> Interval:
-    """Estimate the cost of ``==``; kube-apiserver only considers the size of the right operand."""
+    """Estimate the CEL cost of ``a == b`` for two URLs.
+
+    As in kube-apiserver, it depends only on the length of ``b``.
+    """
     high = site[1].computed.high if site[1].computed is not None else 1
     return Interval(1, string_cost(high))
 
@@ -82,7 +85,7 @@ def scheme(value: UrlValue) -> str:
 
 @LIBRARY.member("getHost", (URL,), STRING)
 def host(value: UrlValue) -> str:
-    """Return the host with its port and brackets, such as ``[::1]:80``."""
+    """Return a URL's host including any port, such as ``example.com:80`` or ``[::1]:80``."""
     return value.url.host
 
 

@@ -16,7 +16,10 @@ _NAMES: Final = {"underscores": "__", "dot": ".", "dash": "-", "slash": "/"}
 
 
 def escape(name: str) -> str | None:
-    """Return the CEL identifier for a property name, or None if the property is not accessible."""
+    """Return the CEL identifier for a property name: ``a-b`` gives ``a__dash__b``.
+
+    Returns None if the name cannot be escaped, as with ``a b``.
+    """
     if name in RESERVED:
         return f"__{name}__"
     if not _ALLOWED.match(name):
@@ -26,7 +29,7 @@ def escape(name: str) -> str | None:
 
 @cache_short_strings
 def unescape(identifier: str) -> str | None:
-    """Return the property name for a CEL identifier, or None if it contains an invalid escape."""
+    """Return the property name for a CEL identifier (``a-b`` for ``a__dash__b``), or None if an escape is invalid."""
     position, parts = 0, list[str]()
     for match in _ESCAPED.finditer(identifier):
         word = match[0][2:-2]

@@ -28,7 +28,10 @@ class Pattern:
         return "".join(self.find_all(string, 1))
 
     def find_all(self, string: str, limit: int = -1) -> list[str]:
-        """Return up to ``limit`` matches, or all if it is negative. An empty match right after another is skipped."""
+        """Return the pattern's first ``limit`` matches in a string, or all of them if ``limit`` is negative.
+
+        As in Go, an empty match directly after another match is skipped: ``a*`` in ``"aa"`` gives only ``["aa"]``.
+        """
         encoded = string.encode("utf-8", "surrogatepass")
         matches: list[str] = []
         position, previous_end = 0, -1

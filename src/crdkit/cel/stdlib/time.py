@@ -43,7 +43,7 @@ def string_to_duration(string: str) -> Duration:
 
 @LIBRARY.function("duration", (INT,), DURATION)
 def int_to_duration(value: int) -> Duration:
-    """Raise an error for ``duration(int)``, which cel-go declares but does not implement."""
+    """Fail a CEL call such as ``duration(5)``. In kube-apiserver too, it compiles but always fails when evaluated."""
     raise conversion_error(value, DURATION)
 
 
@@ -82,7 +82,10 @@ _declare_validator("timestamp", {str: string_to_timestamp, int: int_to_timestamp
 
 @cache_short_strings
 def _time_zone(name: str) -> tzinfo | int:
-    """Return the time zone for an IANA name, or the offset in seconds for ``+hh:mm`` and UTC."""
+    """Parse a CEL time zone argument into a `tzinfo` (for ``Europe/Paris``) or a fixed offset in seconds.
+
+    For example, ``+01:00`` gives 3600 and ``UTC`` gives 0.
+    """
     if ":" in name:
         return _fixed_offset(name)
     if name in ("", "UTC", "Local"):
@@ -160,7 +163,7 @@ def get_milliseconds(value: Timestamp) -> int:
 
 @LIBRARY.member("getMilliseconds", (TIMESTAMP, STRING), INT)
 def get_milliseconds_in_zone(value: Timestamp, zone: str) -> int:
-    """Return the milliseconds within a timestamp's second, after validating the time zone."""
+    """Implement CEL's ``getMilliseconds(zone)``. The zone does not affect the result, but must be valid."""
     _time_zone(zone)
     return get_milliseconds(value)
 

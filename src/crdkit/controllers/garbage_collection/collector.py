@@ -55,7 +55,7 @@ class _NotServed(Exception):
 class GarbageCollector(Controller):
     """Deletes objects whose owners are gone, and completes foreground and orphan deletions.
 
-    The work queue holds storage keys, such as ``/registry/pods/default/web``.
+    Objects to check are queued by storage key, such as ``/registry/pods/default/web``.
     """
 
     prefix = ""
@@ -118,9 +118,9 @@ class GarbageCollector(Controller):
             self._waitlist.add(group, key)
 
     async def _classify_owners(self, key: str, obj: JsonObject) -> list[Owner]:
-        """Return the UID and state, such as present or absent, of each owner in an object's ownerReferences.
+        """Look up each owner in an object's ownerReferences, and return its UID and state, such as present or absent.
 
-        A reference to an owner in another namespace is invalid, and is reported in a Warning Event.
+        If an owner turns out to be in another namespace, which is not allowed, this also creates a Warning Event.
         """
         namespace, owners = obj["metadata"].get("namespace", ""), []
         async for reference in time_sliced(obj["metadata"].get("ownerReferences") or ()):

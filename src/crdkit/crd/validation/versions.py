@@ -81,9 +81,9 @@ def check_shared_fields(spec: InternalSpec, at: FieldPath, options: ValidationOp
 
 
 def _check_features(fields: JsonObject, at: FieldPath, options: ValidationOptions) -> Iterator[FieldError]:
-    """Validate the subresources, printer columns and selectable fields of a CRD.
+    """Validate the subresources, printer columns and selectable fields of a CRD version.
 
-    ``fields`` is an entry of ``spec.versions``, or the part that all entries have in common.
+    ``fields`` holds these settings, either for one version or for all versions if they are identical.
     """
     yield from check_subresources(fields.get("subresources"), at / "subresources")
     yield from check_columns(fields.get("additionalPrinterColumns"), at / "additionalPrinterColumns")

@@ -12,10 +12,10 @@ from crdkit.meta.values import same_fingerprint
 
 
 def merge(type_: Type, live: Json, applied: Json) -> Json:
-    """Merge a server-side ``applied`` value into the stored value ``live``. Both must match the schema ``type_``.
+    """Merge the value sent in a server-side apply into the stored value ``live``. Both must match ``type_``.
 
-    Scalars and atomic maps and lists are replaced. Other maps and lists are merged item by item, so applying null
-    keeps their contents; removing fields is a later step. The result shares nested values with both inputs.
+    Maps and lists are merged item by item: applying ``{"b": 2}`` to ``{"a": 1}`` gives both keys, and applying null
+    changes nothing. Scalars and atomic maps and lists are replaced. The result shares nested values with the inputs.
     """
     atom = type_.atom(applied)
     if live and isinstance(atom, MapType) and not atom.atomic and type(live) is dict:

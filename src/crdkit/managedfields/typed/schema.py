@@ -70,10 +70,10 @@ class Type:
         self.scalar_classes = self.scalar.value if self.scalar else ()
 
     def atom(self, value: Json) -> Atom:
-        """Choose whether to treat ``value`` as a map, a list or a scalar, and return this type's schema for that form.
+        """Return this type's map schema if ``value`` is a dict, its list schema for a list, or else its scalar schema.
 
-        Normally the value's JSON type decides. If the value is null or has a form that this type does not allow, the
-        first allowed form is chosen, in the order map, scalar, list.
+        Most types have only one of the three. If the matching one is missing or ``value`` is null, the first that
+        exists is returned, in the order map, scalar, list.
         """
         kind = type(value)
         fitting = self.map if kind is dict or value is None else self.list if kind is list else self.scalar

@@ -71,13 +71,13 @@ class Change:
 
 @dataclass(frozen=True)
 class Probe:
-    """The settings of a search for an example which shows that a schema change breaks the field at ``path``.
+    """Instructions for finding an example value which proves that a schema change breaks the field at ``path``.
 
-    The search looks for a value that the change rejects, as decided by ``violates(value, old_value)``. If
-    ``violates`` is None, it looks for a value that the new schema prunes.
+    ``violates(value, old_value)`` returns whether the change rejects a value. If it is None, the goal is instead a
+    value that the new schema prunes.
 
-    It tries ``values`` and a value of length ``size`` first, then values generated from ``hints``, and gives up
-    after ``attempts`` tries. With ``transition`` it also tries updates, for rules that use ``oldSelf``.
+    The search tries ``values``, a value of length ``size``, and values generated from ``hints``, making at most
+    ``attempts`` tries. Set ``transition`` to try updates too, for CEL rules that use ``oldSelf``.
     """
 
     path: SchemaPath
@@ -91,10 +91,9 @@ class Probe:
 
 @dataclass(frozen=True)
 class Difference:
-    """A change to one field's schema, before it has been tested with example objects.
+    """A change to one field's schema, such as a lower maxLength, with a provisional ``verdict`` on its compatibility.
 
-    ``probe`` says how to search for an object that the change breaks. If one is found, the change is reported as
-    breaking. Otherwise it is reported with ``verdict``.
+    ``probe`` says how to search for an object that the change breaks. Finding one turns the verdict into "breaking".
     """
 
     path: SchemaPath

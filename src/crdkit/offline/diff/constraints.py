@@ -63,8 +63,8 @@ class Constraints:
     ) -> Difference:
         """Build the `Difference` for a change to the schema keywords named in ``attributes``, such as ``max_length``.
 
-        Set ``safe`` if the change is known to allow every value that was valid before. A later search for a newly
-        rejected value starts by trying ``values`` and a value of length ``size``.
+        Set ``safe`` if every value that was valid stays valid. ``values`` and ``size`` suggest values, and a length,
+        that could prove the change breaking. For example, a ``size`` of 4 suits a maxLength lowered from 5 to 3.
         """
         old, new = self._old, self._new
         keywords = {name: getattr(new.schema, name) for name in attributes}
@@ -198,10 +198,10 @@ class Constraints:
         return only_requires and branch.type in ("", old.type) and set(branch.required) <= set(old.required)
 
     def _possible(self, branches: tuple[Structural, ...]) -> tuple[Structural, ...]:
-        """Return the branches of a ``oneOf`` or ``not`` that an object stored under the old schema could match.
+        """Filter out the alternatives of a ``oneOf`` or ``not`` that no existing object can match.
 
-        Such an object never has a field that the old schema prunes, so branches that require one are dropped. This
-        also applies to the branches of an ``anyOf`` inside a ``not``.
+        For example, ``required: [x]`` cannot match if the old schema pruned ``x``. Alternatives nested in ``not:
+        {anyOf: [...]}`` are filtered in the same way.
         """
         if self._old.schema.type != "object":
             return branches

@@ -102,9 +102,9 @@ def _check(document: Document, old: CRD, new: CRD | None) -> AffectedObject | No
 
 
 def _write(crd: CRD, obj: JsonObject, existing: JsonObject | None) -> list[ValidationResult]:
-    """Simulate creating ``obj``, or updating ``existing`` to it, and return the response to each request.
+    """Simulate creating ``obj``, or replacing ``existing`` with it, and return the API server's responses.
 
-    There is a second request if the object's status has to be written through the status subresource.
+    This takes one request, plus a second to ``/status`` if the CRD has that subresource and ``obj`` has a status.
     """
     results = [crd.admit(obj, existing, field_validation=FieldValidation.WARN)]
     version = crd.stored.version(obj["apiVersion"].rpartition("/")[2])

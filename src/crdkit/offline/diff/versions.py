@@ -28,7 +28,10 @@ class VersionComparison:
         yield from map(self._classify, compare_schemas(self._old.root, self._new.root))
 
     def storage_losses(self) -> Iterator[Change]:
-        """Yield a breaking change for each field of this version that the storage version no longer keeps."""
+        """Yield a breaking change for each field that clients can send in this version but that is no longer saved.
+
+        This happens if the new storage version's schema lacks the field and there is no conversion webhook.
+        """
         old, new = self._old, self._new
         if new.crd.uses_webhook or new.version.storage:
             return

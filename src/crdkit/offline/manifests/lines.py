@@ -31,10 +31,10 @@ def find(root: Any, path: str) -> int:
 
 
 def _item(node: Any, rest: str) -> tuple[int, Any, str] | None:
-    """Find the item of a YAML list that the start of the path ``rest`` selects, such as ``[1]`` or ``[name="a"]``.
+    """Follow the first step of the field path ``rest``, such as ``[1]`` or ``[name="a"]``, into a YAML list.
 
-    Returns the item's line, its node and the remaining path, or None unless exactly one item matches. Paths in
-    decoding errors have no list indexes, so they match only if the list has a single item.
+    Returns the item's line, its node and the remaining path, or None unless exactly one item matches. If the path
+    omits the index, as in decoding errors, every item counts as a match.
     """
     items = node.value
     if match := _INDEX.match(rest):
@@ -65,7 +65,10 @@ def _field(node: Any, rest: str) -> tuple[int, Any, str] | None:
 
 
 def _key_name(key: Any) -> str:
-    """Return the field name that a key node becomes in JSON: an unquoted ``y`` is ``true``, and ``010`` is ``8``."""
+    """Return the JSON field name for a YAML key.
+
+    Under YAML 1.1, an unquoted ``y`` gives "true" and ``010`` gives "8".
+    """
     name = str(key.value)
     is_unquoted = key.id == "scalar" and not key.style
     return str(value).lower() if is_unquoted and isinstance(value := resolve(name), int) else name
@@ -84,7 +87,10 @@ def _after(name: str, rest: str) -> str | None:
 
 
 def error_path(path: str, message: str) -> str:
-    """Return the field path that a validation error refers to, extracting it from the message if ``path`` is empty."""
+    """Return the path of the field that a validation error is about, such as ``spec.size``, or "" if it is unknown.
+
+    Normally this is the error's own ``path``. Some errors have none and name the field only in their ``message``.
+    """
     if path not in ("", "<nil>"):
         return path
     if "Checked value must be of type " in message:

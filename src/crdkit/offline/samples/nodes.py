@@ -1,4 +1,4 @@
-"""A view of a CRD's schema in which each field can validate a value by itself, without a whole custom resource."""
+"""Navigates a CRD's schema and validates sample values for single fields, without building a whole custom resource."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _STRING: Final = Structural(type="string")
 
 
 class Element(enum.Enum):
-    """A wildcard step in a schema path: any list item, or any map value or undeclared field."""
+    """A wildcard in a path like ``spec.ports[*].labels.*``: ``[*]`` is any list item and ``.*`` any map value."""
 
     ITEM = "[*]"
     VALUE = ".*"
@@ -64,7 +64,7 @@ class Node:
         self.kube: Final = kube
 
     def replace(self, **keywords: Json) -> Node:
-        """Return a node with some attributes of the schema replaced."""
+        """Return a copy of this schema node with some keywords changed, as in ``node.replace(max_length=3)``."""
         return Node(replace(self.schema, **keywords), self.kube)
 
     @cached_property
@@ -74,7 +74,10 @@ class Node:
 
     @cached_property
     def items(self) -> Node | None:
-        """The schema of a list's items, or None. They inherit the list's x-kubernetes-preserve-unknown-fields."""
+        """The schema of this list's items, or None if it has none.
+
+        If the list preserves unknown fields, so does the returned schema.
+        """
         if self.schema.items is None:
             return None
         items = Node(self.schema.items, self.kube)
@@ -90,7 +93,10 @@ class Node:
         return Node(ANY, self.kube) if preserves and schema.type in ("object", "") else None
 
     def child(self, step: Step) -> Node | None:
-        """Return the schema of a named field, the list items or the map values; None if the server would prune them."""
+        """Return the schema one level down, or None if the server would prune a value there.
+
+        ``step`` is a field name, `Element.ITEM` for a list's items, or `Element.VALUE` for a map's values.
+        """
         if isinstance(step, str):
             return self.properties.get(step, self.values)
         return self.items if step is Element.ITEM else self.values
@@ -134,13 +140,13 @@ class Node:
 
     @cached_property
     def relates_children(self) -> bool:
-        """Whether a value can be invalid although each of its parts is valid, as through a CEL rule or ``oneOf``."""
+        """Whether this schema has a constraint that can span several fields or items, like a CEL rule or oneOf."""
         schema = self.schema
         counts_fields = schema.min_properties or schema.max_properties is not None
         return bool(schema.validations or schema.enum or counts_fields or any(junctor_branches(schema)))
 
     def count_errors(self, value: Json, old: Json = None) -> int:
-        """Return the number of validation errors in a value after defaulting. ``old`` is for transition rules."""
+        """Apply this schema's defaults to ``value`` and count its validation errors. ``old`` is CEL's ``oldSelf``."""
         value = self._defaulted(value)
         errors = [*self._validator.validate(value, ROOT), *self._unique_lists.validate(value)]
         if self._rules and not any(error.kind is ErrorKind.TYPE_INVALID for error in errors):

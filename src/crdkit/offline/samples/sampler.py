@@ -22,10 +22,10 @@ class SampleError(ValueError):
 
 
 def sample(crd: CRD, version: str | None = None, *, full: bool = False) -> JsonObject:
-    """Return a custom resource that the server accepts. Raises `SampleError`.
+    """Generate a valid custom resource for a CRD, or raise `SampleError` if none is found.
 
-    ``version`` defaults to the preferred version. The object has only the required fields of its spec, or with
-    ``full`` all fields that the rules allow together.
+    ``version`` defaults to the CRD's preferred version. Only required fields are set. With ``full``, optional fields
+    are set too, as far as the object stays valid.
     """
     if not crd.versions:
         raise SampleError(f"{crd.name} serves no version")
@@ -36,9 +36,10 @@ def sample(crd: CRD, version: str | None = None, *, full: bool = False) -> JsonO
 
 
 def omitted_fields(crd: CRD, obj: JsonObject) -> list[str]:
-    """Return the paths of the outermost fields that a CRD declares but its sample ``obj`` does not set.
+    """Return the paths of the fields that a CRD declares but the sample object ``obj`` does not set.
 
-    A status that can only be written through its subresource does not count.
+    If ``spec.tls`` is missing, its children are not listed separately. ``status`` is not listed if it is a
+    subresource, since a manifest cannot set it.
     """
     sampler = Sampler(crd, obj["apiVersion"])
     return [

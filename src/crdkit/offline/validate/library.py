@@ -15,9 +15,10 @@ _KIND_FIELD: Final = re.compile(rb"""kind["']?\s*+:\s*+["']?([\w-]++)""")
 
 
 class CRDLibrary:
-    """The extra CRDs that manifests can be validated against, held as unparsed ``(file name, content)`` pairs.
+    """A collection of CRD files in which ``crdkit validate`` looks up the CRD for a manifest's kind.
 
-    A lookup searches the raw bytes and parses only the likely documents, so that a large collection stays fast.
+    ``files`` are ``(name, content)`` pairs. For speed, a lookup parses only the YAML documents that a text search
+    finds.
     """
 
     def __init__(self, files: Iterable[tuple[str, bytes]] = ()) -> None:
@@ -40,10 +41,10 @@ class CRDLibrary:
         return cls(files)
 
     def find(self, wanted: GroupKind) -> list[Input]:
-        """Return the CRDs that define a kind.
+        """Return the CRDs that define the ``wanted`` API group and kind.
 
-        If there are none, return the other CRDs of its API group, and the errors of unparsable documents that
-        mention the group. They let the caller explain what is wrong, such as a misspelled kind.
+        If there are none, return clues for the error message instead: the group's other CRDs, in case the kind is
+        misspelled, and the syntax errors of YAML documents that mention the group.
         """
         found = [item for item in self._search(wanted.group, wanted.kind) if _defines(item) == wanted]
         return found or list(self._search(wanted.group, KIND))

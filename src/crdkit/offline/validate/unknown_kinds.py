@@ -16,10 +16,10 @@ KnownKinds: TypeAlias = Mapping[GroupKind, Sequence[str]]
 
 
 def may_have_crd(obj: JsonObject, known: KnownKinds) -> bool:
-    """Return whether an object's kind is probably unknown because its CRD was not supplied, not because of a typo.
+    """Return whether an unrecognized object looks like a custom resource whose CRD the user did not supply.
 
-    This is assumed if its API group has a dot, as every CRD's does, and none of the ``known`` kinds is in that
-    group.
+    Its API group must contain a dot, as ``example.com`` does, and have no ``known`` kinds. Otherwise a typo is the
+    more likely explanation.
     """
     group, kind = group_kind(obj)
     return bool(kind) and "." in group and all(other.group != group for other in known)
@@ -32,7 +32,10 @@ def similar_group(wanted: GroupKind, known: KnownKinds) -> str | None:
 
 
 def not_served(obj: JsonObject, known: KnownKinds) -> ValidationResult:
-    """Return the error that kubectl reports for an object whose type is missing or not served, with a suggestion."""
+    """Return a failed result, worded as in kubectl, for an object whose apiVersion or kind is missing or unknown.
+
+    The message may include a hint such as ``did you mean apps/v1?``.
+    """
     api_version, kind = string_at(obj, "apiVersion"), string_at(obj, "kind")
     if kind and api_version:
         path, hint = _suggest(obj, known)

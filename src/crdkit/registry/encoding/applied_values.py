@@ -1,8 +1,7 @@
 """Reproduces a quirk of kube-apiserver: server-side apply stores empty metadata values such as ``labels: {}``.
 
-This affects custom resources and the resources embedded in them. Reads drop such values, but clients can still
-notice them. Repeating the same apply counts as a change every time, and so does the next update that omits the
-value.
+This affects custom resources and the resources embedded in them. Responses never show the empty value, but it
+affects the resourceVersion: repeating the same apply counts as a change, and so does the next ordinary update.
 """
 
 from __future__ import annotations
@@ -28,10 +27,10 @@ _Differences: TypeAlias = dict[str, tuple[Json, object]]
 
 
 class AppliedValues:
-    """Remembers values such as ``labels: {}`` that a server-side apply set but decoding dropped or changed.
+    """Remembers values such as ``labels: {}`` that a client sent in a server-side apply but normalization removed.
 
-    kube-apiserver stores such values as the client sent them, so `restore` puts them back before storing.
-    ``applied`` holds the fields before decoding, and ``normalized`` is the decoded object.
+    kube-apiserver stores such values as sent, so `restore` puts them back before storing. They are found by
+    comparing the object before normalization, ``applied``, with the object after it, ``normalized``.
     """
 
     def __init__(self, applied: JsonObject, normalized: JsonObject) -> None:
@@ -41,10 +40,10 @@ class AppliedValues:
         self._content = _compare(applied, normalized, applied.keys() - {"metadata"})
 
     def restore(self, obj: JsonObject) -> JsonObject:
-        """Return a copy of ``obj`` with the applied values that decoding dropped, such as ``labels: {}``, put back.
+        """Return ``obj`` with the values that a server-side apply sent but normalization removed, like ``labels: {}``.
 
-        A field that has changed since decoding, for example in admission, is left alone. If there is nothing to put
-        back, ``obj`` itself is returned.
+        Fields that have changed since then, for example in admission, are left alone. ``obj`` is not modified: the
+        result is a copy, unless there is nothing to put back.
         """
         if not (self._metadata or self._content):
             return obj
@@ -52,16 +51,17 @@ class AppliedValues:
         return obj if metadata is obj["metadata"] and content is obj else {**content, "metadata": metadata}
 
     def forces_update(self, obj: JsonObject) -> bool:
-        """Return whether a server-side apply counts as a change even if its decoded result ``obj`` is unchanged.
+        """Return whether a server-side apply must be written even if its result ``obj`` equals the stored object.
 
-        That is the case if the client applied a value that decoding drops, such as ``labels: {}`` or a selfLink.
+        kube-apiserver writes it if the client sent a value that reads leave out, such as ``labels: {}`` or a
+        selfLink.
         """
         return self._has_self_link or self.restore(obj) is not obj
 
     def changes_content(self, obj: JsonObject) -> bool:
-        """Return whether ``obj`` lost a server-side applied value outside its top-level ``metadata`` in decoding.
+        """Return whether `restore` would change ``obj`` anywhere outside its top-level ``metadata``.
 
-        An example is ``labels: {}`` in an embedded resource. Only values that `restore` would put back count.
+        For example, it would put back a ``labels: {}`` that the client applied to an embedded resource in ``spec``.
         """
         return _restore(obj, self._content) is not obj
 

@@ -24,7 +24,7 @@ _SUMMARY_BYTES: Final = 30
 
 @record
 class Body:
-    """A parsed request body. ``duplicates`` are the strict decoding errors for repeated keys."""
+    """A parsed request body. ``duplicates`` holds the error messages about JSON or YAML keys that it repeats."""
 
     value: JsonObject
     duplicates: list[str]
@@ -60,7 +60,7 @@ def parse_object(
     """Parse a JSON, YAML or protobuf request body as a Kubernetes object of any kind. Raises `BodyError`.
 
     ``strict`` also collects errors for duplicate keys. ``default_type`` is the ``(kind, apiVersion)`` to assume if
-    the body omits them. Custom resources have no default type, and without one protobuf is rejected.
+    the body omits them. Pass it only for built-in kinds, because it also enables protobuf.
     """
     if request.content_type == PROTOBUF:
         return _parse_protobuf(request.body, kube, *default_type)
@@ -75,7 +75,7 @@ def parse_object(
 
 
 def is_yaml(request: Request) -> bool:
-    """Return whether a request body is YAML, which includes apply configurations."""
+    """Return whether a request's Content-Type is YAML: ``application/yaml`` or ``application/apply-patch+yaml``."""
     return request.content_type.partition(";")[0].strip().lower().endswith("yaml")
 
 
@@ -113,7 +113,7 @@ def _parse_protobuf(data: bytes, kube: KubeVersion, default_kind: str, default_a
 
 
 def status_error(error: BodyError, request: Request, kind: str) -> StatusError:
-    """Return the 400 response for a body that should have been an object of ``kind``."""
+    """Convert a failure to parse a request body into kube-apiserver's 400 error. ``kind`` is the expected kind."""
     if isinstance(error, _TypedBodyError):
         return cannot_be_handled(error.kind or kind, error.api_version or request.version, kind, str(error))
     return bad_request(
@@ -138,15 +138,15 @@ def missing_kind(data: bytes) -> str:
 
 
 def not_registered(kind: str, api_version: str, scheme: str) -> str:
-    """Return kube-apiserver's message for an unknown kind.
+    """Return kube-apiserver's message ``no kind "X" is registered for version "v1" in scheme "<scheme>"``.
 
-    ``scheme`` is the name of the Go ``runtime.Scheme`` that the message quotes, which is a source file and line.
+    ``scheme`` is the file and line in Kubernetes' source code where its type registry is created.
     """
     return f'no kind "{kind}" is registered for version "{api_version}" in scheme "{scheme}"'
 
 
 def not_a_map(value: Json) -> str:
-    """Return Go's message for a JSON value that should be an object."""
+    """Return Go's error message for JSON that is not an object, such as ``json: cannot unmarshal array into ...``."""
     return cannot_unmarshal(value, "value", "map[string]interface {}")
 
 

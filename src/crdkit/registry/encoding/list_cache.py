@@ -29,7 +29,10 @@ ITEMS_PER_CHUNK: Final = 64
 
 
 class _EncodedChunk:
-    """A run of consecutive objects in a list response. ``data`` is their JSON, or None while it is not cached."""
+    """One cacheable piece of a list response, covering several objects.
+
+    ``data`` is their JSON, or None if not cached.
+    """
 
     __slots__ = ("__weakref__", "data", "items", "size")
 
@@ -52,10 +55,10 @@ class ListCache:
         self.size = 0
 
     async def items(self, resource: Resource, slices: Sequence[ChunkSlice]) -> ChunkedBody:
-        """Return the JSON for the ``items`` of a list response, with a comma before each object.
+        """Return the JSON for the ``items`` of a list response, in the form ``,{...},{...}``.
 
-        ``slices`` are the runs of stored objects to include, as returned by `Cache.slices`. Runs that an earlier
-        list encoded are reused. Raises `StatusError` if an object cannot be converted to the requested version.
+        Each of the ``slices`` is a group of consecutive stored objects, whose JSON is cached for later requests.
+        Raises `StatusError` if an object cannot be converted to the requested version.
         """
         # Slices are only valid until the first await.
         slots = [(part.chunk.derived, (resource.serial, part.begin, part.end)) for part in slices]

@@ -71,8 +71,8 @@ async def render_entry(endpoint: Endpoint, request: Request, entry: Entry) -> by
 def render_unstored(endpoint: Endpoint, request: Request, served: Encoded, revision: int) -> bytes:
     """Return the response body for an object that is not in storage, such as the result of a dry run.
 
-    ``served`` is the object's JSON, and ``revision`` is inserted as its resourceVersion unless it is 0. The result
-    is a Table or PartialObjectMetadata if the Accept header asks for one.
+    The body is the JSON in ``served``, with ``revision`` as its resourceVersion (0 for none). It is converted to a
+    Table or PartialObjectMetadata if the client asked for one.
     """
     body = endpoint.render_unstored(served, revision)
     return render_object(endpoint, request, json.decode(body)) if request.response_format.kind else body
@@ -117,10 +117,7 @@ async def render_list(
 async def _encode_items(
     endpoint: Endpoint, entries: Sequence[Entry], encode: Callable[[JsonObject], bytes]
 ) -> ChunkedBody:
-    """Convert stored objects with ``encode`` into the items of a list response, in the form ``,{...},{...}``.
-
-    The objects are decoded one at a time, to save memory.
-    """
+    """Call ``encode`` on each stored object, and join the results as ``,{...},{...}`` for a list response."""
     await endpoint.resource.prefetch(entries)
     items = []
     async for entry in time_sliced(entries):
@@ -134,7 +131,7 @@ async def _encode_items(
 def wrap_items(resource: Resource, meta: ListMeta, items: ChunkedBody) -> bytes | ChunkedBody:
     """Build a complete list response, such as a PodList, from ``items`` already encoded as ``,{...},{...}``.
 
-    As in kube-apiserver, a list of custom resources always has ``metadata.continue``, which is "" on the last page.
+    The layout follows kube-apiserver, which writes an empty ``metadata.continue`` only for custom resources.
     """
     encode = json.encode_without_floats
     version, kind = encode(resource.info.api_version), encode(resource.info.list_kind)

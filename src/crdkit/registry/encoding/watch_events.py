@@ -18,7 +18,7 @@ _MAX_CACHED_BATCH: Final = 256 * 1024
 
 
 class EventCache(LRUCache[Hashable, bytes]):
-    """Recently encoded events of all resources. It can be small, since most watchers read an event within moments."""
+    """A small cache of the JSON of recent watch events, so that an event sent to many watchers is encoded only once."""
 
     def __init__(self) -> None:
         super().__init__(MAX_CACHED_BYTES)
@@ -55,7 +55,7 @@ class EventEncoder:
         return self._encode_object(event_type, await self._endpoint.read(entry, revision))
 
     async def encode_shared(self, event_type: str, entry: Entry, revision: int) -> bytes:
-        """Encode a live event, or reuse the bytes that another watcher produced for it."""
+        """Return a watch event as a line of JSON, cached so that other watchers of the same event can reuse it."""
         key = (self._variant, event_type, entry.key, revision)
         line = self._cache.get(key)
         if line is None:

@@ -69,7 +69,10 @@ def decode(token: str, prefix: str) -> ContinueToken:
 
 
 def _just_before(key: str) -> str:
-    """Return a string that sorts just before ``key``, so that listing the keys after it starts with ``key`` itself."""
+    """Return a string that sorts just before ``key``: for ``ab``, that is ``aa`` plus the highest Unicode character.
+
+    Storage lists the keys after a given string, so this makes a page start at ``key`` itself.
+    """
     return key[:-1] + chr(max(ord(key[-1]) - 1, 0)) + "\U0010ffff"
 
 

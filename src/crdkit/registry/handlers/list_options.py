@@ -77,7 +77,7 @@ def list_options(request: Request, kube: KubeVersion) -> ListOptions:
 
 
 def _apply_defaults(options: ListOptions, kube: KubeVersion) -> None:
-    """Turn on sendInitialEvents for a watch that does not name a resourceVersion."""
+    """Default sendInitialEvents to true for a watch whose resourceVersion is unset or 0, if WatchList is enabled."""
     if not kube.has(Feature.WATCH_LIST) or options.initial_events is not None or options.match:
         return
     if options.watch and options.resource_version in ("", "0"):

@@ -86,10 +86,10 @@ async def parse_options(store: Store, resource: Resource, request: Request) -> L
 
 
 def with_exact_match(options: ListOptions) -> ListOptions:
-    """Return the options with ``resourceVersionMatch=Exact`` if they give only a non-zero resourceVersion.
+    """Return options that make a deletecollection request read the objects at exactly its resourceVersion.
 
-    This is for deletecollection. kube-apiserver lists the objects to delete in pages, and a paginated list reads at
-    exactly the requested resourceVersion.
+    kube-apiserver behaves this way because it lists them in pages. The options are unchanged if the resourceVersion
+    is unset or 0, or if they have a resourceVersionMatch, limit or continue token.
     """
     is_specific = options.resource_version not in ("", "0") and not options.continue_token
     return (
@@ -145,8 +145,8 @@ def _continue_meta(snapshot: _Snapshot, prefix: str, last: str, remaining: int |
 class _Snapshot:
     """A consistent view of the objects being listed, fixed at one storage revision and read page by page.
 
-    It covers the storage keys under ``prefix`` that are greater than the key ``after``. Set ``continued`` if the
-    request has a continue token: such a request gets a different error when its revision has been compacted.
+    It covers the storage keys under ``prefix`` that sort after the key ``after``. ``continued`` says that the
+    revision came from a continue token, which selects the error to report if the revision has expired.
     """
 
     def __init__(

@@ -47,8 +47,8 @@ class Patcher(ABC):
     def apply(self, original: JsonObject) -> JsonObject:
         """Return a patched copy of ``original``.
 
-        If the patch does not touch ``metadata.managedFields``, the copy may lack that field. Nothing is lost,
-        because an update without managedFields keeps the stored ones.
+        The copy may omit ``metadata.managedFields`` if the patch does not touch them. The server treats omitted
+        managedFields as unchanged.
         """
 
     @abstractmethod

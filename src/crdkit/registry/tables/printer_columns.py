@@ -44,9 +44,9 @@ def custom_table(columns: Sequence[definitions.PrinterColumn]) -> Table:
 
 
 def _cells(paths: Sequence[tuple[JSONPath, str]], obj: JsonObject) -> list[Json]:
-    """Return the table row of a custom resource: its name, then a value for each ``(JSONPath, column type)`` pair.
+    """Return a custom resource's ``kubectl get`` row: its name, then a cell for each ``(JSONPath, type)`` pair.
 
-    The work and output per row are limited. Once the limit is reached, the remaining cells are None.
+    If the JSONPaths take too much work or produce too much text, the remaining cells are None.
     """
     budget = Budget()
     cells = [obj["metadata"].get("name", "")]

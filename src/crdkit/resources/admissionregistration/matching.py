@@ -44,7 +44,7 @@ def default_match_resources(criteria: JsonObject) -> None:
 
 
 def validate_rule(rule: JsonObject, path: FieldPath) -> Iterator[FieldError]:
-    """Validate a RuleWithOperations. A wildcard may not be combined with the values that it covers."""
+    """Validate the operations, apiGroups, apiVersions, resources and scope of a webhook's or policy's rule."""
     operations: list[str] = rule.get("operations") or []
     if not operations:
         yield errors.required(path / "operations")

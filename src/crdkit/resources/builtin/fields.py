@@ -10,7 +10,7 @@ from crdkit.registry.strategy import FieldGetter
 
 
 def set_missing(struct: JsonObject, /, **defaults: object) -> None:
-    """Set the fields that a struct lacks to their defaults."""
+    """Add each keyword argument to the dict ``struct``, unless it already has that key."""
     for name, value in defaults.items():
         struct.setdefault(name, value)
 
@@ -28,10 +28,9 @@ def string_field(path: str) -> FieldGetter:
 
 
 def internal_struct(go_type: str, value: JsonObject, go_names: Mapping[str, str]) -> fmt.Typed:
-    """Wrap an object of string fields so that an error message prints it as a Go struct, as kube-apiserver does.
+    """Wrap a dict of strings so that an error prints it as a Go struct, like ``rbac.RoleRef{APIGroup:"a"}``.
 
-    ``go_type`` is the struct's name. ``go_names`` maps JSON field names to Go's, such as ``apiGroup`` to
-    ``APIGroup``.
+    In that example, ``go_type`` is ``rbac.RoleRef`` and ``go_names`` is ``{"apiGroup": "APIGroup"}``.
     """
     fields = {go_name: value.get(name, "") for name, go_name in go_names.items()}
     literal = ", ".join(f"{go_name}:{fmt.quote(string)}" for go_name, string in fields.items())

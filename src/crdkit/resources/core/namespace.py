@@ -36,9 +36,9 @@ _FINALIZERS: Final = ROOT / "spec" / "finalizers"
 
 
 class NamespaceStrategy(BuiltinStrategy):
-    """Defaults and validates Namespaces.
+    """Defaults and validates Namespaces, and keeps a deleted one Terminating while it has finalizers.
 
-    A deleted Namespace stays Terminating until both ``metadata.finalizers`` and ``spec.finalizers`` are empty.
+    Both ``metadata.finalizers`` and ``spec.finalizers`` count.
     """
 
     metadata_rules = CORE_METADATA_RULES

@@ -25,8 +25,8 @@ class _Call(NamedTuple):
 class ConversionBatcher:
     """Converts stored custom resources to the requested API version with as few webhook calls as possible.
 
-    Concurrent readers of an object share one call, which runs to completion even if they disconnect. ``serialize``
-    converts up to ``batch_size`` objects at a time. Results are added to ``cache``, but failures are not.
+    ``serialize`` calls the webhook for up to ``batch_size`` objects, and its results are kept in ``cache``. Requests
+    that need the same object at the same time share one call, so canceling a request does not cancel the call.
     """
 
     def __init__(
@@ -84,8 +84,8 @@ class ConversionBatcher:
     async def _call(self, entries: Sequence[Entry]) -> dict[_EntryId, Serialization] | StatusError:
         """Convert a batch of stored objects by webhook, cache the results and return them by (storage key, revision).
 
-        A failure is returned instead of raised. This runs as a task, and asyncio would log an unretrieved exception
-        if every request waiting for it had been canceled.
+        An error is returned instead of raised, so that asyncio does not log "exception was never retrieved" when all
+        the requests that wanted the result have been canceled.
         """
         try:
             served = await self._serialize(entries)

@@ -20,7 +20,7 @@ _MAP_TYPE: Final = "x-kubernetes-map-type"
 
 
 def check_list_and_map_types(schema: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """Validate the list and map type extensions of one schema node."""
+    """Validate a schema node's x-kubernetes-list-type, x-kubernetes-list-map-keys and x-kubernetes-map-type."""
     map_type, list_type = schema.get(_MAP_TYPE), schema.get(_LIST_TYPE)
     if map_type is not None:
         yield from _check_type(schema, at, "object", _MAP_TYPE)

@@ -17,7 +17,10 @@ _EMPTY_SCHEMA: Final = Structural()
 
 
 def check_metadata(node: Structural, at: FieldPath, *, is_root: bool, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate the apiVersion, kind and metadata properties of the root or an embedded resource."""
+    """Validate how a CRD's schema declares apiVersion, kind and metadata; for example, kind must be a string.
+
+    This applies only to the top-level schema and to nodes marked ``x-kubernetes-embedded-resource``.
+    """
     if not (is_root or node.embedded_resource):
         return
     for name, expected in (("kind", "string"), ("apiVersion", "string"), ("metadata", "object")):

@@ -21,9 +21,9 @@ _REASONS: Final = ("FieldValueDuplicate", "FieldValueForbidden", "FieldValueInva
 def check_rule_fields(
     schema: JsonObject, node: Structural | None, at: FieldPath, *, kube: KubeVersion
 ) -> Iterator[FieldError]:
-    """Validate the fields of each ``x-kubernetes-validations`` entry on one schema node, without compiling CEL.
+    """Validate fields such as ``message`` and ``reason`` in a schema node's CEL rules, without compiling the rules.
 
-    ``node`` is the parsed form of ``schema``, needed to check ``fieldPath``. If it is None, it is built on demand.
+    If ``schema`` has been parsed already, pass the result as ``node`` to avoid parsing it again.
     """
     rules = schema.get("x-kubernetes-validations") or ()
     if node is None and any(rule.get("fieldPath") for rule in rules):

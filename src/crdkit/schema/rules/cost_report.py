@@ -117,10 +117,10 @@ def _estimate_site(site: RuleSite, view: Structural, kube: KubeVersion) -> Itera
 
 @record
 class _Candidate:
-    """One possible way to make a CEL rule cheaper: setting or lowering the size keywords in ``bounds``.
+    """One possible way to make a CEL rule cheaper: setting or lowering the limits in ``bounds``, such as a maxItems.
 
-    If the keywords limit a field that the rule reads, ``path`` is that field's path from ``self``. If they limit the
-    enclosing lists and maps, and so how often the rule runs, ``path`` is None.
+    ``path`` leads from the rule's ``self`` to the field to limit. It is None if the limits are on the lists and maps
+    that contain ``self``, which determine how often the rule runs.
     """
 
     bounds: tuple[Bound, ...]
@@ -155,9 +155,9 @@ class _Estimator:
     containers: Sequence[Bound]
 
     def factors(self, candidates: Sequence[_Candidate] = (), value: int = 1) -> tuple[int, int]:
-        """Return the CEL expression's cost per evaluation and its maximum number of evaluations per object.
+        """Estimate ``(cost of one evaluation, most evaluations per object)`` for the CEL expression.
 
-        The estimate assumes that the size keywords in ``candidates``, such as maxItems, are set to ``value``.
+        To try out a schema change, pass ``candidates``: their limits, such as maxItems, are taken to be ``value``.
         """
         view = self.view
         for candidate in candidates:
@@ -174,10 +174,10 @@ class _Estimator:
         return per_evaluation * count
 
     def suggest(self, candidates: Sequence[_Candidate], evaluation_limit: int) -> Suggestion | None:
-        """Choose size keywords, such as maxItems, that make a CEL expression cheap enough. Return None if none do.
+        """Suggest limits, such as a maxItems, that make a CEL expression cheap enough. Return None if none do.
 
-        Each of the ``candidates`` is tried alone first, then all that the schema does not set yet, then all
-        together. ``evaluation_limit`` is the highest acceptable cost of a single evaluation.
+        Changing just one of the ``candidates`` is preferred, then adding every missing limit, then changing them
+        all. ``evaluation_limit`` is the highest acceptable cost of a single evaluation.
         """
         singles = sorted(([candidate] for candidate in candidates), key=self.cost)
         missing = [candidate for candidate in candidates if candidate.bounds[0].current is None]
@@ -222,8 +222,8 @@ def _with_limit(node: Structural, path: tuple[str, ...], limit: int) -> Structur
 def _container_candidates(containers: Sequence[Bound]) -> list[_Candidate]:
     """Return the ways to make a CEL rule run less often, by limiting the size of the lists and maps around it.
 
-    All missing maxItems and maxProperties form a single candidate, because the estimate improves only once all are
-    set. If none is missing, lowering each existing limit is a candidate of its own.
+    If some of these ``containers`` have no maxItems or maxProperties, the only way is to limit all of those.
+    Otherwise there is one way per container: lowering its limit.
     """
     missing = tuple(bound for bound in containers if bound.current is None)
     return [_Candidate(missing)] if missing else [_Candidate((bound,)) for bound in containers]
@@ -248,9 +248,9 @@ def _resolve(
 ) -> tuple[FieldPath, Structural] | None:
     """Find where a CRD declares a field that a CEL rule reads, and return that location and the field's schema.
 
-    ``path``, such as ``("ports", "@items")``, starts at the schema ``node``, whose own location is ``at``. ``view``
-    is ``node`` with the fields that Kubernetes defines for CEL, such as metadata.name. For those, the result is
-    None.
+    The search follows ``path``, such as ``("ports", "@items")``, from the schema ``node`` at location ``at``.
+    ``view`` is the same schema as CEL sees it. Returns None for a field such as metadata.name, whose schema in
+    ``view`` comes from Kubernetes instead of the CRD.
     """
     if not path:
         return at, node

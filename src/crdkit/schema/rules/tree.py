@@ -40,9 +40,8 @@ class Rule(NamedTuple):
 class RuleNode:
     """A schema node with its CEL rules, and links to those children that contain further rules.
 
-    ``schema`` is the node as the CRD declares it. ``view`` is the schema that gives ``self`` its CEL type, or None
-    if the node is untyped. The two can differ, for example because Kubernetes decides which metadata fields rules
-    see.
+    ``schema`` is the node as the CRD declares it. ``view`` is the node as CEL rules see it, or None if it has no CEL
+    type. For example, rules can read ``metadata.name`` even if the CRD does not declare it.
     """
 
     def __init__(
@@ -88,12 +87,12 @@ class RuleNode:
 
     @property
     def needs_compiling(self) -> bool:
-        """Whether the next run of this schema node's CEL rules will be slow because it must compile them first."""
+        """Whether this node's CEL rules must be compiled or translated to Python before they next run."""
         return ("rules" if self._cost_until_codegen > 0 else "_generated") not in self.__dict__
 
     @cached_property
     def to_cel(self) -> Callable[[Json], Value]:
-        """The function that converts this node's JSON values to CEL values."""
+        """A function that converts the JSON value of this schema node's field to the CEL value for ``self``."""
         return value_adapter(to_cel_schema(as_resource(self.schema, self._kube, is_root=self._is_root)), self._kube)
 
     @cached_property
@@ -108,10 +107,7 @@ class RuleNode:
 
     @cached_property
     def uses_old_self(self) -> bool:
-        """Whether one of this node's rules uses oldSelf.
-
-        If none does, a messageExpression cannot read oldSelf either.
-        """
+        """Whether any CEL rule on this schema node refers to ``oldSelf``, not counting messageExpressions."""
         return any(rule.compiled.uses_old_self for rule in self.rules)
 
     @cached_property
@@ -119,14 +115,17 @@ class RuleNode:
         return generate_rules([rule.compiled for rule in self.rules], self.to_cel)
 
     def run_generated(self, value: Json, old: Json) -> Outcome | None:
-        """Run this node's rules as generated Python code, and return their CEL cost and the failed rules.
+        """Evaluate this node's CEL rules through their fast Python translation; return the cost and the failed rules.
 
-        None means that the caller must run the rules in the interpreter.
+        Returns None if there is no translation yet or it cannot handle ``value``. Use the CEL interpreter then.
         """
         if self._cost_until_codegen > 0 or self._generated is None:
             return None
         return self._generated(value, old)
 
     def count_interpreted_run(self, cost: int) -> None:
-        """Record the CEL cost of interpreting this node's rules once, which brings code generation closer."""
+        """Record that this node's CEL rules ran in the interpreter, at the given ``cost``.
+
+        Once the total is high enough, the rules are translated to Python to make later runs faster.
+        """
         self._cost_until_codegen -= _INTERPRETER_OVERHEAD + cost

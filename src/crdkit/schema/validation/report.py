@@ -38,9 +38,9 @@ class _Violation(NamedTuple):
 class Report:
     """Collects the schema violations found while validating one value.
 
-    ``score`` counts passed checks as kube-openapi does. If no branch of an anyOf or oneOf matches, the errors of the
-    branch with the highest score are reported. ``inline`` means that validation runs on the event loop, where too
-    much work raises `BudgetExceeded`.
+    ``score`` counts the checks that passed. When every branch of an anyOf or oneOf fails, the scores identify the
+    closest match, whose errors the client gets. Set ``inline`` when validating on the event loop: too much work then
+    raises `BudgetExceeded`.
     """
 
     __slots__ = ("_budget", "inline", "score", "violations", "visits")
@@ -63,10 +63,12 @@ class Report:
             raise BudgetExceeded
 
     def add(self, location: Location, build: BuildError, *, at_root: bool = False) -> None:
-        """Record a schema violation at ``location``. ``build`` creates its field error later, if that is needed.
+        """Record a schema violation at ``location``.
 
-        With ``at_root``, the error's field path is the one where validation started, not ``location``. Once there
-        are too many violations, this raises `ReportFull`, or `BudgetExceeded` if running on the event loop.
+        ``build`` is called for its `FieldError` only if it is reported.
+
+        With ``at_root``, the error is attributed to the whole value being validated instead of the nested field. Too
+        many violations raise `ReportFull`, or `BudgetExceeded` if running on the event loop.
         """
         self.violations.append(_Violation(location, build, at_root))
         self._budget = self._budget or ErrorBudget(inline=self.inline)
@@ -87,15 +89,15 @@ class Report:
         )
 
     def add_at_root(self, location: Location, detail: Callable[[str], str]) -> None:
-        """Record an error that names the offending field only in its message, as kube-apiserver does for anyOf.
+        """Record an error against the whole value being validated, as kube-apiserver does when a nested anyOf fails.
 
-        The error's field path is the one where validation started. ``detail`` receives the offending field's name,
-        such as ``spec.ports[0]``, and returns the message.
+        The offending field, ``location``, appears only in the message, which is built as
+        ``detail("spec.ports[0]")``.
         """
         self.add(location, lambda at, name: errors.invalid(at, "", detail(name)), at_root=True)
 
     def merge(self, other: Report) -> None:
-        """Add the violations and the count of passed checks from one branch of an anyOf, oneOf or allOf."""
+        """Add the violations and passed checks of another report, such as that of an allOf branch, to this one."""
         self.score += other.score
         for location, build, at_root in other.violations:
             self.add(location, build, at_root=at_root)

@@ -89,10 +89,10 @@ class DiscoveryHandler:
 
 
 def _negotiate(accept: str, parameters: Mapping[str, str]) -> str | None:
-    """Return the supported media type that an Accept header prefers, or None if there is none.
+    """Choose the media type of a discovery response from an Accept header, or return None if none is supported.
 
-    Only entries whose ``g``, ``v`` and ``as`` parameters equal those in ``parameters`` are considered. Clients set
-    these to ask for aggregated discovery, so an empty mapping selects the unaggregated documents.
+    Clients ask for aggregated discovery with ``application/json;g=...;v=...;as=...``. Pass those ``parameters`` to
+    consider only such entries of the header, or an empty mapping to consider only entries without them.
     """
     for clause in negotiation.parse_accept(accept or JSON):
         if all(clause.parameters.get(name) == parameters.get(name) for name in _AGGREGATED):

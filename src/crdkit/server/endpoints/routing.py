@@ -25,7 +25,7 @@ _RESOURCE_VERBS: Final = _COLLECTION_VERBS | _OBJECT_VERBS
 
 
 def method_not_allowed() -> StatusError:
-    """Return the 405 error for a path of a built-in group."""
+    """Return the 405 error for an HTTP method that a built-in resource does not support."""
     message = "the server does not allow this method on the requested resource"
     return StatusError(failure(405, "MethodNotAllowed", message, {}))
 

@@ -42,7 +42,10 @@ _GO_REASON_PHRASES: Final = {
 
 
 def _with_go_reason_phrase(head: bytes) -> bytes:
-    """Return a response's status line and headers, with the status line worded as kube-apiserver words it."""
+    """Replace the text after the status code in ``HTTP/1.1 <code> <text>`` where Go's wording differs from Python's.
+
+    ``head`` is a response's status line and headers.
+    """
     code = head[9:12]
     if phrase := _GO_REASON_PHRASES.get(code):
         return b"HTTP/1.1 %b %b\r\n%b" % (code, phrase, head.partition(b"\r\n")[2])
@@ -57,7 +60,10 @@ class _ProtocolError(Exception):
 
 
 class _ResponseWriter:
-    """Sends the headers of a fixed-length response together with its body, saving a TLS record and a system call."""
+    """Wraps a transport to send a response's headers and body in one write, which is faster than two.
+
+    Only responses with a Content-Length are combined in this way.
+    """
 
     def __init__(self, transport: asyncio.Transport) -> None:
         self._transport = transport
@@ -299,7 +305,10 @@ class HttpProtocol(HttpToolsProtocol):
         self._disconnect_requests()
 
     def _disconnect_requests(self) -> None:
-        """Report a disconnect to every unfinished request. Uvicorn notifies only the last one of a pipeline."""
+        """Tell every unfinished request on this connection that the client has disconnected.
+
+        If requests are pipelined, uvicorn itself would tell only the last one.
+        """
         for cycle in self._pending:
             cycle.disconnected = True
             cycle.message_event.set()

@@ -34,7 +34,7 @@ class LogWriter:
         self._thread.start()
 
     def put(self, line: bytes) -> None:
-        """Queue a line that ends with a newline."""
+        """Queue a newline-terminated log line for the background thread to write, or drop it if the buffer is full."""
         with self._changed:
             if len(self._buffer) + len(line) > self._max_bytes:
                 self.dropped += 1

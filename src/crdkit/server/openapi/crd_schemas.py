@@ -126,8 +126,7 @@ def _describe(schema: JsonObject, key: str) -> JsonObject:
 def _standard_properties(api_version_key: str, kind_key: str) -> JsonObject:
     """Return the OpenAPI schemas of the apiVersion, kind and metadata fields, by field name.
 
-    Top-level and embedded resources have different descriptions of apiVersion and kind. The two arguments are the
-    keys under which to look up the right ones.
+    The arguments select the ``description`` texts for apiVersion and kind, which differ for embedded resources.
     """
     return {
         "apiVersion": _describe({"type": "string"}, api_version_key),
@@ -172,9 +171,9 @@ class _Publisher:
         return result
 
     def _is_published(self, key: str, value: Json) -> bool:
-        """Return whether a schema keyword such as ``maxLength`` is copied to the OpenAPI document.
+        """Return whether a CRD schema keyword, such as ``maxLength: 3``, is copied as it is to the OpenAPI document.
 
-        Unset and empty values are left out. Keywords with nested schemas, such as ``items``, are handled separately.
+        This is false for most empty values, and for keywords such as ``items`` whose nested schemas need converting.
         """
         if key == "default":
             return value is not None and not self._v2
@@ -201,7 +200,7 @@ class _Publisher:
 
 
 def _unfold_int_or_string(result: JsonObject) -> None:
-    """Express ``x-kubernetes-int-or-string`` with ``anyOf``, unless the schema already does."""
+    """Add ``anyOf: [{type: integer}, {type: string}]`` to an int-or-string schema, in place, if it is missing."""
     any_of, all_of = result.get("anyOf"), result.get("allOf", [])
     if _is_int_or_string(any_of) or (all_of and _is_int_or_string(all_of[0].get("anyOf"))):
         return
@@ -216,7 +215,10 @@ def _is_int_or_string(any_of: Json) -> bool:
 
 
 def _reduce_to_v2(node: JsonObject) -> JsonObject:
-    """Remove the parts of a schema that OpenAPI v2, or kubectl's use of it, cannot handle."""
+    """Return a copy of a schema without the keywords that OpenAPI v2 lacks, such as ``oneOf`` and ``nullable``.
+
+    ``type``, ``items`` and ``properties`` are also removed where they would make kubectl reject valid objects.
+    """
     result = {key: value for key, value in node.items() if key not in (*_COMBINATORS, "not", "nullable")}
     preserves_unknown = node.get("x-kubernetes-preserve-unknown-fields")
     if node.get("nullable") or preserves_unknown:
@@ -238,7 +240,7 @@ def _reduce_to_v2(node: JsonObject) -> JsonObject:
 
 
 def _loosen_required(result: JsonObject) -> None:
-    """Make nullable fields optional, because v2 clients treat null as missing."""
+    """Remove nullable fields from a schema's ``required`` list, because OpenAPI v2 clients treat null as missing."""
     values = result.get("additionalProperties")
     if isinstance(values, dict) and values.get("nullable"):
         result.pop("required", None)

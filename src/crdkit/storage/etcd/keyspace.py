@@ -18,10 +18,10 @@ class ValueDecoder(Protocol):
     """
 
     def handles(self, key: str) -> bool:
-        """Return whether a key can belong to a resource that this server serves.
+        """Return whether an etcd key can belong to a resource that this server serves.
 
-        The result must not depend on the part after the last slash, because a scan may skip the siblings of a
-        rejected key.
+        Keys that differ only in the last segment, such as ``/registry/x/a`` and ``/registry/x/b``, must get the same
+        result. After one is rejected, the others may be skipped without asking.
         """
 
     def decode(self, key: str, value: bytes) -> bytes:
@@ -60,10 +60,10 @@ class Keyspace:
         return directory + b"\xff" if directory.count(b"/", len(self.prefix)) > 1 else last
 
     def entry(self, pair: KeyValue, *, is_current: bool = False) -> Entry | None:
-        """Convert an etcd key-value pair to a storage entry with a JSON value.
+        """Convert an etcd key-value pair to a storage `Entry`, or return None if it is not served or not decodable.
 
-        Returns None if the resource is not served or the value cannot be decoded. Pass ``is_current`` if this is the
-        key's latest value; a decoding error is then logged and kept in `unreadable`, to be reported to clients.
+        Set ``is_current`` if the pair is the key's latest version. A decoding failure is then logged and saved in
+        ``self.unreadable``, so that clients can be told about it.
         """
         key = self._key(pair.key)
         if key is None:
@@ -80,9 +80,9 @@ class Keyspace:
     def change(self, event: WatchEvent, *, is_current: bool = False) -> Change | None:
         """Convert an etcd watch event to the write or deletion that the watch cache must apply.
 
-        Returns None if the resource is not served or the value cannot be decoded. Set ``is_current`` unless the
-        event is replayed from history. The key is then added to `unreadable` if decoding fails, and removed from it
-        otherwise.
+        Returns None if the resource is not served or the value cannot be decoded. Set ``is_current`` for a new
+        event, as opposed to a replayed one, to also update ``self.unreadable``, the keys whose values cannot be
+        decoded.
         """
         key = self._key(event.entry.key)
         if key is None:
@@ -95,7 +95,7 @@ class Keyspace:
         return None if entry is None else Change(key, entry.value, entry.revision)
 
     def event(self, event: WatchEvent) -> Event | None:
-        """Convert an event from etcd's history to a storage event, which includes the value that it replaced.
+        """Convert a past etcd watch event to a storage `Event`, which has the key's new and previous value.
 
         Returns None if the resource is not served or the new value cannot be decoded.
         """

@@ -229,9 +229,9 @@ class SqliteDriver(LocalDriver):
             call_when_gathered(self._waiting, self._submit_next)  # A commit costs as much CPU time as a request.
 
     def _submit_next(self) -> None:
-        """Hand the commit thread its next task: a maintenance job, or as many waiting writes as fit in a transaction.
+        """Pass the next queued work to the thread that writes to SQLite: a maintenance job or a batch of writes.
 
-        Only one transaction is in flight, so writes are always checked against the outcome of the previous one.
+        The previous batch must have finished, because the new writes are checked for conflicts against its result.
         """
         if isinstance(first := self._waiting[0], Job):
             self._waiting.popleft()
@@ -250,7 +250,7 @@ class SqliteDriver(LocalDriver):
             self._loop.call_soon_threadsafe(self._deliver, done, result)
 
     def _deliver(self, done: Batch | Job, result: object) -> None:
-        """Pass the outcome of a transaction or maintenance job to the tasks awaiting it, and schedule the next one."""
+        """Wake the callers waiting for a finished write batch or maintenance job, then schedule the next one."""
         self._committing = False
         if isinstance(done, Job):
             _resolve(done.future, result)
@@ -318,7 +318,7 @@ class SqliteDriver(LocalDriver):
 
 
 def _prepare(directory: Path) -> tuple[DirectoryLock, sqlite3.Connection, Page]:
-    """Lock the directory, open the database and read its current state."""
+    """Lock a data directory and open its database. Return the lock, the connection and all current objects."""
     with connections.translated(directory):
         connections.make_directory(directory)
         lock = DirectoryLock(directory)

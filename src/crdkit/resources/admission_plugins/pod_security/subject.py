@@ -78,9 +78,9 @@ class Subject:
         return [value for holder in (self.spec, *self.containers) if (value := setting(holder, path)) is not None]
 
     def outside(self, path: str, allowed: Collection[str]) -> tuple[str, list[str]]:
-        """Find the values of the securityContext field ``path`` that are not in ``allowed``.
+        """Find where the pod or its containers set the securityContext field ``path`` to a value not in ``allowed``.
 
-        Return a phrase such as ``pod and container "a"`` for where they are set, and the sorted values.
+        Returns the places and the offending values, such as ``('pod and container "a"', ["Unconfined"])``.
         """
         return self.setters(path, lambda value: value not in allowed), sorted(
             set(self.values(path)).difference(allowed)

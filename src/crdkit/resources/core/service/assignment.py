@@ -106,10 +106,10 @@ class Assignment:
         return True
 
     def _take_next(self, pool: str, numbers: range, band: int, subject: str) -> int:
-        """Claim and return a free IP (as an integer) or node port from ``numbers``.
+        """Claim and return a free cluster IP (as an integer) or node port from the range ``numbers``.
 
-        The first ``band`` numbers are set aside for explicit requests and are tried last. If none is free, raises
-        `StatusError` with a message that names ``subject``, such as "a nodePort".
+        The first ``band`` numbers are tried last, to keep them free for Services that ask for a specific one. If the
+        whole range is taken, raises `StatusError` with "failed to allocate <subject>: range is full".
         """
         if self._allocator is None or self._dry_run:
             scan = iter(_PLACEHOLDER_PORTS)

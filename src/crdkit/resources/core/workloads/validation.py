@@ -44,7 +44,10 @@ def validate_selector_not_empty(spec: JsonObject, kind: str, kube: KubeVersion) 
 
 
 def validate_selector_matches(spec: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate that a well-formed selector matches the template's labels. A missing selector matches nothing."""
+    """Yield an error if a workload's selector is missing or does not match the labels of its pod template.
+
+    The caller must already have checked that the selector is not malformed.
+    """
     selector, labels = spec.get("selector"), spec["template"]["metadata"].get("labels")
     if selector is None or not structured_selectors.matches(selector, labels or {}):
         value = error_value("map[string]string", labels, kube)
@@ -67,10 +70,10 @@ def validate_long_running(spec: JsonObject, kind: str) -> Iterator[FieldError]:
 def validate_replica_counts(
     status: JsonObject, subsets: Sequence[str], ready_label: str = "readyReplicas"
 ) -> Iterator[FieldError]:
-    """Validate that a workload's status counts are consistent with each other.
+    """Validate that the replica counts in a workload's status are consistent with each other.
 
-    The fields named in ``subsets`` may not exceed ``replicas``, and availableReplicas may not exceed readyReplicas.
-    ``ready_label`` is the spelling of readyReplicas in that message, which differs between kinds.
+    The fields named in ``subsets``, such as updatedReplicas, may not exceed ``replicas``. If availableReplicas
+    exceeds readyReplicas, the error reads "cannot be greater than <ready_label>".
     """
     for name in subsets:
         if status.get(name, 0) > status.get("replicas", 0):
