@@ -49,9 +49,9 @@ class RequestAttributes(Protocol):
 
 @record
 class ResourceAttributes:
-    """Describes an action on an API resource for an authorizer, such as ``bind`` on a ClusterRole.
+    """An action on an API resource that an authorizer is asked to allow, such as ``bind`` on a ClusterRole.
 
-    It is used for permission checks other than that of the HTTP request itself, as in a SubjectAccessReview.
+    Use it to check a permission without an HTTP request for that action, as a SubjectAccessReview does.
     """
 
     verb: str

@@ -92,7 +92,8 @@ class EscalationChecker:
 async def find_missing(held: Sequence[PolicyRule], requested: Iterable[PolicyRule]) -> tuple[list[PolicyRule], bool]:
     """Find the permissions that the ``requested`` RBAC rules would grant beyond those already ``held``.
 
-    Return them as rules with one verb and one resource or URL each, and whether the list was cut off for length.
+    Returns ``(missing, truncated)``. Each missing rule is a single permission, such as "get pods". ``truncated`` is
+    True if there were too many to list in an error message.
     """
     missing: list[PolicyRule] = []
     length = 0

@@ -63,7 +63,10 @@ def _numbers_equal(left: Value, right: Value) -> bool:
 
 
 def _elements_equal(left: Value, right: Value) -> bool:
-    """Return whether two elements of lists or maps are equal. As in cel-go, a comparison error counts as equal."""
+    """Return whether two elements count as equal when CEL's ``==`` compares the lists or maps that hold them.
+
+    cel-go ignores errors here, so elements that cannot be compared, such as a quantity and an int, count as equal.
+    """
     try:
         return equal(left, right)
     except EvaluationError:

@@ -89,11 +89,14 @@ class Operand(Protocol):
 
     @property
     def size(self) -> Interval:
-        """The argument's minimum and maximum length, or the widest possible range if that is unknown."""
+        """The minimum and maximum length of this CEL call argument.
+
+        An unknown length gives the widest possible range.
+        """
 
     @property
     def computed(self) -> Interval | None:
-        """The argument's minimum and maximum length, or None if that is unknown."""
+        """The estimated minimum and maximum length of this CEL call argument, or None if unknown."""
 
     @property
     def type(self) -> Type:
@@ -105,7 +108,10 @@ class Operand(Protocol):
 
     @property
     def element(self) -> Interval | None:
-        """The minimum and maximum length of a list argument's elements, or None if the argument is not a container."""
+        """The minimum and maximum length of each element in this CEL call argument, such as each string in a list.
+
+        It is None if the argument is not a container.
+        """
 
 
 CallSite = Sequence[Operand]
@@ -138,10 +144,10 @@ def fixed(cost: int) -> Cost:
 def by_sizes(rule: Callable[..., int], *, dynamic: bool = True, inline: str | None = None) -> Cost:
     """Return the cost formula for a CEL function whose cost depends on the lengths of its arguments.
 
-    ``rule`` computes the cost from those lengths. It must never give a lower cost for a longer argument. ``inline``
-    is the same formula as Python source, for expressions that are compiled to Python.
+    ``rule`` computes the cost from those lengths, as in ``lambda a, b: a * b``, and must not decrease as they grow.
+    ``inline`` is the same formula as Python source, for CEL expressions that are translated to Python.
 
-    With ``dynamic=False``, a call costs just 1 if the type checker could not determine which overload it uses.
+    ``dynamic=False`` limits the formula to calls whose overload is known at compile time. Other calls cost 1.
     """
 
     def estimate(site: CallSite) -> Interval:
@@ -159,8 +165,8 @@ def by_sizes(rule: Callable[..., int], *, dynamic: bool = True, inline: str | No
 def traversal(position: int, factor: float = STRING_FACTOR, *, dynamic: bool = True) -> Cost:
     """Return the cost formula for a CEL function that scans one of its arguments, such as a string.
 
-    The cost is ``factor`` times the length of the argument at index ``position``. With ``dynamic=False``, a call
-    costs just 1 if the type checker could not determine which overload it uses.
+    The cost is ``factor`` times the length of the argument at index ``position``. ``dynamic=False`` limits the
+    formula to calls whose overload is known at compile time. Other calls cost 1.
     """
 
     def estimate(site: CallSite) -> Interval:
@@ -174,7 +180,7 @@ def traversal(position: int, factor: float = STRING_FACTOR, *, dynamic: bool = T
 
 
 def same_size(position: int) -> Estimate:
-    """Return a function that tells the cost estimator that a call's result is as long as argument ``position``."""
+    """Return a result-length estimator for a CEL function whose result is as long as its argument at ``position``."""
     return lambda site: site[position].size
 
 

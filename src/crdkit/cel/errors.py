@@ -37,12 +37,12 @@ class Panic(CelError):
 
 
 class CostLimitExceeded(CelError):
-    """An evaluation exceeded its cost limit. It always ends the evaluation."""
+    """Raised when a CEL expression exceeds its cost limit. Unlike most errors, ``&&`` and ``||`` cannot suppress it."""
 
     def __init__(self) -> None:
         super().__init__("operation cancelled: actual cost limit exceeded")
 
 
 def no_such_overload() -> EvaluationError:
-    """Return the error for operands whose types do not match any overload."""
+    """Return CEL's "no such overload" error, which means that an operation got operands of the wrong types."""
     return EvaluationError("no such overload")

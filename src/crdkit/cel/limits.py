@@ -32,8 +32,8 @@ T = TypeVar("T")
 class _Budget:
     """The CPU time and memory that one CEL evaluation may use.
 
-    ``inline`` means that the evaluation runs on the event loop, where the limits are lower. The CPU clock is slow to
-    read, so timing starts only at the first periodic check. Most evaluations finish before then.
+    ``inline`` selects the lower limits for an evaluation on the event loop. CPU time is counted only from the first
+    call of `is_out_of_time`, which spares short evaluations the cost of reading the CPU clock.
     """
 
     __slots__ = ("bytes", "next_check", "seconds", "started")
@@ -45,7 +45,10 @@ class _Budget:
         self.started: float | None = None
 
     def is_out_of_time(self) -> bool:
-        """Return whether the evaluation has used up its CPU time; if not, schedule the next check."""
+        """Return whether this CEL evaluation has used up its CPU time.
+
+        If not, set ``next_check`` to when to ask again.
+        """
         if self.started is None:
             self.started = thread_time()
         elif thread_time() - self.started > self.seconds:
@@ -72,9 +75,9 @@ _budget: Final[ContextVar[_Budget | None]] = ContextVar("cel_budget", default=No
 def run_limited(cost_limit: int, evaluate: Callable[..., T], *arguments: object) -> T:
     """Call ``evaluate(*arguments)`` under the CPU time and memory limits for one CEL expression.
 
-    Callers first try an expression on the event loop, with a ``cost_limit`` below Kubernetes' limit of 1,000,000.
-    Such an attempt gets much less time and memory. If it raises `CostLimitExceeded`, the caller tries again in a
-    worker thread.
+    ``cost_limit`` selects those limits. A value below Kubernetes' limit of 1,000,000 marks a quick first attempt on
+    the event loop, which gets much less time and memory. If that attempt raises `CostLimitExceeded`, the caller
+    tries again in a worker thread.
     """
     token = _budget.set(_Budget(cost_limit < PER_CALL_LIMIT))
     try:

@@ -1,7 +1,6 @@
-"""CEL's macros, such as ``has``, ``all`` and ``map``: calls that the parser rewrites, mostly into loops.
+"""CEL's macros, such as ``has``, ``all`` and ``map``: calls that the parser replaces with other syntax trees.
 
-The rewritten tree may reuse the argument nodes. New nodes get the source offset of the macro call. See "Macros" in
-the CEL language definition.
+For example, ``items.all(x, x > 0)`` becomes a loop over ``items``. See "Macros" in the CEL language definition.
 """
 
 from __future__ import annotations
@@ -80,17 +79,17 @@ class NodeFactory:
     def comprehension(
         self, iter_range: Node, names: Names, *, init: Node, condition: Node, step: Node, result: Node
     ) -> Comprehension:
-        """Create a loop over ``iter_range`` with the one or two loop variables in ``names``.
+        """Create the syntax node for a CEL loop over ``iter_range``, with the loop variables in ``names``.
 
-        A hidden variable starts as ``init`` and is set to ``step`` for each element while ``condition`` holds.
-        ``result`` computes the loop's value from it.
+        The loop works like a fold. An accumulator starts as ``init``, and is set to ``step`` for each element while
+        ``condition`` holds. Finally, the expression ``result`` turns the accumulator into the loop's value.
         """
         return Comprehension(
             self.ids.next(), self.offset, iter_range, names[0], names[1], ACCUMULATOR, init, condition, step, result
         )
 
     def bind(self, name: str, value: Node, result: Node) -> Comprehension:
-        """Create an expression that evaluates ``result`` with ``name`` bound to ``value``."""
+        """Create the syntax node for "let ``name`` = ``value`` in ``result``", which CEL encodes as an empty loop."""
         loop = self.literal(False), self.ident(name)
         return Comprehension(self.ids.next(), self.offset, self.list(), _UNUSED, "", name, value, *loop, result)
 
@@ -120,7 +119,7 @@ class Macro:
 
     @property
     def key(self) -> tuple[str, int, bool]:
-        """The key under which the parser looks the macro up."""
+        """The name, argument count and method-call flag that identify this macro, such as ``("all", 2, True)``."""
         return self.name, self.arguments, self.member
 
 

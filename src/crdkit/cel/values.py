@@ -58,7 +58,7 @@ class Optional:
         self.value = value
 
     def unwrap(self) -> Value:
-        """Return the content of this CEL optional. If the content is an `EvaluationError`, raise it instead."""
+        """Return the value inside this CEL optional, or raise the `EvaluationError` that was stored in its place."""
         if self.value.__class__ is EvaluationError:
             raise self.value
         return self.value
@@ -80,7 +80,10 @@ class Opaque:
         """Return whether ``self == other``. May raise `EvaluationError` if ``other`` has another type."""
 
     def size(self) -> int:
-        """Return the length that this value counts as when the cost of a CEL call is computed."""
+        """Return this value's size for CEL's cost formulas, which charge more for larger arguments.
+
+        The default is 1.
+        """
         return 1
 
 
@@ -102,10 +105,7 @@ class ListValue:
     def __iter__(self) -> Iterator[Value]: ...
 
     def each(self) -> Iterator[Value]:
-        """Yield the elements as CEL values.
-
-        If one has the wrong type, yield its `EvaluationError` instead of raising.
-        """
+        """Yield the list's elements as CEL values, with an `EvaluationError` object in place of each unreadable one."""
         for index in range(len(self)):
             try:
                 yield self[index]
@@ -121,7 +121,7 @@ class ListValue:
         """Return whether ``element in self``."""
 
     def plus(self, other: Value) -> Value:
-        """Return ``self + other`` for another non-empty list."""
+        """Concatenate this CEL list with ``other``, which must be a non-empty list."""
         return ConcatList([*self, *other]) if len(self) else other
 
 
@@ -153,20 +153,20 @@ class MapValue:
 
 
 class ConcatList(list[Value]):
-    """A list produced by CEL's ``+`` operator.
+    """Marks a list as the result of CEL's ``+`` operator.
 
-    It has its own class because a mutating admission policy may nest such a list inside another list, whereas
-    kube-apiserver fails to convert a nested list literal to JSON.
+    This matters in the result of a mutating admission policy, where kube-apiserver can convert ``[[1] + [2]]`` to
+    JSON but not ``[[1, 2]]``.
     """
 
     __slots__ = ()
 
 
 class StringList(list[Value]):
-    """A list produced by CEL's ``split`` or ``findAll``.
+    """Marks a list as the result of CEL's ``split`` or ``findAll``.
 
-    It has its own class because kube-apiserver leaves such a list as a Go ``[]string``, instead of converting it to
-    JSON, in the result of a mutating admission policy.
+    This matters in the result of a mutating admission policy, where kube-apiserver converts ``['a', 'b']`` to JSON
+    but leaves ``'a,b'.split(',')`` as a Go ``[]string``.
     """
 
     __slots__ = ()
@@ -264,9 +264,9 @@ def type_of(value: Value) -> Type:
 
 
 def unknown_operator(name: str, operand: Value) -> EvaluationError:
-    """Return the "no such overload" error for applying the operator ``name`` to an operand of the wrong type.
+    """Return the error ``no such overload: <name>`` for a CEL operator that does not support the type of ``operand``.
 
-    As in cel-go, the message omits the operator if the operand is a string, a timestamp or a duration.
+    For a string, timestamp or duration, the message is just ``no such overload``, as in cel-go.
     """
     return no_such_overload() if isinstance(operand, _RECEIVER_TYPES) else EvaluationError(f"no such overload: {name}")
 
@@ -293,7 +293,7 @@ def find(container: Value, key: Value) -> Value:
 
 
 def find_or_error(container: Value, key: Value) -> Value:
-    """Look up a key in a map, returning an `EvaluationError` instead of raising it."""
+    """Look up a key in a CEL map. Return its value, `MISSING`, or the `EvaluationError` of a failed lookup."""
     try:
         return find(container, key)
     except EvaluationError as error:

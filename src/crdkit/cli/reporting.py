@@ -95,9 +95,10 @@ def read(paths: Sequence[str], bar: Progress, exclude: Sequence[str] = ()) -> li
 def read_rendered(
     paths: Sequence[str], bar: Progress, kube: KubeVersion, exclude: Sequence[str] = (), *, render: bool
 ) -> tuple[list[Input], list[str]]:
-    """Return the documents in ``paths``, and the files that no kustomization uses. Raises `NoInput`.
+    """Read the manifests in ``paths``, and return ``(parsed manifests, names of skipped files)``. Raises `NoInput`.
 
-    With ``render``, kustomizations and Helm charts are replaced with their output.
+    With ``render``, Helm and kustomize are run on any charts and kustomizations, and their output is read instead. A
+    file is then skipped if it is in a kustomization's directory but nothing refers to it, like a disabled patch.
     """
     files = sources.expand(paths, exclude)
     layout = rendering.classify(files, paths) if render else rendering.Layout(files, [], [])

@@ -1,4 +1,4 @@
-"""The web console: a read-only gateway to a server for browsers, and the offline tools behind its views.
+"""The web console, which gives a browser read-only access to an API server and to crdkit's offline CRD tools.
 
 ``static`` holds the built front end, whose sources are in the repository's ``console`` directory.
 """

@@ -1,4 +1,4 @@
-"""Calls the Kubernetes API for a console user, through the server's ordinary filter chain."""
+"""Calls the Kubernetes API on behalf of a web console user, with the usual authentication and authorization."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def unauthorized() -> StatusError:
 
 
 class ApiClient:
-    """Sends requests to a handler chain with one user's bearer token."""
+    """An in-process Kubernetes API client that authenticates with one web console user's bearer token."""
 
     def __init__(self, handler: Handler, token: str) -> None:
         self._handler = handler
@@ -45,7 +45,7 @@ class ApiClient:
         return bool(status["allowed"])
 
     async def _review(self, api_version: str, kind: str, fields: JsonObject) -> JsonObject:
-        """Create a review object and return its status."""
+        """POST an object such as a SelfSubjectAccessReview, and return the response's ``status`` field."""
         body = json.encode({"apiVersion": api_version, "kind": kind, **fields})
         path = f"/apis/{api_version}/{kind.lower()}s"
         request = HttpRequest("POST", path, NO_QUERY, Headers(self._headers), body)

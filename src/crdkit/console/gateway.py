@@ -26,9 +26,10 @@ _READ_FILE_PROBLEMS: Final[JsonObject] = {"nonResourceAttributes": {"verb": "get
 
 
 class Gateway:
-    """The console's request handler. ``api`` is the server's handler chain, which makes every access decision.
+    """Handles the HTTP requests that browsers send to the web console.
 
-    ``file_problems`` describes the manifests that could not be applied at start-up.
+    ``api`` is the API server's request handler, which decides what each user may see. ``file_problems`` lists the
+    problems with manifest files that could not be applied at start-up.
     """
 
     def __init__(

@@ -1,4 +1,4 @@
-"""Runs the console beside an API server."""
+"""Serves the web console on a port of its own, in the same process as the API server."""
 
 from __future__ import annotations
 
@@ -19,9 +19,10 @@ from crdkit.server.settings import LOOPBACK
 
 
 class Console:
-    """A console on its own loopback port. It uses plain HTTP, because browsers distrust the server's certificate.
+    """Serves the web console on a loopback port, over plain HTTP because browsers distrust the server's certificate.
 
-    The constructor binds the port and may raise `OSError`. ``inputs`` are manifests to apply before serving.
+    The constructor binds the port and may raise `OSError`. ``inputs`` are manifests to apply to the API server
+    first.
     """
 
     def __init__(self, port: int, inputs: Sequence[Input] = ()) -> None:

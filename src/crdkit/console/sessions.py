@@ -18,27 +18,34 @@ class _Session(NamedTuple):
 
 
 class Sessions:
-    """Maps random IDs to API bearer tokens. IDs are looked up by digest, so timing reveals nothing about them."""
+    """Stores the API bearer token behind each web console session ID and single-use sign-in code.
+
+    IDs and codes are hashed before they are looked up, to prevent timing attacks.
+    """
 
     def __init__(self) -> None:
         self._codes: dict[bytes, tuple[str, float]] = {}
         self._sessions: dict[bytes, _Session] = {}
 
     def issue_code(self, token: str) -> str:
-        """Return a code that can be redeemed for ``token`` once, within `CODE_LIFETIME_SECONDS`."""
+        """Create a sign-in code that a browser can exchange once for a bearer token, within `CODE_LIFETIME_SECONDS`."""
         code = secrets.token_urlsafe(18)
         self._codes[_digest(code)] = token, time.monotonic() + CODE_LIFETIME_SECONDS
         return code
 
     def redeem_code(self, code: str) -> str | None:
-        """Return the token for a code, or None if the code is unknown, used or expired."""
+        """Exchange a single-use sign-in code for its bearer token.
+
+        Return None if the code is unknown, used or expired.
+        """
         token, expiry = self._codes.pop(_digest(code), (None, 0))
         return token if time.monotonic() < expiry else None
 
     def open(self, user: str, token: str) -> str:
-        """Return the ID of a new session for a user's token.
+        """Start a web console session that uses a user's bearer token, and return the session ID.
 
-        If there are too many, the user with the most sessions loses the oldest, so one user cannot sign out another.
+        At `MAX_SESSIONS`, the oldest session of the user who has the most is ended to make room. A user who signs in
+        repeatedly therefore cannot push everyone else out.
         """
         if len(self._sessions) >= MAX_SESSIONS:
             ((busiest, _),) = Counter(session.user for session in self._sessions.values()).most_common(1)

@@ -43,8 +43,8 @@ class WorkQueue:
     def start(self) -> None:
         """Start processing the queued keys.
 
-        Workers inherit the context variables of this caller, not of the task that adds a key. That is how their
-        writes stay conditional on this server being the leader (see `crdkit.storage.fencing`).
+        The workers run with this caller's context variables. If it is inside a `crdkit.storage.fencing.fence` block,
+        their writes therefore succeed only while this server is the leader.
         """
         self._context = copy_context()
         self._spawn_workers()
@@ -60,7 +60,10 @@ class WorkQueue:
             self._cancel_timer(key)
 
     def add(self, *keys: str) -> None:
-        """Queue keys now, cancelling any delay. A key that is being processed is processed once more afterwards."""
+        """Queue keys for reconciliation now, even if they were scheduled for later.
+
+        A key that is being reconciled at the moment is reconciled again afterwards.
+        """
         for key in keys:
             self._cancel_timer(key)
             if key in self._processing:
@@ -70,7 +73,7 @@ class WorkQueue:
         self._spawn_workers()
 
     def add_after(self, key: str, seconds: float) -> None:
-        """Queue a key after a delay, replacing any earlier delay."""
+        """Schedule a key to be queued in ``seconds``. If it is already scheduled, the new time replaces the old one."""
         self._cancel_timer(key)
         self._timers[key] = asyncio.get_running_loop().call_later(seconds, self.add, key)
 

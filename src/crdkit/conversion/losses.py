@@ -57,7 +57,7 @@ def find_pruned_fields(source: Structural, target: Structural, at: FieldPath = R
 
 
 def _field_schema(schema: Structural, name: str) -> Structural | None:
-    """Return the schema that pruning applies to a field, or None if the field is pruned."""
+    """Return the schema of the field ``name`` in an object's ``schema``, or None if pruning would remove that field."""
     if schema.embedded_resource and name in RESOURCE_FIELDS:
         return _ANY
     if name in schema.properties:
@@ -68,6 +68,6 @@ def _field_schema(schema: Structural, name: str) -> Structural | None:
 
 
 def _item_schema(schema: Structural) -> Structural:
-    """Return the schema that pruning applies to list items, which inherit x-kubernetes-preserve-unknown-fields."""
+    """Return the schema of a list's items, adding x-kubernetes-preserve-unknown-fields if the list's schema sets it."""
     items = schema.items or Structural()
     return replace(items, preserve_unknown_fields=True) if schema.preserve_unknown_fields else items

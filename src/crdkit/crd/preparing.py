@@ -36,13 +36,16 @@ def prepare_update(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> No
 
 
 def prepare_status_update(new: JsonObject, old: JsonObject) -> None:
-    """Restore the old spec and generation for a write to ``/status``. Other metadata may change."""
+    """Discard any changes that a write to a CRD's /status makes to its spec or ``metadata.generation``, in place."""
     new["spec"] = deep_copy(old["spec"])
     new["metadata"]["generation"] = old["metadata"].get("generation", 0)
 
 
 def drop_observed_generation(new: JsonObject, old: JsonObject) -> None:
-    """Remove the feature-gated observedGeneration from a status and its conditions, unless the old CRD uses it."""
+    """Remove observedGeneration from the status and conditions of the CRD ``new``, for releases that disable it.
+
+    Nothing is removed if the stored CRD ``old`` already has an observedGeneration.
+    """
     if not any(part.get("observedGeneration") for part in (old["status"], *(old["status"].get("conditions") or ()))):
         for part in (new["status"], *(new["status"].get("conditions") or ())):
             part.pop("observedGeneration", None)

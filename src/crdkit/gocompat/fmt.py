@@ -46,9 +46,9 @@ class Ordered:
 
 @dataclass(frozen=True, slots=True)
 class Rendered:
-    """A value to show in an error message, already formatted in both styles that kube-apiserver uses.
+    """A value for an error message, formatted in advance for both newer and older Kubernetes releases.
 
-    ``json`` is its JSON text and ``go`` its spelling as a Go literal.
+    Newer ones print ``json``, such as ``["a"]``. Older ones print ``go``, such as ``[]string{"a"}``.
     """
 
     json: str
@@ -101,9 +101,9 @@ def _fixed_notation(sign: str, digits: str, exponent: int) -> str:
 
 
 def format_float(value: float, *, low: int = -4, high: int = 6) -> str:
-    """Format a float as Go's ``%v`` does.
+    """Format a float as Go's ``%v`` does: 2.0 becomes ``2``, and 1000000.0 becomes ``1e+06``.
 
-    Magnitudes below ``10**low``, or of ``10**high`` and above, use scientific notation: ``1e-07``, ``1e+06``.
+    Scientific notation is used if the exponent is below ``low`` or at least ``high``.
     """
     if math.isnan(value):
         return "NaN"
@@ -117,7 +117,7 @@ def format_float(value: float, *, low: int = -4, high: int = 6) -> str:
 
 
 def json_float(value: float) -> str:
-    """Format a float as Go writes it in JSON: with an exponent only if its magnitude is < 1e-6 or >= 1e21."""
+    """Format a float as Go writes it in JSON: ``2`` for 2.0, but ``1e-7`` or ``1e+21`` for extreme magnitudes."""
     formatted = format_float(value, low=-6, high=21)
     if "e-0" in formatted:
         formatted = formatted.replace("e-0", "e-")
@@ -181,7 +181,7 @@ _TYPES: Final = {
 
 
 def type_of(value: Any) -> str:
-    """Return the name of the Go type to which a JSON value decodes."""
+    """Return the Go type of a JSON value for an error message, such as ``[]interface {}`` for a list."""
     return _TYPES[type(value)]
 
 

@@ -25,7 +25,10 @@ class ProtobufError(ValueError):
 
 
 def encode_varint(number: int) -> bytes:
-    """Encode an integer as a varint, using 64-bit two's complement if it is negative."""
+    """Encode an integer in protobuf's variable-length format: 300 becomes the bytes ``AC 02``.
+
+    A negative number is encoded as its 64-bit two's complement.
+    """
     if 0 <= number < 0x80:
         return number.to_bytes()
     if 0 <= number < 0x4000:
@@ -53,9 +56,11 @@ def iter_fields(data: memoryview, message: str) -> Iterator[tuple[int, int, Payl
 
 
 def read_field(data: memoryview, start: int, message: str) -> tuple[int, Payload, int]:
-    """Return the tag, payload and end offset of the field at ``start``. Raises `ProtobufError`.
+    """Read the protobuf field at offset ``start``, and return ``(tag, payload, end offset)``.
 
-    The tag is ``field number << 3 | wire type``. The payload is None for a group or a 32-bit fixed field.
+    The tag is ``field number << 3 | wire type``, so the bytes ``08 05`` (field 1 = 5) give ``(8, 5, 2)``. Groups and
+    32-bit fixed fields are skipped, giving the payload None. Raises `ProtobufError`, whose text may include
+    ``message``, the name of the message type.
     """
     tag, offset, end = data[start], start + 1, len(data)
     if tag >= 0x80 and offset < end and 0 < data[offset] < 0x80:
@@ -105,7 +110,10 @@ def _read_varint(data: memoryview, offset: int) -> tuple[int, int]:
 
 
 def _read_tag(data: memoryview, offset: int, message: str) -> tuple[int, int]:
-    """Return a field's tag, with its field number truncated to 32 bits as in Go, and the offset after it."""
+    """Read the tag that starts a protobuf field, and return it with the offset after it.
+
+    The tag is ``field number << 3 | wire type``. As in Go, only the low 32 bits of the field number count.
+    """
     tag, offset = _read_varint(data, offset)
     if 8 <= tag < 1 << 34:
         return tag, offset

@@ -33,9 +33,10 @@ async def set_api_version(obj: JsonObject, api_version: str) -> JsonObject:
 
 
 class CRDVersions:
-    """Gives server-side apply the schema of each version of a CRD, served or not, and converts between them.
+    """Gives server-side apply the schemas of all versions of a CRD, and converts objects between those versions.
 
-    ``hub`` is the version of the request. A conversion between two other versions goes through it in two steps.
+    ``hub`` is the version in the request's URL, and all conversions go through it. If it is v2, for example, an
+    object is converted from v1 to v3 by way of v2.
     """
 
     def __init__(self, hub: CRDVersion, convert: Convert = set_api_version) -> None:
@@ -53,7 +54,10 @@ class CRDVersions:
         return self._types[api_version]
 
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
-        """Convert a custom resource. Raises `ConversionFailed`, also for a version that the CRD no longer has."""
+        """Convert a custom resource to ``api_version``.
+
+        Raises `ConversionFailed` if the CRD has no such version or the conversion fails.
+        """
         if api_version.rpartition("/")[0] != self._crd.group:
             raise ConversionFailed(
                 f"{obj['apiVersion']}, Kind={obj['kind']} is unstructured "
@@ -114,12 +118,12 @@ def builtin(
     empty: JsonObject | None = None,
     versions: Versions | None = None,
 ) -> FieldManager:
-    """Return the object that handles server-side apply and managedFields for a built-in kind or a subresource.
+    """Return the `FieldManager` that handles server-side apply and managedFields for a built-in kind or subresource.
 
-    ``reset`` lists the dotted paths of the fields that this endpoint cannot change, such as ``status``.
+    ``reset`` lists the dotted paths of the fields that such writes cannot change, such as ``status``.
 
-    ``empty`` has the fields that Go outputs even for an object with nothing set. A client that creates an object
-    does not become their owner unless it changes them.
+    ``empty`` is the JSON of an object of this kind with nothing set, such as ``{"spec": {}}``. A client that creates
+    an object owns only the fields that differ from it.
 
     ``versions`` provides schemas and conversion if the kind has several API versions.
     """

@@ -75,7 +75,10 @@ class FieldError:
 
 
 def format_value(value: Any, kube: KubeVersion) -> str:
-    """Format the invalid value of a field error."""
+    """Format the value in a message like ``Invalid value: "x"``.
+
+    Older releases print lists and objects in Go syntax.
+    """
     if isinstance(value, str | int | float):
         return fmt.go_syntax(value)
     if kube.has(Feature.JSON_ERROR_VALUES):
@@ -89,7 +92,7 @@ def aggregate(errors: Iterable[FieldError], kube: KubeVersion = DEFAULT) -> str:
 
 
 def join_messages(messages: Iterable[str]) -> str:
-    """Join distinct messages with commas, in brackets if there is more than one."""
+    """Combine error messages as Kubernetes does, dropping repeats: one gives ``a``, and two give ``[a, b]``."""
     distinct = list(dict.fromkeys(messages))
     return distinct[0] if len(distinct) == 1 else "[" + ", ".join(distinct) + "]"
 

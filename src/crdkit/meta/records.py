@@ -18,10 +18,9 @@ def record(*, frozen: bool = True, kw_only: bool = False) -> Callable[[type[T]],
 def record(
     cls: type[T] | None = None, /, *, frozen: bool = True, kw_only: bool = False
 ) -> type[T] | Callable[[type[T]], type[T]]:
-    """Define a slotted dataclass about six times faster than ``dataclass(frozen=True)`` does.
+    """Turn a class into a slotted dataclass, with about a sixth of the import time of ``dataclass(frozen=True)``.
 
-    Only ``__init__`` is generated; equality, hashing and ``repr`` are closures. ``frozen`` is enforced by mypy, not
-    at run time.
+    The time is saved by generating code only for ``__init__``. As a result, only mypy enforces ``frozen``.
     """
 
     def define(cls: type[T]) -> type[T]:

@@ -15,7 +15,7 @@ _MIN_CHECK_SECONDS: Final = 0.01
 
 
 class Timeout:
-    """A context manager that cancels the current task after ``seconds`` and raises `TimeoutError` instead."""
+    """A context manager like `asyncio.timeout`: it interrupts its block with `TimeoutError` after ``seconds``."""
 
     __slots__ = ("_task", "_timer", "deadline", "expired")
 
@@ -44,7 +44,7 @@ class Timeout:
 
 
 class SharedTimer:
-    """Expires any number of `Timeout` objects with one timer of the running event loop."""
+    """One event loop timer that enforces the deadlines of many `Timeout` blocks, which is cheaper than a timer each."""
 
     def __init__(self) -> None:
         self.loop = asyncio.get_running_loop()
@@ -53,7 +53,7 @@ class SharedTimer:
         self._handle: asyncio.TimerHandle | None = None
 
     def schedule(self, deadline: float) -> None:
-        """Move the next check for expired timeouts to ``deadline``, a value of `time.monotonic`."""
+        """Set the timer to fire at ``deadline``, a `time.monotonic` value. It then expires overdue timeouts."""
         if self._handle is not None:
             self._handle.cancel()
         self.next_check = deadline

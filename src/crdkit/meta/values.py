@@ -20,7 +20,10 @@ def deep_copy(value: Json) -> Json:
 
 
 def fingerprint(value: Json) -> bytes | None:
-    """Encode a value as JSON with sorted keys for fast comparison. Return None if it is too deep or malformed."""
+    """Encode a value as JSON with sorted keys, so that values can be compared quickly as bytes.
+
+    Returns None if the value cannot be encoded, for example because it is nested too deeply.
+    """
     try:
         return orjson.dumps(value, option=orjson.OPT_SORT_KEYS)
     except orjson.JSONEncodeError:
@@ -28,7 +31,10 @@ def fingerprint(value: Json) -> bytes | None:
 
 
 def same_fingerprint(left: Json, right: Json) -> bool:
-    """Return whether two values encode to the same key-sorted JSON, which is much faster than walking them."""
+    """Quickly test two values for equality by comparing their JSON, ignoring key order.
+
+    Return False if encoding fails.
+    """
     try:
         return orjson.dumps(left, option=orjson.OPT_SORT_KEYS) == orjson.dumps(right, option=orjson.OPT_SORT_KEYS)
     except orjson.JSONEncodeError:

@@ -1,4 +1,7 @@
-"""JSON Merge Patch (RFC 7386). As in kube-apiserver, null fields are also removed from objects inside lists."""
+"""Implements JSON Merge Patch (RFC 7386).
+
+It deviates from the RFC as kube-apiserver does: the patch ``{"a": [{"b": null}]}`` sets the list ``a`` to ``[{}]``.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +9,10 @@ from crdkit.meta.types import Json, JsonObject
 
 
 def apply_patch(target: Json, patch: JsonObject) -> JsonObject:
-    """Return the patched target. The target is not modified; the result shares the untouched parts with it."""
+    """Return the result of applying a JSON merge patch.
+
+    ``target`` is not modified, but unchanged parts are not copied.
+    """
     result: JsonObject = dict(target) if type(target) is dict else {}
     for name, value in patch.items():
         if value is None:

@@ -132,7 +132,10 @@ class Strategy:
         return None
 
     def deletion_finalizers(self, finalizers: list[str], options: DeleteOptions) -> list[str]:
-        """Return the finalizers of an object being deleted, including the one for the propagation policy."""
+        """Return the finalizers that an object should have once its deletion starts.
+
+        By default, ``orphan`` or ``foregroundDeletion`` is added or removed to match the propagation policy.
+        """
         return with_propagation_finalizer(finalizers, options, self.default_propagation)
 
     def should_delete_during_update(self, new: JsonObject, old: JsonObject) -> bool:

@@ -166,7 +166,10 @@ class Registry:
         return self._kinds
 
     def namespaced(self) -> list[Resource]:
-        """Return the namespaced resources. Each established CRD is represented by one of its served versions."""
+        """Return all namespaced API resources, built-in and custom.
+
+        Only the first served version of a CRD is listed.
+        """
         custom = [
             self.crds.resource(crd.group, crd.served_versions[0].name, crd.names.plural)
             for crd in self.crds.served()
@@ -196,9 +199,10 @@ class Registry:
         raise StatusError(failure(503, "ServiceUnavailable", message))
 
     def check_read(self, request: Request) -> None:
-        """Raise `StatusError` if a list or watch has invalid query parameters, but only for older Kubernetes releases.
+        """Validate list or watch parameters, in releases that do so before they check the Accept header.
 
-        Call this before rejecting a request's Accept header, because those releases report parameter errors first.
+        Call this before rejecting an Accept header, so that a request with both faults gets the same `StatusError`
+        as from kube-apiserver.
         """
         if request.verb in ("list", "watch") and not self.kube.has(Feature.NEGOTIATE_BEFORE_LIST_OPTIONS):
             list_options(request, self.kube)
@@ -206,7 +210,8 @@ class Registry:
     async def check_options(self, request: Request) -> None:
         """Raise `StatusError` if an update or deletecollection request has invalid query parameters.
 
-        Call this before rejecting a request's Content-Type, because kube-apiserver reports these errors first.
+        Call this before rejecting a Content-Type: if a request has both faults, kube-apiserver reports the
+        parameters.
         """
         resource = self.find(request.group, request.version, request.resource)
         if request.verb == "update":
@@ -244,7 +249,10 @@ class Registry:
 
 
 def _matches_scope(info: ResourceInfo, request: Request) -> bool:
-    """Return whether a request has a namespace if and only if it needs one. Lists and watches may span namespaces."""
+    """Return whether a request's URL suits the resource's scope, which is namespaced or cluster-wide.
+
+    For example, getting a pod needs a namespace in the URL, but listing or watching pods does not.
+    """
     if info.namespaced:
         return bool(request.namespace) or request.verb in ("list", "watch")
     return not request.namespace or info.typed  # A Namespace's own URL looks namespaced.

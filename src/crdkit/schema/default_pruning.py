@@ -1,6 +1,6 @@
 """Removes unknown fields from the default values in a schema, so that defaulting never adds one to an object.
 
-CRD validation rejects most defaults with unknown fields, but not under additionalProperties or in embedded metadata.
+This is needed because CRD validation lets such fields through under additionalProperties and in embedded metadata.
 """
 
 from __future__ import annotations

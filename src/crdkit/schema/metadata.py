@@ -1,4 +1,4 @@
-"""Normalization of a custom resource's metadata by a round trip through the ObjectMeta type."""
+"""Checks the field types in a custom resource's metadata, and drops unknown and empty fields such as ``labels: {}``."""
 
 from __future__ import annotations
 
@@ -28,10 +28,10 @@ class Metadata(NamedTuple):
 
 
 def decode_metadata(metadata: Json, kube: KubeVersion, *, drop_invalid: bool = False) -> Metadata:
-    """Remove unknown and empty fields from metadata and normalize its timestamps. The result may share the input.
+    """Return an object's metadata without unknown or empty fields, and with normalized timestamps.
 
-    Raises `DecodeError` if the metadata is not an object or a field has the wrong type. With ``drop_invalid`` such a
-    field is dropped instead.
+    Unchanged parts are not copied. Raises `DecodeError` if the metadata is not an object or a field has the wrong
+    type. With ``drop_invalid``, such a field is dropped instead.
     """
     if type(metadata) is not dict:
         return _decode(metadata, kube)
@@ -55,9 +55,9 @@ def _decode(metadata: Json, kube: KubeVersion) -> Metadata:
 
 
 def _reencode(value: Json) -> Json:
-    """Return a copy of a value with sorted keys, and with whole floats such as ``1.0`` turned into integers.
+    """Return a value as it would be after Go wrote it as JSON: ``{"b": 1.0, "a": 2}`` becomes ``{"a": 2, "b": 1}``.
 
-    This imitates kube-apiserver, which writes parsed metadata back to JSON before decoding it as ObjectMeta.
+    kube-apiserver does this to metadata before decoding it, so ``1.0`` is valid in an integer field.
     """
     if isinstance(value, dict):
         return {name: _reencode(value[name]) for name in sorted(value)}
@@ -110,7 +110,7 @@ def _is_managed_fields_entry(value: Json) -> bool:
 
 
 def _has_field_types(value: Json, types: Mapping[str, type]) -> bool:
-    """Return whether a value is an object whose fields all have the given types and are not empty strings."""
+    """Return whether ``value`` is a dict in which every field has the type listed in ``types``, and none is ``""``."""
     if type(value) is not dict:
         return False
     for name, member in value.items():  # noqa: SIM110 (a generator takes twice as long)

@@ -44,7 +44,10 @@ def _field_path(location: _Location) -> FieldPath:
 
 
 class _Pruner:
-    """Walks an object and removes the fields that its schema does not specify, non-nullable nulls, or both."""
+    """Prunes an object according to its schema.
+
+    ``unknown_fields`` enables removing undeclared fields, and ``nulls`` enables removing nulls that are not allowed.
+    """
 
     def __init__(self, *, unknown_fields: bool, nulls: bool) -> None:
         self.removed: list[_Location] = []
@@ -56,8 +59,8 @@ class _Pruner:
     ) -> None:
         """Prune a JSON value and everything nested in it, in place.
 
-        ``preserve`` means that the value is an item of a list that preserves unknown fields, so it keeps its own
-        too.
+        ``preserve`` keeps the value's unknown fields. It is set for the items of a list that has
+        x-kubernetes-preserve-unknown-fields.
         """
         if type(value) is dict:
             self._visit_object(schema, value, at, preserve, is_resource)

@@ -40,10 +40,10 @@ class Decoder(ABC):
 
 
 class FieldStep(NamedTuple):
-    """One field in the path to the value being decoded, with the Go names that error messages need.
+    """One field of a JSON path, with the Go names needed for a "cannot unmarshal ... into Go struct field" error.
 
-    ``struct`` names the Go struct that has the field. If the field comes from embedded structs, as ``kind`` comes
-    from TypeMeta, ``embedded_in`` names them.
+    For a Pod's ``kind``, ``struct`` is Pod, and ``embedded_in`` holds TypeMeta, the embedded struct that declares
+    it.
     """
 
     struct: str
@@ -56,13 +56,14 @@ PathStep: TypeAlias = FieldStep | str | int
 
 
 class DecodeState:
-    """Tracks the current field path and the errors while JSON is decoded into a built-in type.
+    """Tracks the current field path and the errors while JSON is decoded into a built-in type, such as Pod.
 
-    As in Go, decoding continues after a type mismatch, and the first mismatch is raised at the end. A malformed
-    timestamp or quantity raises an error at once.
+    As in Go, a type mismatch is saved and raised at the end, whereas a malformed timestamp or quantity is raised at
+    once.
 
-    ``duplicates`` holds the parser's "duplicate field" messages. With ``keep_empty``, empty lists and maps are kept.
-    With ``as_stored``, they are treated as null, as they are after kube-apiserver has stored them as protobuf.
+    ``duplicates`` holds the JSON parser's "duplicate field" messages. ``keep_empty`` keeps empty lists and maps.
+    ``as_stored`` treats them as null, to imitate kube-apiserver's protobuf storage, which cannot tell the
+    difference.
     """
 
     def __init__(
@@ -87,10 +88,10 @@ class DecodeState:
         return decoded
 
     def run_nested(self, decoder: Decoder, value: Json) -> Json:
-        """Decode a nested value whose Go type has its own UnmarshalJSON method, which changes how errors are handled.
+        """Decode a field's value as if it were a separate document, as Go does for a type with an UnmarshalJSON method.
 
-        Unknown fields inside the value are not reported. A type mismatch is raised at once, instead of after the
-        rest of the enclosing object has been decoded.
+        Consequently, unknown fields inside the value are not reported, and a type mismatch in it immediately stops
+        the decoding of the enclosing object.
         """
         try:
             return DecodeState(self.kube, keep_empty=self.keep_empty).run(decoder, value)
@@ -101,9 +102,10 @@ class DecodeState:
             raise TypeMismatch(error.actual, error.expected, struct or error.struct, fields, str(error)) from error
 
     def mismatch(self, value: Json, expected: Decoder, actual: str = "") -> Json:
-        """Record that a JSON value does not have the ``expected`` type, unless an earlier error exists. Return None.
+        """Record an error like "cannot unmarshal string into ... int32", unless an error has been recorded already.
 
-        ``actual`` optionally describes the value in the message, such as ``number 1.5``.
+        ``expected`` is the decoder that rejected the value. ``actual`` overrides what the message calls the value,
+        as in ``number 1.5``. Returns None, for use as the decoded value.
         """
         if self.error is None:
             from_converter = converter_mismatch(value, expected.go_name, expected.reflect_kind)
@@ -120,7 +122,7 @@ class DecodeState:
             self.converter_errors.append(f'unknown field "{without_map_keys}"')
 
     def add_duplicate_fields(self, names: Iterable[str]) -> None:
-        """Record a "duplicate field" error for each of the current object's keys that the JSON parser saw twice."""
+        """Record a "duplicate field" error for each of ``names`` that the JSON object being decoded repeats."""
         # Formatting the path of every key would take quadratic time below a long map key, so match step by step.
         offset, candidates = _DUPLICATE_PATH_OFFSET, self.duplicates
         for step in self.path:
@@ -145,10 +147,10 @@ class DecodeState:
 
 
 def _match_step(offset: int, messages: frozenset[str], step: PathStep) -> tuple[int, frozenset[str]]:
-    """Narrow down "duplicate field" messages by matching one more component, ``step``, of their field paths.
+    """Keep the "duplicate field" messages whose field path has the component ``step`` at character ``offset``.
 
-    For example, once ``spec`` has matched, the step ``ports`` keeps ``duplicate field "spec.ports"``. ``offset`` is
-    the number of characters matched so far. Returns the new offset and the messages that still match.
+    For example, the step ``ports`` keeps ``duplicate field "spec.ports"`` if ``offset`` is just after ``spec``.
+    Returns the offset after the step and the messages that were kept.
     """
     quoted = fmt.quote(_format_step(step))[1:-1]
     if offset == _DUPLICATE_PATH_OFFSET:

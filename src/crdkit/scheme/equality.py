@@ -9,10 +9,10 @@ from crdkit.scheme.types import CUSTOM, PRIMITIVES, STRUCT, Field, get_type, jso
 
 
 def semantic_equal(expression: str, first: Json, second: Json, kube: KubeVersion) -> bool:
-    """Return whether two values of a built-in type are equivalent, even if they are written differently.
+    """Return whether two values of a built-in type mean the same, as the quantities ``1000m`` and ``1`` do.
 
-    ``expression`` names the type, such as ``[]core.v1.Container``. Quantities are compared by amount, so ``1000m``
-    equals ``1``. A missing field equals an empty or zero one, unless the field is a pointer in Go.
+    ``expression`` is their Go type, such as ``[]core.v1.Container``. An omitted field equals an empty or zero one,
+    except for Go pointer fields such as ``runAsUser``, where unset differs from 0.
     """
     if first == second:
         return True

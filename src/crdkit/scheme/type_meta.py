@@ -1,4 +1,4 @@
-"""Reads the kind and apiVersion of a parsed document, which kube-apiserver does before it decodes the rest."""
+"""Reads the kind and apiVersion from parsed JSON or YAML, with kube-apiserver's errors if they are malformed."""
 
 from __future__ import annotations
 

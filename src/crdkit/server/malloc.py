@@ -16,9 +16,9 @@ _M_ARENA_MAX: Final = -8
 
 
 def tune_malloc() -> None:
-    """Reduce fragmentation in glibc: use one arena for all threads, and return large blocks to the system.
+    """Reduce memory use by making glibc's malloc share one pool among threads and return large freed blocks to the OS.
 
-    Call this before starting any thread, which would get an arena of its own. Repeated calls are harmless.
+    Call this before starting threads, or they get pools of their own. Repeated calls are harmless.
     """
     if sys.platform != "linux":
         return

@@ -73,7 +73,7 @@ def create_controllers(
 
 
 class ElectedControllers:
-    """Runs a controller manager while this server is the leader. Its writes are rejected once leadership is lost."""
+    """Runs the built-in controllers only while this server is the elected leader of the servers that share an etcd."""
 
     def __init__(self, registry: Registry, driver: EtcdDriver, create: Callable[[], ControllerManager]) -> None:
         from crdkit.storage.etcd.leader_election import LeaderElector

@@ -1,7 +1,7 @@
 """The watch cache: an in-memory copy of all stored objects and recent changes, which serves reads and watches.
 
-Even this server's own writes enter the cache only when the storage driver reports them. It therefore stays correct
-when several servers share one etcd.
+A write never updates the cache directly. The cache applies the changes that storage reports, in order, so it stays
+correct when several servers share one etcd.
 """
 
 from __future__ import annotations
@@ -171,10 +171,10 @@ class Cache:
         return Page([entry for part in slices for entry in part.entries], self._revision, remaining > 0, remaining)
 
     def slices(self, prefix: str, *, after: str = "", limit: int = 0) -> tuple[Sequence[ChunkSlice], int]:
-        """List the entries under ``prefix`` without copying them, and count how many more there are beyond ``limit``.
+        """List the entries under ``prefix`` without copying them, as slices of the cache's own sorted lists.
 
-        The cache keeps its entries in sorted chunks, and the returned slices point into those chunks. Use them
-        before the next await, since a write may change the chunks.
+        Returns the slices and the number of entries that ``limit`` left out. Use the slices before the next await,
+        since a write may change them.
         """
         return self._sorted.slices(prefix, after, limit)
 
@@ -227,8 +227,8 @@ class Cache:
     async def roll_back(self, snapshot: Sequence[Entry]) -> None:
         """Reset the store to ``snapshot``, an earlier list of all its entries, and discard the event history.
 
-        No other write may be running. Unchanged keys are not rewritten, so that data derived from them, such as
-        compiled CRD schemas, stays cached.
+        Only keys that differ from the snapshot are written, so unchanged CRDs need not be compiled again. The caller
+        must ensure that nothing else writes meanwhile.
         """
         for key in self._entries.keys() - {entry.key for entry in snapshot}:
             await self.delete(key, expected=self._entries[key].revision)
@@ -261,7 +261,10 @@ class Cache:
         return revision
 
     async def _wait_until_visible(self, revision: Revision) -> None:
-        """Wait for a committed revision to reach the cache. Raises `Unavailable` after `VISIBLE_SECONDS`."""
+        """Wait until reads from the cache reflect the write at ``revision``.
+
+        Raises `Unavailable` if that takes too long.
+        """
         if self._revision >= revision:
             return
         try:
@@ -273,7 +276,10 @@ class Cache:
             ) from error
 
     async def wait_for_revision(self, revision: Revision) -> None:
-        """Wait until the cache is at least at ``revision``. If the cache stops first, raise the cause."""
+        """Wait until the cache has caught up to ``revision``.
+
+        Raises an error if the cache closes or fails before then.
+        """
         if self._revision >= revision:
             return
         if not self.live:
@@ -348,7 +354,10 @@ class Cache:
             self._advance(batch.revision)
 
     async def _reload(self, driver: SharedDriver) -> None:
-        """Replace the cached state with the store's. Watches end, since the events in between are lost."""
+        """Refill the cache from etcd after it has missed changes.
+
+        Open watches are ended, since they missed them too.
+        """
         while True:
             try:
                 page = await driver.read("")

@@ -131,9 +131,9 @@ class MemoryDriver(LocalDriver):
         return Revision(self._compacted + len(self._log))
 
     def _read_revision(self, at: Revision | None) -> Revision:
-        """Return ``at``, or the latest revision if it is None.
+        """Return the revision that a read should use: ``at``, or the latest if ``at`` is None.
 
-        Raises `Compacted` or `FutureRevision` if out of range.
+        Raises `Compacted` if ``at`` is too old, and `FutureRevision` if it does not exist yet.
         """
         newest = self._newest
         if at is None:
@@ -206,7 +206,7 @@ class MemoryDriver(LocalDriver):
         self._compact(before)
 
     def _compact_key(self, key: str, before: Revision) -> None:
-        """Drop the versions of a key that were superseded at or before revision ``before``."""
+        """Discard the old values of a key that no read at revision ``before`` or later can return."""
         newest = self._newest_of[key]
         if newest.revision <= before:
             self._earlier.pop(key, None)

@@ -1,4 +1,4 @@
-"""The storage data model and driver protocols. Values are opaque bytes."""
+"""The interface that the memory, SQLite and etcd key-value stores implement, with its data types and errors."""
 
 from __future__ import annotations
 
@@ -46,9 +46,9 @@ class Change:
 
 @record
 class ChangeBatch:
-    """The changes from one response of an etcd watch. A cache that applies them is up to date as of ``revision``.
+    """The changes from one response of an etcd watch, which bring a cache up to ``revision``.
 
-    ``changes`` is empty if only keys that this server ignores were written.
+    ``changes`` can be empty, because writes to unrelated etcd keys also advance the revision.
     """
 
     changes: list[Change]
@@ -120,7 +120,7 @@ class WatchOverflow(Exception):
 
 
 def require_present(expected: Revision) -> None:
-    """Raise `ValueError` if a deletion expects its key to be absent, which is a programming error."""
+    """Check the ``expected`` revision passed to a delete. Raise `ValueError` if it is 0, which means "no such key"."""
     if expected == ABSENT:
         raise ValueError("a deletion needs the revision that it deletes")
 
@@ -155,10 +155,11 @@ class Driver(Protocol):
         """
 
     async def recent(self, *, count: int, size: int) -> tuple[Revision, list[Event]]:
-        """Return the latest changes as ``(revision, all events after it)``, so that watches can resume after a restart.
+        """Load the latest changes, so that watches can resume after a restart.
 
-        The result is limited to ``count`` events and about ``size`` bytes. A driver that cannot load its history may
-        return the current revision and no events.
+        Returns ``(start, events)``, with every event after the revision ``start``. There are at most ``count``
+        events and about ``size`` bytes. A driver that cannot load its history may return the current revision and no
+        events.
         """
 
     async def revision(self) -> Revision:
@@ -173,10 +174,13 @@ class Driver(Protocol):
 
 @runtime_checkable
 class LocalDriver(Driver, Protocol):
-    """A store that only this process writes to (memory or SQLite), so it reports changes through a simple callback."""
+    """The interface of a storage driver that only this process writes to: memory or SQLite."""
 
     def set_listener(self, listener: Callable[[Change], object]) -> None:
-        """Set the function called for each change, in order and before the write returns. It must not raise."""
+        """Register a function to call with each committed change, in revision order.
+
+        The listener runs before the ``put`` or ``delete`` returns, and must not raise.
+        """
 
 
 @runtime_checkable

@@ -26,7 +26,7 @@ _MODULES: Final = {
 
 
 def __getattr__(name: str) -> Any:
-    """Import the server on first use, because pytest imports this package wherever crdkit is installed."""
+    """Import public names such as `Server` on first use, so that pytest runs that do not need them start quickly."""
     if name not in _MODULES:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     return getattr(importlib.import_module(_MODULES[name]), name)

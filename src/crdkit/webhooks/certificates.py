@@ -1,4 +1,4 @@
-"""Explain a failed certificate verification with the messages of Go's crypto/x509 package."""
+"""Explains why a webhook's TLS certificate was rejected, in Go's words: ``x509: certificate signed by ...``."""
 
 from __future__ import annotations
 
@@ -92,7 +92,7 @@ def _parse_ip(name: str) -> str | None:
 
 
 def _matches_wildcard(name: str, patterns: Sequence[str]) -> bool:
-    """Return whether a name matches a pattern whose first label is ``*``."""
+    """Return whether a host name matches one of a certificate's wildcards, as ``a.ns.svc`` matches ``*.ns.svc``."""
     first, _, rest = name.lower().partition(".")
     return bool(first) and f"*.{rest}" in (pattern.lower() for pattern in patterns)
 

@@ -1,8 +1,7 @@
-"""Convert the ``Object{...}`` that a mutating policy's CEL expression returns into data to merge into an object.
+"""Converts the ``Object{...}`` that a mutating policy's CEL expression returns into data to merge into an object.
 
-kube-apiserver's conversion is incomplete: it leaves values such as timestamps, or a list literal inside another
-list, as Go values that then fail validation. They are represented here by `NonJsonValue`, so that the same policies
-fail with the same messages.
+kube-apiserver cannot convert some values, such as a timestamp or ``[[1]]``, so a policy that returns one fails. To
+fail with the same message, this module replaces such a value with a `NonJsonValue`.
 """
 
 from __future__ import annotations
@@ -44,8 +43,8 @@ class NonStringKey(Exception):
 class GoValueConverter:
     """Converts the ``Object{...}`` result of a mutating policy's CEL expression to JSON, as kube-apiserver does.
 
-    ``inputs`` are the values that the expression could read, such as ``object``. Lists and maps taken from them are
-    JSON already and pass through unchanged.
+    ``inputs`` holds the values of the expression's variables, such as ``object``. A list or map that the result
+    takes from a variable, such as ``object.metadata.labels``, is already JSON and needs no conversion.
     """
 
     def __init__(self, inputs: Iterable[Value]) -> None:
@@ -189,10 +188,10 @@ def _timestamp(value: Timestamp) -> NonJsonValue:
 
 
 def to_struct_value(value: Json) -> Json:
-    """Prepare a converted CEL ``Object{...}`` for use as the ``value`` of a JSON Patch operation.
+    """Return the JSON that a mutating policy's ``JSONPatch{value: Object{...}}`` writes for its ``value``.
 
-    kube-apiserver passes it through a protobuf Struct, so numbers are rounded to doubles and bytes become base64.
-    Raises `NotJson` for a value that a Struct cannot hold.
+    Numbers are rounded to doubles (2**53 + 1 becomes 2**53) and bytes become base64, because kube-apiserver passes
+    the value through a protobuf Struct. Raises `NotJson` for a value that a Struct cannot hold.
     """
     if isinstance(value, dict):
         return {name: to_struct_value(child) for name, child in value.items()}

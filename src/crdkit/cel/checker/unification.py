@@ -82,7 +82,8 @@ class Substitutions:
     def _step(self) -> None:
         """Count one step of type inference, and raise `TooComplex` if there have been too many.
 
-        A short expression can have a huge type, because each ``.map(x, {x: x})`` doubles the type's size.
+        Limiting an expression's length would not bound this work: each ``.map(x, {x: x})`` doubles the size of its
+        type.
         """
         self._steps_left -= 1
         if self._steps_left < 0:
@@ -125,9 +126,10 @@ class Substitutions:
         return left == right
 
     def _unify(self, type_: Type, parameter: Type) -> tuple[bool, bool]:
-        """Try to make a type parameter, like the ``T`` in ``list(T)``, stand for ``type_``.
+        """Try to infer that a type ``parameter``, like the ``T`` in ``list(T)``, is ``type_``.
 
-        Returns whether that succeeded, and whether a type had already been inferred for the parameter.
+        Returns ``(succeeded, already_inferred)``. For example, trying ``string`` when ``T`` is known to be ``int``
+        gives ``(False, True)``.
         """
         if type_ == parameter:
             return True, True

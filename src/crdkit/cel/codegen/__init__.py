@@ -1,5 +1,5 @@
-"""Python code generation for expressions that are evaluated often.
+"""Speeds up frequently evaluated CEL expressions by translating them to Python code.
 
-Generated code handles only the successful path. If a value is missing or has the wrong type, or an operation fails, it
-raises `Fallback` and the interpreter evaluates the expression from the start. Both give the same value and cost.
+The generated code gives the same value and cost as the CEL interpreter, but does not handle errors. On a missing
+field, for example, it raises `Fallback`, and the interpreter evaluates the expression again from the start.
 """

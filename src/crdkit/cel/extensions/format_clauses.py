@@ -1,6 +1,6 @@
-"""Parsing and rendering of the clauses in ``'%s and %.2f'.format([...])``.
+"""Parses and fills in the placeholders ("clauses") of a CEL format string, as in ``'%s and %.2f'.format([...])``.
 
-Numbers are formatted for the en_US locale, as in kube-apiserver: with thousands separators, ``∞`` and ``×10³``.
+Like kube-apiserver, it writes numbers for the en_US locale, so ``%.2f`` formats 1234.5 as ``1,234.50``.
 """
 
 from __future__ import annotations
@@ -70,7 +70,7 @@ Render: TypeAlias = Callable[[Clause, int], str]
 
 
 def _segments(template: str) -> Iterator[Segment]:
-    """Split a format string into literal text and parsed placeholders such as ``%.2f``."""
+    """Split a CEL format string into text and placeholders: ``a%db`` gives ``a``, the parsed ``%d`` and ``b``."""
     position = 0
     while (start := template.find("%", position)) >= 0:
         yield template[position:start]
@@ -111,12 +111,13 @@ def _parse_precision(digits: str) -> tuple[str, int]:
 
 
 def interpolate(template: str, count: int, render: Render, *, evaluating: bool = True) -> tuple[str, int]:
-    """Replace each ``%`` placeholder in a format string with ``render(placeholder, argument_index)``.
+    """Replace each ``%`` placeholder in a CEL format string with ``render(placeholder, argument_index)``.
 
-    Returns the new string and the number of placeholders. ``count`` is the number of arguments available. Raises
-    `FormatError` if a placeholder is malformed or has no argument.
+    Returns the new string and the number of placeholders. Raises `FormatError` if a placeholder is malformed, or if
+    there are more placeholders than the ``count`` arguments.
 
-    Pass ``evaluating=False`` at compile time, when cel-go reports a different error for a string that ends in ``%``.
+    Pass ``evaluating=False`` at compile time. As in cel-go, the last character of ``100%`` is then reported as a
+    malformed placeholder rather than as one that lacks an argument.
     """
     parts: list[str] = []
     index = 0
@@ -135,7 +136,7 @@ def interpolate(template: str, count: int, render: Render, *, evaluating: bool =
 
 
 def format_values(template: str, values: Value) -> str:
-    """Substitute a list of values into a format string. Raises `EvaluationError`."""
+    """Implement CEL's ``format``: ``'%d pods'.format([3]) == '3 pods'``. Raises `EvaluationError`."""
 
     def render(clause: Clause, index: int) -> str:
         try:
@@ -191,7 +192,10 @@ def _format_scalar(value: Value) -> str | None:
 
 
 def _format_literal(value: Value) -> str:
-    """Format an element of a list or map for ``%s`` as it would be written in CEL, so strings get quotes."""
+    """Format a value as a CEL literal, such as ``"a"`` with its quotes.
+
+    ``%s`` prints list and map elements this way.
+    """
     kind = value.__class__
     check_time()
     formatted = _format_scalar(value)
@@ -280,7 +284,10 @@ def _format_fixed(value: Value, clause: Clause) -> str:
 
 
 def _format_scientific(value: Value, clause: Clause) -> str:
-    """Format a number for ``%e``, always with six decimals. As in cel-go, the ``N`` in ``%.Ne`` sets the width."""
+    """Format a number for CEL's ``%e`` placeholder: 1234.5 becomes ``1.234500×10⁰³``.
+
+    As in cel-go, ``%.20e`` pads the result to 20 characters instead of changing the number of decimals.
+    """
     number = _as_double(value, clause)
     width = _DEFAULT_PRECISION if clause.precision is None else clause.precision
     if width > _MAX_PRECISION:

@@ -77,9 +77,10 @@ LIBRARY.declare("format").validate = validate_format
 
 
 def _find_invalid(node: Node, verb: str, types: Mapping[int, Type]) -> Node | None:
-    """Return the part of a ``format`` argument that the placeholder ``%<verb>`` cannot format, or None if all is well.
+    """Type-check an argument of CEL's ``format``, and return the syntax node that has the wrong type, if any.
 
-    For ``%s``, the contents of list and map literals are checked too.
+    ``verb`` is the letter of the argument's placeholder, such as ``d`` for ``%d``. For ``%s``, the elements of list
+    and map literals are checked too.
     """
     type_ = types[node.id]
     if type_.kind is not Kind.DYN and type_.kind not in _ACCEPTED[verb]:

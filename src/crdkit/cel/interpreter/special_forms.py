@@ -1,4 +1,7 @@
-"""CEL operators that cannot run as ordinary function calls, such as ``&&``, ``? :``, indexing and ``orValue``."""
+"""Implements the CEL operators that control how their operands are evaluated, such as ``&&``, ``? :`` and ``orValue``.
+
+Indexing and lookups in constant lists are here too, since they do not run as ordinary function calls either.
+"""
 
 from __future__ import annotations
 
@@ -44,8 +47,8 @@ def _logical(*operands: Plan, short_circuit_on: bool) -> Plan:
 def _not_strictly_false(operand: Plan) -> Plan:
     """Return a function that decides whether a CEL ``all`` or ``exists`` loop goes on to the next element.
 
-    The loop stops only if ``operand`` evaluates to false. It continues after an error, because a later element may
-    still decide the result.
+    ``operand`` is the loop's condition, which for ``all`` is "every element so far has passed". Only false stops the
+    loop. An error does not, because a later element may still decide the result.
     """
     argument = evaluator(operand)
 
@@ -97,9 +100,9 @@ SPECIAL_FORMS: Final[dict[str, Callable[..., Plan]]] = {
 
 
 def set_membership(element: Plan, container: Plan) -> Plan | None:
-    """Compile ``x in [1, 2, 3]`` to a set lookup, which has no CEL cost, as in cel-go.
+    """Optimize a CEL test such as ``x in [1, 2, 3]`` into a set lookup, which, as in cel-go, adds nothing to the cost.
 
-    Returns None unless the list consists of constant strings, numbers or booleans.
+    Returns None if that is impossible because ``container`` is not a constant list of strings, numbers or booleans.
     """
     if not isinstance(container, Constant) or any(value.__class__ not in _HASHABLE for value in container.value):
         return None

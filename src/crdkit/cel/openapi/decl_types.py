@@ -40,10 +40,11 @@ _STRING_SIZE, _BOOL_SIZE, _NUMBER_SIZE, _CONTAINER_SIZE = 2, 4, 1, 2
 
 @record
 class DeclType:
-    """The CEL type derived from a schema, with the size limits that cost estimation needs.
+    """The CEL type of an OpenAPI schema, with the size limits needed to estimate the cost of CEL rules.
 
     ``max_elements`` is the maximum length of a string, list or map. ``min_size`` is the minimum size of a value's
-    JSON in bytes. ``fields`` describes an object's fields, and ``element`` a list's items or a map's values.
+    JSON in bytes. ``fields`` has the types of an object's fields. ``element`` is the type of list items or map
+    values.
     """
 
     type: Type
@@ -53,7 +54,7 @@ class DeclType:
     element: DeclType | None = None
 
     def objects(self) -> Iterator[DeclType]:
-        """Yield the object types within this type, including itself."""
+        """Search this CEL type and the types nested in it, and yield those that are objects with named fields."""
         pending = [self]
         while pending:
             current = pending.pop()
@@ -77,10 +78,10 @@ _KEY: Final = DeclType(STRING, 0, _STRING_SIZE)
 
 
 def schema_decl_type(schema: JsonObject, name: str, *, resource: bool = False) -> DeclType | None:
-    """Return the CEL type of a schema, or None if its values are not accessible in CEL.
+    """Return the CEL type of an OpenAPI schema, or None if CEL cannot access its values, as for an untyped field.
 
-    ``name`` is the name of the root type and the prefix of nested ones. ``resource`` adds the fields that every
-    Kubernetes object has.
+    An object type is called ``name``, and the names of nested types start with it. With ``resource``, the type also
+    gets the fields apiVersion, kind and metadata.
     """
     if schema.get("x-kubernetes-int-or-string"):
         return DeclType(DYN, _max_string_size(schema), 1)
@@ -182,9 +183,10 @@ class DeclTypeProvider:
         self._objects = {decl_type.type.name: decl_type for decl_type in root.objects()}
 
     def find_type(self, name: str) -> Type | None:
-        """Return the schema's CEL object type with the given name, or None.
+        """Resolve a type name in a CEL expression, or return None if it is unknown.
 
-        As in kube-apiserver, the names ``timestamp`` and ``duration`` are found too.
+        The known names are those of the schema's object types and, as in kube-apiserver, ``timestamp`` and
+        ``duration``.
         """
         found = self._objects.get(name)
         return _TYPE_ALIASES.get(name) if found is None else found.type
@@ -213,13 +215,16 @@ class DeclTypeProvider:
         return unescape(field if field in found.fields else f"__{field}__")
 
     def json_of(self, value: Value) -> Json:
-        """Return the JSON dict or list that a CEL value wraps. Any other value is returned unchanged."""
+        """If a CEL value is a view of a JSON dict or list, return that dict or list.
+
+        Otherwise return the value itself.
+        """
         return underlying_json(value)
 
     def size_of(self, path: tuple[str, ...]) -> Interval | None:
         """Return the range of possible lengths of the field at a path like ``("self", "ports")``, or None if unknown.
 
-        As in kube-apiserver, the path's first item is taken to mean the schema's root, whichever variable it names.
+        As in kube-apiserver, the variable name is ignored, so ``("oldSelf", "ports")`` gives the same result.
         """
         if not path:
             return None

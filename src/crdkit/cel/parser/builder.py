@@ -40,7 +40,10 @@ class Builder:
         return ErrorNode(0, offset)
 
     def literal(self, offset: int, token: Token, sign: str) -> Node:
-        """Create a literal from a token and its sign, which is ``-`` or empty."""
+        """Create the syntax node for a constant such as ``'a'`` or ``-5``, or record an error if it is invalid.
+
+        ``sign`` is ``-`` for a negative number, and otherwise empty.
+        """
         try:
             return Literal(self.ids.next(), offset, _LITERAL_PARSERS[token.kind](sign + token.text))
         except ValueError as error:

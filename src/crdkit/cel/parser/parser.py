@@ -265,10 +265,10 @@ class _Parser(RecoveringParser):
         return "".join(self.advance().text for _ in range(length)) if self.peek(length).kind is Kind.LBRACE else ""
 
     def _items(self, state: str, first: Kinds, parse_item: Callable[[], T], closing: Kind) -> list[T]:
-        """Parse the comma-separated items of a list, map or object literal, including its brackets.
+        """Parse a bracketed, comma-separated sequence such as ``[1, 2]``, calling ``parse_item`` for each item.
 
-        ``first`` holds the kinds of token that can start an item. ``state`` is a name for this position in the
-        grammar, which the parser uses when it recovers from a syntax error.
+        ``first`` has the kinds of token that can start an item, and ``closing`` is the closing bracket. ``state``
+        labels this place in the grammar for syntax error recovery.
         """
         self.advance()
         items, end = [], frozenset({Kind.COMMA, closing})

@@ -69,9 +69,10 @@ LIBRARY.declare("matches").precompile = precompile_matches
 
 
 def validate_pattern(call: Call, _types: Mapping[int, Type]) -> Iterator[tuple[Node, str]]:
-    """Yield a compile error if the literal pattern in ``s.matches('...')`` is not a valid regular expression.
+    """Yield a compile error for an invalid constant regular expression, as in ``s.matches('(')``.
 
-    For the form ``matches(s, pattern)``, this checks ``s`` instead of the pattern, to reproduce a quirk of cel-go.
+    Like cel-go, this always takes the first argument for the pattern, although that is wrong for ``matches(s,
+    '(')``.
     """
     argument = call.arguments[0] if call.arguments else None
     if not isinstance(argument, Literal) or argument.value.__class__ is not str:

@@ -38,8 +38,8 @@ def sample(
 ) -> None:
     """Print a valid custom resource for each CRD: one that passes its schema and CEL rules.
 
-    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input. Fields
-    that --full has to leave out are listed on standard error.
+    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input. If
+    --full finds no valid value for a field, it omits the field and prints a warning.
 
     Exits with 0 on success, 1 if no valid object was found for a CRD, and 2 if the input could not be read or
     contains no CRD.

@@ -38,7 +38,7 @@ _RETRY_SECONDS: Final = 1.0
 class Simulator(Controller):
     """The base class of controllers that imitate what a real cluster does with one ``kind``, such as Deployment.
 
-    Their writes pass through admission. The work queue holds storage keys, such as ``/registry/pods/default/web``.
+    Subclasses implement `simulate`. The objects that they write, such as pods, go through admission like any others.
     """
 
     kind: ClassVar[BuiltinKind]
@@ -160,7 +160,7 @@ class Simulator(Controller):
                 await self.client.delete(self.registry.resource_of(kind), key, options, USER)
 
     async def warn(self, obj: JsonObject, reason: str, message: str) -> None:
-        """Create a Warning Event, unless this generation of the object has one with the same reason."""
+        """Create a Warning Event about ``obj``, at most once for each ``reason`` and ``metadata.generation``."""
         metadata = obj["metadata"]
         namespace = self.get(NAMESPACE.prefix + metadata.get("namespace", "default"))
         if namespace is None or is_deleted(namespace):

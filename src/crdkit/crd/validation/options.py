@@ -16,7 +16,10 @@ from crdkit.schema.checks import NO_EXISTING_RULES, ExistingRules
 
 @record
 class ValidationOptions:
-    """Selects the checks for one write of a CRD. The defaults suit a create; an update depends on the stored CRD."""
+    """Says which requirements a CRD must meet, such as having a structural schema.
+
+    The defaults are for creating a CRD. For an update, use `update_options`.
+    """
 
     kube: KubeVersion
     require_schemas: bool = True
@@ -28,7 +31,10 @@ class ValidationOptions:
 
 
 def update_options(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> ValidationOptions:
-    """Choose the checks for a CRD update, waiving some requirements that the stored CRD ``old`` did not meet."""
+    """Return the validation options for updating the CRD ``old`` to ``new``.
+
+    Some requirements are waived if ``old`` did not meet them. For example, if it lacks a schema, ``new`` may too.
+    """
     rules = [rule for node in all_nodes(old) for rule in node.get("x-kubernetes-validations") or ()]
     old_schemas, new_schemas = _schemas_by_version(old, kube), _schemas_by_version(new, kube)
     return ValidationOptions(

@@ -1,7 +1,7 @@
-"""YAML decoding as in sigs.k8s.io/yaml, which converts the first document to JSON.
+"""Decodes YAML to JSON values as Kubernetes does (sigs.k8s.io/yaml): ``{1: 1e3}`` becomes ``{"1": 1000}``.
 
-Keys become strings, and whole numbers such as ``1.0`` and ``1e3`` become integers. Values are built from libyaml's
-events: its own tree builder overflows the C stack on deep input in some PyYAML releases.
+Values are built from the parser's event stream, because the loader of some PyYAML releases overflows the C stack on
+deeply nested input.
 """
 
 from __future__ import annotations
@@ -30,7 +30,10 @@ _SAFE_DEPTH: Final = 900
 
 
 class Document(NamedTuple):
-    """A decoded document, with messages such as ``line 7: key "a" already set in map`` for its duplicate keys."""
+    """A YAML document's decoded ``value`` and its ``source`` text.
+
+    ``duplicates`` has a message for each repeated key, such as ``line 7: key "a" already set in map``.
+    """
 
     value: Any
     duplicates: list[str]
@@ -48,8 +51,8 @@ class Document(NamedTuple):
 def decode(data: bytes) -> tuple[Any, list[str]]:
     """Return the value of the first YAML document and a message for each duplicate key. Raises `YamlError`.
 
-    Decoding takes milliseconds per 10 kB. Single-line JSON, which most clients send for server-side apply, is
-    faster.
+    Most clients send single-line JSON as their server-side apply YAML, so the faster JSON parser is tried on it
+    first.
     """
     line = data.rstrip(b"\n")
     if line.startswith(b"{") and not _differs_in_yaml(line):
@@ -63,19 +66,18 @@ def decode(data: bytes) -> tuple[Any, list[str]]:
 
 
 def _differs_in_yaml(data: bytes) -> bool:
-    """Return whether YAML that looks like JSON must still go through the slower YAML parser.
+    """Return whether a YAML parser might read this JSON text differently than a JSON parser does.
 
-    The two parsers may disagree if the text has bytes other than printable ASCII, a space before a colon, or an
-    escaped UTF-16 surrogate.
+    That is possible if the text has bytes other than printable ASCII, a space before a colon, or an escaped UTF-16
+    surrogate.
     """
     return bool(data.translate(None, _PRINTABLE_ASCII) or b" :" in data or _ESCAPED_SURROGATE.search(data))
 
 
 def _normalize_json(container: Any, depth: int) -> bool:
-    """Turn whole floats such as ``1.0`` into integers in place, so that parsed JSON matches the YAML parser's output.
+    """Change parsed JSON in place to what the YAML parser would have produced: ``{"a": 1.0}`` becomes ``{"a": 1}``.
 
-    Returns False if the data has very long keys or deep nesting. The YAML parser might reject such input, so the
-    caller must parse it again as YAML.
+    Returns whether that succeeded. It gives up on very long keys and deep nesting, which YAML might not allow.
     """
     if depth > _SAFE_DEPTH:
         return False
@@ -110,8 +112,8 @@ def read(data: bytes, *, strict_merges: bool = True) -> Document:
 def _syntax_message(error: pyyaml.YAMLError) -> str:
     """Reword a PyYAML syntax error as Go reports it: ``yaml: line 3: ...``.
 
-    This reproduces Go's inconsistent line numbers, which start at 1 for tokenizer errors and at 0 for grammar
-    errors. An error on the first line has no line number.
+    Go's off-by-one is kept: on the third line, a bad token is reported as ``line 3`` but a grammar error as ``line
+    2``. An error on the first line has no line number.
     """
     problem = getattr(error, "problem", None) or getattr(error, "reason", None) or str(error)
     if problem == "exceeded maximum nesting depth":
@@ -160,7 +162,7 @@ class _Decoder:
         return Document(value, self._duplicates, self._source)
 
     def _defer_error(self, message: str) -> None:
-        """Save an error to raise once the whole document is parsed, since Go would report any syntax error first."""
+        """Save an error to raise at the end of the document, so that a later syntax error wins, as in Go."""
         self._error = self._error or message
 
     def _value(self, event: Any, depth: int) -> Any:
@@ -262,11 +264,11 @@ class _Decoder:
 
 
 def _go_syntax(value: Any) -> str:
-    """Format a value as a Go literal for a YAML error message, where maps have the key type ``interface {}``."""
+    """Format a value as Go's YAML errors show it: ``{"a": 1}`` becomes ``map[interface {}]interface {}{"a":1}``."""
     return "<nil>" if value is None else fmt.go_syntax(value).replace("map[string]", "map[interface {}]")
 
 
 def _json_number(value: float) -> int | float:
-    """Convert a whole float to an integer if it fits an int64, as Kubernetes' YAML-to-JSON conversion does."""
+    """Return a YAML float as Kubernetes reads it: 3.0 becomes 3, while 3.5 and numbers beyond int64 stay floats."""
     number = numeric.round_trip(value)
     return number if number >= -(2**63) else value

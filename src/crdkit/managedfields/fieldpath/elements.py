@@ -56,9 +56,10 @@ def _encode(item: Json) -> str:
 
 @cache_short_strings
 def _encode_string(string: str) -> str:
-    """Encode a string as JSON for a FieldsV1 key, exactly as kube-apiserver does.
+    """Quote a string for use in a FieldsV1 key, such as the ``"a"`` in ``v:"a"``.
 
-    Its JSON library, jsoniter, writes backspace and form feed as Unicode escapes instead of the usual short ones.
+    The result is Go's JSON, except that backspace and form feed get four-digit Unicode escapes, as in
+    kube-apiserver.
     """
     return _ESCAPE.sub(lambda match: _LONG_ESCAPES.get(match[0], match[0]), fmt.json_string(string))
 
@@ -98,7 +99,10 @@ def _decode_keys(content: str) -> list[tuple[str, Json]]:
 
 
 def _as_float(item: Json) -> Json:
-    """Convert an integer to a float, as kube-apiserver does in a FieldsV1 key. Other values are returned unchanged."""
+    """Turn an integer into a float, because kube-apiserver reads the 80 in a key like ``k:{"port":80}`` as a float.
+
+    Other values are returned unchanged.
+    """
     return float(item) if type(item) is int else item
 
 

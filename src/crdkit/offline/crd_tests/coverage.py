@@ -44,9 +44,9 @@ class RuleCoverage:
 
 
 def track_rules(crd: ValidCRD) -> list[RuleCoverage]:
-    """Start measuring the test coverage of a CRD's CEL rules, and return a record for each rule of a served version.
+    """Start measuring test coverage, and return a `RuleCoverage` for each CEL rule in the CRD's served versions.
 
-    From now on, validating an object against the CRD updates the records.
+    Whenever an object is validated against the CRD afterwards, each one records whether its rule passed or failed.
     """
     return [
         rule

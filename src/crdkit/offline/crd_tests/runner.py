@@ -120,10 +120,10 @@ class Runner:
 
 
 def _write(crds: Sequence[CRD], case: JsonObject, base: JsonObject | None) -> ValidationResult:
-    """Simulate the create or update that a test case describes, and return the server's response.
+    """Simulate the create or update in a ``crdkit test`` case, and return the validation result.
 
-    The case's objects are merge patches on ``base``, if the test file has one. Raises `ValueError` or `NeedsWebhook`
-    if the case cannot be run.
+    ``base`` is an optional manifest that the cases of a test file share. The case's ``object`` and ``old`` are each
+    merged into it. Raises `ValueError` or `NeedsWebhook` if the case cannot be run.
     """
     objects = {
         name: merge_patch.apply_patch(base, case[name]) if base else case[name]

@@ -32,9 +32,9 @@ _UNKNOWN: Final = _Result.UNKNOWN
 
 
 class _Undecided(Exception):
-    """Raised when the analysis of a CEL rule depends on a subexpression, ``term``, whose value is not assumed yet.
+    """Raised when a proof about a CEL rule needs the value of a subexpression, ``term``, such as ``has(self.a)``.
 
-    The caller then splits the current case into one for each value in ``options``.
+    The caller then tries the proof again for each possible value in ``options``, such as True and False.
     """
 
     def __init__(self, term: Term, options: Sequence[Any]) -> None:
@@ -51,9 +51,10 @@ def is_implied(rule: Term, premises: Sequence[Term], node: Node) -> bool:
 
 
 def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterator[int]) -> bool:
-    """Try to prove, case by case, that a CEL rule holds whenever the rules in ``premises`` do.
+    """Try to prove that a CEL rule holds whenever the ``premises`` do, as ``self > 0`` follows from ``self > 5``.
 
-    Each case consumes one item of ``budget``, which recursive calls share. Returns False if it runs out.
+    ``budget`` limits the work: each combination of assumed values that is tried takes one item from it. Returns
+    False if no proof is found before it runs out.
     """
     if rule[:2] == ("all", SELF) and len(rule) == 4:
         loops = [premise for premise in premises if premise[:3] == rule[:3]]
@@ -78,18 +79,16 @@ def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterat
 
 
 def _for_any_item(loop: Term) -> Term:
-    """Return the condition inside a CEL loop, such as the ``x > 0`` of ``self.all(x, x > 0)``.
-
-    The loop variable is replaced by a placeholder that means "an arbitrary item of this collection".
-    """
+    """Rewrite a CEL loop as a condition on one item: ``self.all(x, x > 0)`` becomes ``<any item of self> > 0``."""
     _, collection, variable, predicate = loop
     return substitute(predicate, variable, ("item", collection, variable[1]))
 
 
 class _Case:
-    """Evaluates CEL expressions without a real object, from assumptions such as "``self.a`` is set and equals 3".
+    """One case in a proof about CEL rules: a set of assumptions, such as "``self.a`` is set and equals 3".
 
-    ``root`` is the schema of ``self``, and ``literals`` are the constants in the rules being compared.
+    Its methods evaluate CEL expressions from those assumptions, without a real object. ``root`` is the schema of
+    ``self``. ``literals`` are the constants in the rules, from which the values to assume are chosen.
     """
 
     def __init__(self, root: Node, literals: list[Any], assumptions: dict[Term, Any], budget: Iterator[int]) -> None:
@@ -99,15 +98,16 @@ class _Case:
         self._assumptions = assumptions
 
     def truth(self, term: Term) -> Any:
-        """Evaluate a CEL condition to True, False or `_ERROR` under assumptions such as "``self.a`` equals 3".
+        """Evaluate a CEL condition from assumed field values: ``self.a > 0`` is True if ``self.a`` is assumed to be 3.
 
-        Raises `_Undecided` if the assumptions made so far do not determine the result.
+        Returns True, False or `_ERROR`. Raises `_Undecided` if the result depends on a value that is not assumed
+        yet.
         """
         value = self._evaluate(term)
         return self._assume(term, (True, False, _ERROR)) if value is _UNKNOWN else value
 
     def is_possible(self) -> bool:
-        """Return False if this case's assumptions about ``matches()`` calls contradict each other.
+        """Return whether the results that a proof has assumed for CEL ``matches()`` calls might all hold at once.
 
         For example, no string can match ``^a+$`` but fail to match ``^[a-z]+$``.
         """
@@ -127,9 +127,9 @@ class _Case:
         return self._assumptions[term]
 
     def _evaluate(self, term: Term) -> Any:
-        """Evaluate a CEL expression from what is assumed about the object.
+        """Evaluate a CEL expression from assumptions such as "``self.a`` equals 3", instead of from a real object.
 
-        Returns its value, `_ERROR` if it would fail, or `_UNKNOWN` if the analysis cannot work it out.
+        Returns its value, `_ERROR` if it would fail, or `_UNKNOWN` if this kind of expression cannot be analyzed.
         """
         match term:
             case ("const", kind, value):
@@ -174,8 +174,8 @@ class _Case:
     def _resolve(self, term: Term) -> Node | _Result:
         """Return the schema of the field that a CEL expression such as ``self.a.b`` refers to.
 
-        Returns `_ERROR` if the field is assumed to be unset, and `_UNKNOWN` for a nullable field or any other
-        expression.
+        Returns `_ERROR` if this case of the proof assumes that the field is unset. Returns `_UNKNOWN` if the field
+        is nullable or ``term`` is not a field.
         """
         if term[0] == "field" and (is_set := self._has(*term[1:])) is not True:
             return _UNKNOWN if is_set is _UNKNOWN else _ERROR
@@ -201,10 +201,10 @@ class _Case:
         return defaulted or name in parent.schema.required or self._assume(("set", operand, name), (True, False))
 
     def _enumerate(self, term: Term) -> Any:
-        """Return the value that is currently assumed for a boolean or enum field, such as ``self.enabled``.
+        """Return the value that this case of a proof assumes for a boolean or enum field, such as ``self.enabled``.
 
-        If there is none yet, raises `_Undecided` so that each possible value is tried. Returns `_ERROR` if the field
-        is assumed to be unset, and `_UNKNOWN` if ``term`` is not such a field.
+        If no value is assumed yet, raises `_Undecided`, which makes the proof try each one. Returns `_ERROR` if the
+        field is assumed to be unset, and `_UNKNOWN` if ``term`` is not such a field.
         """
         node = self._resolve(term)
         if not isinstance(node, Node):
@@ -224,10 +224,11 @@ class _Case:
         return _UNKNOWN
 
     def _represent(self, term: Term, function: str) -> Any:
-        """Return the sample value being tried for ``term``, a field or field size that is compared with a constant.
+        """Return the value that this case of a proof assumes for ``term``, such as the ``self.a`` in ``self.a > 5``.
 
-        A few samples cover every outcome: for ``self.a > 5``, it is enough to try 4, 5 and 6. ``function`` is the
-        comparison operator. Returns `_ERROR` for an unset field, and `_UNKNOWN` if ``term`` cannot be sampled.
+        A proof cannot try every number or string, so it tries a few that cover every outcome, such as 4, 5 and 6.
+        ``function`` is the comparison operator. Returns `_ERROR` for an unset field, and `_UNKNOWN` if no such
+        values can be chosen.
         """
         is_size = term[0] == "size"
         node = self._resolve(term[1] if is_size else term)
@@ -280,9 +281,9 @@ def _apply(function: str, values: list[Any]) -> Any:
 
 
 def _integers(literals: list[Any], minimum: float | None, maximum: float | None) -> list[int]:
-    """Return integers within the bounds that cover every outcome of a comparison with the given constants.
+    """Return the values worth trying for an integer field that CEL rules compare with the constants in ``literals``.
 
-    They are the minimum, each integer constant, and its two neighbours.
+    For example, the constant 5 and the minimum 0 give ``[0, 4, 5, 6]``. Any other value compares like one of these.
     """
     low, high = -(2**63) if minimum is None else int(minimum), 2**63 if maximum is None else int(maximum)
     near = {literal + offset for literal in literals if type(literal) is int for offset in (-1, 0, 1)}

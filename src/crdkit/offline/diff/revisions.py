@@ -17,9 +17,9 @@ from crdkit.offline.manifests.documents import STDIN, Document, DocumentError, I
 class Revision:
     """The old or the new set of CRDs that ``crdkit diff`` compares, read from files, git or a cluster.
 
-    ``source`` is the command-line argument for this set, and ``other`` is the argument for the opposite set. Both
-    are needed because in ``crdkit diff main crds/``, ``main`` means ``main:crds/``. Raises `NoInput` if the source
-    is unreadable or malformed.
+    ``source`` is the command-line argument to read. If it is just a git revision, the path comes from the ``other``
+    argument: in ``crdkit diff main crds/``, ``main`` means ``main:crds/``. Raises `NoInput` if the source is
+    unreadable or malformed.
     """
 
     def __init__(self, source: str, other: str, kube: KubeVersion) -> None:

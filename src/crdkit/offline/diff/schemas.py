@@ -30,7 +30,8 @@ def compare_schemas(old: Node, new: Node) -> list[Difference]:
 class _Comparison:
     """Compares the old and the new schema of the field at ``path``, and of everything nested in it.
 
-    ``ancestors`` are the new schemas that enclose the field, outermost first. Their rules may depend on it.
+    ``ancestors`` are the new schemas of the field's parents, outermost first. They are needed because a change to
+    the field can make a parent's CEL rule fail.
     """
 
     old: Node
@@ -63,18 +64,14 @@ class _Comparison:
         self.altered.update(self._field_name())
 
     def _field_name(self) -> set[str]:
-        """Return a set that holds the name of the field being compared, such as ``{"ports"}`` for ``spec.ports[*]``.
-
-        The set is empty at the root of the schema.
-        """
+        """Return the path's last field name as a set: ``{"ports"}`` for ``spec.ports[*]``, empty for the root."""
         return set([step for step in self.path if isinstance(step, str)][-1:])
 
     def _observer(self, names: set[str]) -> int | None:
-        """Return the depth of the outermost schema whose validation may depend on one of the fields in ``names``.
+        """Find the outermost schema along ``self.path`` whose validation may read one of the fields in ``names``.
 
-        For example, a CEL rule or ``oneOf`` on ``spec`` that mentions ``replicas`` gives 1, and one on the root
-        gives 0. Only the current schema and its ancestors are searched. Returns None if none of them depends on the
-        fields.
+        Returns its depth, or None if there is none. For example, if a CEL rule or ``oneOf`` mentions ``replicas``,
+        the result for that name is 0 if the rule is on the root and 1 if it is on ``spec``.
         """
         for depth, node in enumerate((*self.ancestors, self.new)):
             only_elements = all(isinstance(step, Element) for step in self.path[depth:])
@@ -87,16 +84,16 @@ class _Comparison:
         return self._observer(self._field_name()) is not None
 
     def _probe(self, changed: Node | None = None, hints: Hints | None = None) -> Probe:
-        """Define a search for a value that this field's new schema rejects, to prove that a change is breaking.
+        """Return a `Probe`, which says what example would prove a change breaking: a value that the new schema rejects.
 
-        To blame one particular change, pass the old schema with only that change applied as ``changed``. The value
-        must then be rejected by that schema too.
+        ``changed`` is the old schema with just one change applied, such as a lower ``maximum``. If it is given, it
+        must reject the value too, so that the example demonstrates that particular change.
         """
         nodes = [changed, self.new] if changed else [self.new]
         return Probe(self.path, lambda value, _: not any(node.accepts(value) for node in nodes), hints or Hints())
 
     def _observer_probe(self, names: set[str]) -> Probe | None:
-        """Define a search for an object that becomes invalid as a side effect of changing the fields in ``names``.
+        """Return a `Probe` for finding an example object that changes to the fields in ``names`` break indirectly.
 
         For example, a field's new default can violate a CEL rule or ``oneOf`` of its parent. Returns None if no such
         validation depends on the fields.

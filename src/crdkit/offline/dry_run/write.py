@@ -58,7 +58,7 @@ class DryRunWrite:
         return result
 
     def update(self, old: JsonObject) -> ValidationResult:
-        """Return a server's response to replacing ``old``, which is in its stored form, with the object."""
+        """Simulate updating the stored object ``old`` to ``self.obj``, and return the validation result."""
         resource_version = old["metadata"].get("resourceVersion")
         old["metadata"]["resourceVersion"] = _PLACEHOLDER_RESOURCE_VERSION
         result = self._run_pipeline(old)
@@ -81,9 +81,10 @@ class DryRunWrite:
         return ValidationResult(200 if old else 201, obj, [], self.warnings, self.unknown_fields)
 
     async def _build(self, ctx: WriteContext, old: JsonObject | None) -> JsonObject:
-        """Prune and default the submitted object, fill in its namespace, and return it ready for validation.
+        """Prune and default the submitted object, fill in its metadata, and return it ready for validation.
 
-        Fixed placeholders stand in for the random suffix of a generated name and for an update's resourceVersion.
+        A ``generateName`` gets a fixed suffix, so that results are repeatable. An update gets a dummy
+        resourceVersion.
         """
         self._decode(ctx)
         meta = metadata.metadata_of(self.obj)

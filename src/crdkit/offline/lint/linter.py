@@ -43,7 +43,7 @@ def lint(
 
 
 def add_rule_findings(report: Report, valid_crds: Iterable[ValidCRD], enabled: frozenset[str]) -> None:
-    """Run the lint rules whose IDs are in ``enabled`` on the result of `check_crds`, and extend its report."""
+    """Run the lint rules whose IDs are in ``enabled`` on each valid CRD, and add their findings to ``report``."""
     report.findings = [
         finding for finding in report.findings if not finding.message.startswith(_UNKNOWN_FORMAT_WARNING)
     ]

@@ -59,7 +59,7 @@ class Node:
 
     @property
     def may_be_absent(self) -> bool:
-        """Whether this node is a property that is not required, defaulted or set by the API server."""
+        """Whether an object can lack this field: it is optional, has no default and is not set by the server."""
         if (
             self.parent is None
             or not self.name

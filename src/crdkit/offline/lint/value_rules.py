@@ -81,10 +81,10 @@ def empty_range(node: Node) -> Iterator[Violation]:
     fix="Add default: {} to the object, or describe what happens when it is omitted.",
 )
 def default_under_optional(node: Node) -> Iterator[Violation]:
-    """Report optional objects in ``spec`` whose nested defaults are skipped when the object itself is omitted.
+    """Report defaults, such as for ``spec.log.level``, that are skipped if the parent ``spec.log`` is omitted.
 
-    To avoid false alarms, the object must be directly under ``spec``, have no required fields, and have a non-empty
-    default for at least half of its fields. Others are usually optional features that are meant to stay absent.
+    Many optional objects are meant to stay absent. A parent is therefore reported only if it is directly under
+    ``spec``, has no required fields, and has a non-empty default for at least half of its fields.
     """
     if node.field != f".spec.{node.name}" or not node.may_be_absent or node.schema.get("required"):
         return

@@ -63,7 +63,7 @@ class Source:
 
     @cached_property
     def node(self) -> Any:
-        """The root YAML node, or None if the source is not valid YAML. Built on first use."""
+        """The document's PyYAML node tree, which has the line number of each field, or None if the YAML is invalid."""
         try:
             return yaml.read(self.data).node
         except YamlError:
@@ -177,7 +177,7 @@ def parse(data: bytes, file: str) -> list[Input]:
 
 
 def to_utf8(data: bytes) -> bytes:
-    """Remove a byte order mark, and convert the data if the mark is that of UTF-16."""
+    """Return a file's content as UTF-8 without a byte order mark. UTF-16 is recognized by its mark and converted."""
     if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
         return data.decode("utf-16", "replace").encode()
     return data.removeprefix(codecs.BOM_UTF8)
@@ -290,7 +290,7 @@ def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateK
 
 
 def _with_lines(duplicates: list[DuplicateKey], source: Source) -> tuple[DuplicateKey, ...]:
-    """Look up the line of each duplicate-key error from a JSON file, using the field path in its message."""
+    """Add line numbers to errors such as ``duplicate field "spec.a"``, by finding the field in ``source``."""
     return tuple(
         duplicate
         if duplicate.line

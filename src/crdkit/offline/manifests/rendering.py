@@ -24,10 +24,10 @@ _TIMEOUT_SECONDS: Final = 300
 
 
 class Layout(NamedTuple):
-    """The input files of ``crdkit validate``, sorted by how they must be read.
+    """The input files of ``crdkit validate``, grouped by how they must be read.
 
-    ``manifests`` are read directly, ``roots`` are rendered with Helm or kustomize, and ``unused`` files are skipped.
-    Files that a chart or kustomization includes are in none of the lists.
+    ``manifests`` are read directly. ``roots`` are the charts and kustomizations to run Helm or kustomize on, which
+    read their own templates and resources. ``unused`` files are skipped.
     """
 
     manifests: list[str]
@@ -38,10 +38,10 @@ class Layout(NamedTuple):
 
 
 def classify(files: Sequence[str], named: Sequence[str] = ()) -> Layout:
-    """Sort input files into plain manifests, Helm charts and kustomizations to render, and unused files.
+    """Decide which input files to read directly, which to render with Helm or kustomize, and which to skip.
 
-    A file is unused if it lies under a kustomization that does not refer to it, unless the user ``named`` it
-    explicitly. Raises `NoInput` if a kustomization cannot be read.
+    A file is skipped if it is in a kustomization's directory but nothing refers to it, like a disabled patch. Files
+    ``named`` on the command line are exempt from that. Raises `NoInput` if a kustomization cannot be read.
     """
     paths = {file: Path(file).resolve() for file in files}
     charts = {path.parent for path in paths.values() if path.name == _CHART}
@@ -167,5 +167,5 @@ def _strings(value: Json) -> Iterator[str]:
 
 
 def _objects(path: Path) -> list[Document]:
-    """Return the objects in a file. Syntax errors are left for kustomize to report."""
+    """Return the objects in one of kustomize's input files, skipping malformed ones, which kustomize reports itself."""
     return [document for _, document in sources.read_source(str(path)) if isinstance(document, Document)]

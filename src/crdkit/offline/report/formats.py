@@ -27,7 +27,10 @@ class Output(enum.StrEnum):
 
 
 def render(report: Report, output: Output) -> str:
-    """Format a report without a trailing newline. Line-based formats are empty if there are no findings."""
+    """Return a report in the ``output`` format, such as text or JSON, without a trailing newline.
+
+    The result may be empty if there are no findings.
+    """
     return _RENDERERS[output](report)
 
 
@@ -159,7 +162,7 @@ def _attribute(text: str) -> str:
 
 
 def _printable(text: str) -> str:
-    """Replace the control characters that XML 1.0 forbids."""
+    """Make text safe for an XML report by replacing forbidden control characters, such as NUL, with U+FFFD."""
     return "".join(char if char >= " " or char in "\t\n\r" else "\ufffd" for char in text)
 
 

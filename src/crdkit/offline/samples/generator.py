@@ -30,8 +30,8 @@ _EMBEDDED_TYPE: Final = {"apiVersion": "example.com/v1", "kind": "Example"}
 class Generator:
     """Generates example values for the custom resource schema ``root`` and for the fields in it.
 
-    The search is deterministic and bounded. If it fails, a method returns an invalid value, so callers must
-    validate. Results share their nested parts and must not be modified.
+    Each method tries a limited number of candidates, always in the same order. It may return an invalid value if
+    none fits, so callers must validate. Results share their nested parts and must not be modified.
     """
 
     def __init__(self, root: Node, api_version: str, kind: str) -> None:
@@ -83,7 +83,10 @@ class Generator:
         return value
 
     def embed(self, node: Node, path: SchemaPath, value: Json) -> Json:
-        """Generate a small value for the schema ``node`` that contains ``value`` at the declared field ``path``."""
+        """Build a small example for the schema ``node`` around ``value``, which is placed at ``path``.
+
+        For example, 3 at ``spec.replicas`` gives ``{"spec": {"replicas": 3}}``, plus any required fields.
+        """
         if not path:
             return value
         child = node.child(path[0])
@@ -92,12 +95,10 @@ class Generator:
         return self.repair(node, parent, path)
 
     def variants(self, node: Node, hints: Hints) -> Iterator[Json]:
-        """Yield candidate values for a schema, without repeats.
+        """Yield distinct example values for a schema: the simplest, then copies with one change, with two, and so on.
 
-        They may be invalid, and the sequence may be infinite.
-
-        The simplest value comes first, followed by copies of it with one change, then with two, and so on. ``hints``
-        supplies the fields to change and the constants to try.
+        ``hints`` supplies the fields to change and the constants to try. Some of the values may be invalid, and the
+        sequence may be infinite.
         """
         pending = deque([self.minimal(node)])
         seen = {repr(pending[0])}
@@ -127,9 +128,8 @@ class Generator:
     ) -> Json:
         """Try to make an invalid example ``value`` satisfy the schema ``node`` through a series of small changes.
 
-        Returns the first valid candidate, or the original value if ``attempts`` candidates fail. Each step builds on
-        the candidate with the fewest errors. A candidate is skipped if it changes the field at the path ``keep`` or
-        if ``condition`` returns False for it.
+        Returns the first valid copy, or ``value`` itself after ``attempts`` tries. The field at the path ``keep`` is
+        never changed, and only copies that satisfy ``condition`` are considered.
         """
         if not node.relates_children or node.accepts(value):
             return value
@@ -146,7 +146,10 @@ class Generator:
         return value
 
     def _edits(self, node: Node, value: Json, hints: Hints) -> Iterator[Json]:
-        """Yield copies of ``value`` with one change each, using the field names and constants in ``hints``."""
+        """Yield variations of an example ``value`` that each differ in one way, such as by an added field.
+
+        ``hints`` says which fields to change and which constants to try.
+        """
         if isinstance(value, dict):
             names = [name for name in node.properties if name in hints.fields]
             edits = [self._field_edits(node, value, name, hints) for name in names]
@@ -188,7 +191,10 @@ class Generator:
             yield self._resize_list(node, items, size)
 
     def sized(self, node: Node, size: int) -> Json:
-        """Return a string, list or object with ``size`` characters, items or fields, or else the minimal value."""
+        """Try to generate a string, list or object with ``size`` characters, items or fields for the schema ``node``.
+
+        If the value cannot be resized, the schema's simplest example is returned.
+        """
         value = self.minimal(node)
         if isinstance(value, str) and value and size <= scalars.MAX_STRING_LENGTH:
             return next(filter(node.accepts, islice(scalars.resized(value, size), _MAX_RESIZE_ATTEMPTS)), value)
@@ -217,9 +223,9 @@ class Generator:
         return list(islice(chain(items, more, cycle(items)), size))
 
     def _distinct(self, node: Node, value: Json, keys: set[str]) -> Iterator[Json]:
-        """Yield variations of a list item, ``value``, for filling a list whose items must be unique.
+        """Yield variations of an item, such as ``a1`` and ``a2`` for ``a``, to fill a list with unique items.
 
-        In an object, the fields named in ``keys`` are varied if possible.
+        If the item is an object, the fields named in ``keys`` are varied if possible.
         """
         if isinstance(value, dict):
             names = [name for name in node.properties if name in keys] or list(node.properties)

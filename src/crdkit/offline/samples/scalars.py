@@ -1,4 +1,4 @@
-"""Candidate strings, numbers and booleans for a schema node. The caller discards those that are invalid."""
+"""Suggests strings, numbers and booleans for the fields of a sample object. Callers must validate the suggestions."""
 
 from __future__ import annotations
 
@@ -113,7 +113,7 @@ def _strings(schema: Structural, hints: Hints) -> Iterator[str]:
 
 
 def resized(seed: str, length: int) -> Iterator[str]:
-    """Yield strings of exactly ``length`` characters, made by truncating ``seed`` or repeating it or its parts."""
+    """Yield ways to stretch or cut ``seed`` to ``length``, such as ``abab`` and ``aaab`` for ``ab`` and 4."""
     for separator in ("", "."):
         yield ((seed + separator) * (length // len(seed) + 1))[:length]
     if length > len(seed):
@@ -122,9 +122,9 @@ def resized(seed: str, length: int) -> Iterator[str]:
 
 
 class _ReadableRandom(random.Random):
-    """The random source for generating readable, reproducible strings from a regular expression.
+    """A random number generator, biased so that example strings generated from a regular expression are readable.
 
-    It prefers letters, digits and few repetitions.
+    It picks letters and digits over other characters, and repeats a part like ``a+`` only a few times.
     """
 
     @override
@@ -140,7 +140,10 @@ class _ReadableRandom(random.Random):
 
 @functools.lru_cache(maxsize=256)
 def _matching_strings(pattern: str) -> tuple[str, ...]:
-    """Return strings that probably match an RE2 pattern, or none if Python cannot parse it."""
+    """Generate example strings for a schema's ``pattern``, or none if Python cannot parse it.
+
+    The pattern is only roughly translated from Go's syntax to Python's, so some of the strings may not match it.
+    """
     for syntax, replacement in _RE2_SYNTAX.items():
         pattern = syntax.sub(replacement, pattern)
     generator = Xeger(_ReadableRandom(0))

@@ -32,9 +32,10 @@ def is_v1beta1(value: Any) -> bool:
 
 
 def rewrite(crd: Any, notes: Notes, *, prune: bool, indent: int = 2) -> None:
-    """Upgrade a CRD in place. ``prune`` enables pruning even if the CRD preserved unknown fields.
+    """Rewrite a v1beta1 CRD as v1 in place, and add messages for the user to ``notes``.
 
-    ``indent`` is the indentation of list items in the document, in columns.
+    A CRD that preserved unknown fields goes on doing so, unless ``prune`` is set. ``indent`` is the number of
+    columns by which the YAML file indents list items.
     """
     crd["apiVersion"] = V1
     spec = crd.get("spec")
@@ -115,7 +116,7 @@ def _rename_column_paths(version: Any) -> None:
 
 
 def _rewrite_schema(version: Any, notes: Notes, *, keep_unknown: bool) -> None:
-    """Make a version's schema structural, or add a permissive one: v1 requires a schema."""
+    """Give a CRD version the structural schema that v1 requires. If it has no schema, add one that accepts anything."""
     schema = version.get("schema")
     root = fields(schema).get("openAPIV3Schema")
     if root is None and (schema is None or isinstance(schema, CommentedMap)):

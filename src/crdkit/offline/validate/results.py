@@ -30,10 +30,10 @@ def parse_finding(subject: Subject, error: DocumentError) -> Finding:
 def result_findings(
     document: Document, subject: Subject, result: ValidationResult, validation: FieldValidation = FieldValidation.STRICT
 ) -> Iterator[Finding]:
-    """Turn the server's response to a manifest into errors and warnings with line numbers.
+    """Turn the result of validating a manifest into errors and warnings with line numbers.
 
-    The request must have used fieldValidation=Warn, so that unknown fields did not hide other errors. ``validation``
-    decides whether those fields are reported as errors, as warnings or not at all.
+    ``validation`` decides whether unknown fields become errors, warnings or nothing. ``result`` itself must have
+    been produced with fieldValidation=Warn, because Strict would stop at unknown fields and hide other errors.
     """
     yield from _errors(document, subject, result)
     unknown = {f'unknown field "{path}"': path for path in result.unknown_fields}

@@ -1,4 +1,4 @@
-"""Combines the reports for several Kubernetes versions."""
+"""Merges the results of validating the same manifests against several Kubernetes versions into one report."""
 
 from __future__ import annotations
 

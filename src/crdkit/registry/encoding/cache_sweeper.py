@@ -1,6 +1,6 @@
-"""Periodic eviction of deleted objects from the per-resource caches.
+"""Periodically frees the JSON and labels that are still cached for deleted objects.
 
-Evicting on deletion is not enough: watches, paginated lists and deletecollection responses encode an object after
+Freeing them at deletion is not enough. A watch, paginated list or deletecollection response may send an object after
 it has been deleted, which caches it again.
 """
 
@@ -18,10 +18,7 @@ INTERVAL_SECONDS: Final = 5.0
 
 
 async def sweep(cache: Cache, resources: Sequence[Resource]) -> None:
-    """Drop the cached JSON and labels that ``resources`` still hold for deleted objects.
-
-    ``cache`` is the watch cache, which knows which objects exist.
-    """
+    """Make each API resource drop its cached JSON and labels for objects that are no longer in the watch ``cache``."""
     async for resource in time_sliced(resources):
         async for key in time_sliced(cache.missing(resource.cached_keys())):
             resource.forget(key)

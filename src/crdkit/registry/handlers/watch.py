@@ -74,7 +74,7 @@ async def _no_events() -> AsyncIterator[bytes]:
 
 
 def _select_by_name(request: Request, options: ListOptions) -> None:
-    """Turn the object name in a watch path into a field selector."""
+    """Give a watch on a single object, such as ``/watch/nodes/a``, the field selector ``metadata.name=a``."""
     if not request.name:
         return
     if options.fields and options.fields.exact("metadata.name") != request.name:
@@ -212,7 +212,11 @@ class _Watch:
         return lines
 
     async def _encode(self, event: Event) -> bytes:
-        """Encode a storage event. An object that starts or stops matching the selectors is ADDED or DELETED."""
+        """Return the watch event to send for a change in storage, or empty bytes if the watch's selectors exclude it.
+
+        An update is sent as ADDED if it makes the object match the selectors, and as DELETED if it no longer
+        matches.
+        """
         new = Entry(event.key, event.value, event.revision) if event.kind is EventKind.PUT else None
         old = event.previous
         if self.selection:
@@ -224,10 +228,10 @@ class _Watch:
         return b"" if old is None else await encode(DELETED, old, event.revision)
 
     async def _with_retries(self, encode: Callable[[T], Awaitable[bytes]], items: T) -> bytes:
-        """Return the watch events that ``encode`` produces, retrying with backoff while version conversion fails.
+        """Call ``encode(items)`` to produce watch events, retrying with backoff while version conversion fails.
 
-        kube-apiserver also retries, because a skipped event would leave informers with stale data. Raises
-        `_Unconvertible` if the CRD has changed, since this watch would keep using the old conversion settings.
+        Skipping the events instead would leave informers with stale data. If the CRD has changed meanwhile, this
+        gives up with `_Unconvertible`, because only a new watch would use the new conversion settings.
         """
         delays = iter(_RETRY_DELAYS)
         while True:

@@ -51,7 +51,7 @@ AGE: Final = Column("Age", "string", "", CREATED_DESCRIPTION)
 
 @record
 class Table:
-    """The columns of a kind, and a function that returns an object's cells in the same order."""
+    """A kind's ``kubectl get`` output: its ``columns``, and a function ``cells`` that returns an object's row."""
 
     columns: Sequence[Column]
     cells: Callable[[JsonObject], list[Json]]

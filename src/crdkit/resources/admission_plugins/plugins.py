@@ -58,7 +58,10 @@ class PluginNameError(ValueError):
 
 
 def check_plugin_names(options: ClusterOptions) -> None:
-    """Raise `PluginNameError` if the lists of admission plugins to enable and disable cannot be honored."""
+    """Validate the names given to ``--enable-admission-plugins`` and ``--disable-admission-plugins``.
+
+    Raises `PluginNameError` if a plugin is unknown, is in both lists, or cannot be enabled or disabled.
+    """
     enabled, disabled = set(options.enable_admission_plugins), set(options.disable_admission_plugins)
     implemented = set(map(_plugin_name, PLUGINS)) | _ALWAYS_ON
     for problem, names in (

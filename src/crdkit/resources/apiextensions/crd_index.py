@@ -27,9 +27,9 @@ WATCH_GRACE_SECONDS: Final = 1.0
 
 
 class _ServingState(NamedTuple):
-    """The objects that serve one CRD: its version converter, and a REST resource for each version used so far.
+    """A CRD's version converter, and the `CustomResource` that handles requests for each version used so far.
 
-    They are kept while only the CRD's metadata or conditions change, so that watches are not interrupted.
+    Replacing these ends their watches, so they are reused until the CRD's spec, names or UID change.
     """
 
     crd: CRD
@@ -103,7 +103,7 @@ class CRDIndex:
         return state.resources[version]
 
     def active_resources(self) -> list[CustomResource]:
-        """Return the objects that serve custom resources, one for each CRD version that has been used so far."""
+        """Return the `CustomResource` request handlers created so far. A CRD version gets one when it is first used."""
         return [resource for state in self._serving.values() for resource in state.resources.values()]
 
     def converter(self, crd: CRD) -> Converter:
@@ -138,7 +138,10 @@ class CRDIndex:
         self.generation += 1
 
     def _retire(self, state: _ServingState) -> None:
-        """Stop writes through the REST resources of a changed or deleted CRD, and end their watches soon after."""
+        """Take the request handlers of a changed or deleted CRD out of service.
+
+        They stop accepting writes at once, and their watches end after `WATCH_GRACE_SECONDS`.
+        """
         for resource in state.resources.values():
             resource.retired = True
             if resource.watches:

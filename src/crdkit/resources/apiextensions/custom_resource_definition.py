@@ -90,10 +90,7 @@ class CustomResourceDefinitionStrategy(BuiltinStrategy):
 
 
 class _StatusStrategy(SubresourceStrategy):
-    """The /status subresource of CRDs.
-
-    As in kube-apiserver, it can also change metadata, although older releases do not record that in managedFields.
-    """
+    """Handles writes to a CRD's /status, which may change its status and metadata but not its spec."""
 
     def __init__(self, parent: BuiltinStrategy) -> None:
         super().__init__(parent)
@@ -115,7 +112,7 @@ class _StatusStrategy(SubresourceStrategy):
 
 
 def _is_expensive(crd: JsonObject) -> bool:
-    """Return whether a CRD has a large schema or CEL rules to compile."""
+    """Return whether a CRD may be slow to validate, because it has CEL rules or a large schema."""
     return any(
         "x-kubernetes-validations" in node or count > _MAX_INLINE_SCHEMA_NODES
         for count, node in enumerate(all_nodes(crd))

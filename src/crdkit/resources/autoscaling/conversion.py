@@ -147,7 +147,8 @@ def _parse_annotation(annotation: str, section: str, field: str, kube: KubeVersi
 def _change_initials(value: Json, change: Callable[[str], str], depth: int = 4) -> Json:
     """Return a copy of a JSON value with ``change`` applied to the first letter of each key, down to ``depth`` levels.
 
-    The behavior annotation of a v1 HPA uses Go field names (``ScaleUp``), where v2 uses ``scaleUp``.
+    For example, ``str.upper`` turns a v2 HPA's ``scaleUp`` into ``ScaleUp``, as the v1 behavior annotation spells
+    it.
     """
     if depth and isinstance(value, list):
         return [_change_initials(item, change, depth - 1) for item in value]

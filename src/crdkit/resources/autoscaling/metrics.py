@@ -28,10 +28,10 @@ SOURCES: Final = {
 
 
 class _TargetRule(NamedTuple):
-    """Specifies which ``target`` fields, such as ``averageValue``, one type of HPA metric requires.
+    """Says that one type of HPA metric must set one of ``fields``, such as ``averageValue``, in its ``target``.
 
-    If none of ``fields`` is set, the error ``missing`` is reported. If two are set, the error ``both`` is reported,
-    unless it is None. Each error is a ``(field, message)`` pair.
+    ``missing`` is the ``(field, message)`` to report if none is set. ``both`` is the one to report if two are set,
+    or None if that is allowed.
     """
 
     fields: tuple[str, ...]

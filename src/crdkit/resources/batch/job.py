@@ -143,7 +143,11 @@ class JobStrategy(WorkloadStrategy):
 
 
 def _inherit_labels(job: JsonObject) -> None:
-    """Default a Job's labels to its pod template's. The dictionary is shared, so generated labels appear in both."""
+    """Give a Job that has no labels those of its pod template.
+
+    Both then use the same dict, so that labels added to the template later, such as ``job-name``, appear on the Job
+    too.
+    """
     if labels := job["spec"]["template"]["metadata"].get("labels"):
         job["metadata"].setdefault("labels", labels)
 
@@ -170,7 +174,7 @@ def _validate_generated_selector(job: JsonObject, old: JsonObject | None, kube: 
 
 
 def _validate_hostnames(job: JsonObject) -> Iterator[FieldError]:
-    """Validate the longest hostname that a pod of an Indexed Job will have."""
+    """Reject an Indexed Job if its last pod's hostname, ``<job name>-<index>``, would not be a valid DNS label."""
     name, completions = job["metadata"].get("name", ""), job["spec"].get("completions", 0)
     hostname = f"{name}-{completions - 1}"
     if job["spec"]["completionMode"] == "Indexed" and completions > 0 and names.dns1123_label(hostname):

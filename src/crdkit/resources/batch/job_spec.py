@@ -31,15 +31,15 @@ def set_failure_policy_defaults(spec: JsonObject) -> None:
 
 
 def drop_disabled_job_fields(spec: JsonObject, old: JsonObject) -> None:
-    """Remove the alpha fields of a JobSpec, unless the old spec uses them."""
+    """Remove the feature-gated ``scheduling`` field from a JobSpec, unless the stored spec ``old`` already has it."""
     if "scheduling" not in old:
         spec.pop("scheduling", None)
 
 
 def validate_job_spec(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate the JobSpec of a Job or CronJob, apart from its selector and most of its pod template.
+    """Validate the JobSpec of a Job or CronJob. Defaults such as ``backoffLimit`` need not be set.
 
-    Fields such as ``backoffLimit`` may be absent, because they are not defaulted in a CronJob's jobTemplate.
+    The caller must validate the selector and the pod template, of which only ``restartPolicy`` is checked here.
     """
     yield from non_negative(spec, path, *_COUNTS, *_PER_INDEX_COUNTS)
     if "maxFailedIndexes" in spec and "backoffLimitPerIndex" not in spec:

@@ -16,7 +16,7 @@ from crdkit.scheme.types import json_fields
 
 
 def conditions_with(status: JsonObject, state: str = "True") -> set[str]:
-    """Return the types of a Job's conditions that are True, or that are in another given ``state``."""
+    """Return the types of a Job's conditions whose ``status`` equals ``state``, such as ``{"Complete"}``."""
     return {condition["type"] for condition in status.get("conditions", ()) if condition["status"] == state}
 
 
@@ -51,7 +51,10 @@ class JobStatusUpdate:
         yield from self._validate_progress()
 
     def _invalid(self, name: str, detail: str, former_detail: str = "") -> FieldError:
-        """Return an "Invalid value" error for a status field. Older releases use ``former_detail`` if it is given."""
+        """Return an "Invalid value" error with the message ``detail`` for the field ``name`` of a Job's status.
+
+        If older Kubernetes releases word the message differently, pass their wording as ``former_detail``.
+        """
         if former_detail and not self._kube.has(Feature.SHORT_ERROR_DETAILS):
             detail = f"{name} {former_detail}"
         field = json_fields("batch.v1.JobStatus", self._kube)[name]

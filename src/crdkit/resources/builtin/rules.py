@@ -176,7 +176,8 @@ def one_of(*supported: str) -> Check:
 def invalid_if(predicate: Callable[[Json], object], detail: str, go_type: str = "") -> Check:
     """Return a check that reports "Invalid value" with the message ``detail`` if ``predicate(value)`` is true.
 
-    For a list or object, pass its Go type, such as ``[]string``, so that it is printed as kube-apiserver prints it.
+    If the value is a list or object, set ``go_type``, because older releases print it with its type:
+    ``[]string{"a"}``.
     """
 
     def validate(value: Json, path: FieldPath, scope: Scope) -> Iterable[FieldError]:

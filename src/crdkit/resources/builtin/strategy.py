@@ -37,7 +37,7 @@ from crdkit.scheme.kinds import BuiltinKind
 class MetadataRules(NamedTuple):
     """Selects the extra metadata checks that kube-apiserver runs for some kinds but not for others.
 
-    Some of them repeat a check that runs for every kind. Clients then see the error twice, as on a real cluster.
+    These overlap with the checks for all kinds on purpose: a real cluster also reports some errors twice.
     """
 
     update_checks: bool = True
@@ -80,7 +80,10 @@ class BuiltinStrategy(Strategy):
         """Apply defaults in place. Runs after every decode and patch, so it must be idempotent."""
 
     def prepare_for_create(self, obj: JsonObject) -> None:
-        """Set or clear the fields of a new object that the server controls. The status is already reset."""
+        """Set or clear the server-controlled fields of an object that is being created.
+
+        The caller has already reset the object's status.
+        """
 
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
         """Set or restore the server-controlled fields of ``new`` before an update is validated.
@@ -198,7 +201,7 @@ class BuiltinStrategy(Strategy):
         yield from self._validate_finalizers(obj)
 
     def validate_metadata_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        """Validate how an update changes metadata, such as the immutable UID, unless the kind skips this check."""
+        """Reject forbidden metadata changes, such as a new UID, if ``metadata_rules.update_checks`` is set."""
         if self.metadata_rules.update_checks:
             yield from objectmeta.check_update(new["metadata"], old["metadata"], METADATA_PATH, kube=self.kube)
             yield from self._validate_finalizers(new)
@@ -209,7 +212,7 @@ class BuiltinStrategy(Strategy):
 
 
 class SubresourceStrategy(Strategy):
-    """The base for subresources that receive the whole object and update a part of it."""
+    """The base class for subresources like /status, which receive a whole object but save only part of it."""
 
     reset_fields: tuple[str, ...] = ("status",)
     """The fields, such as ``spec`` or ``metadata.labels``, that the subresource ignores and its writers do not own."""

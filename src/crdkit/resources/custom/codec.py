@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 class CustomCodec(Codec):
     """Decodes, prunes and defaults the custom resources that clients send to one CRD version or its /status.
 
-    The ``versions`` argument lets server-side apply work with the CRD's other versions.
+    ``versions`` covers all versions of the CRD, because managedFields entries may refer to any of them.
     """
 
     def __init__(self, version: CRDVersion, versions: field_managers.CRDVersions, subresource: str = "") -> None:
@@ -65,10 +65,10 @@ class CustomCodec(Codec):
 
     @override
     def decode_applied(self, obj: JsonObject) -> AppliedValues:
-        """Normalize the metadata of an object that server-side apply has merged, and apply defaults, in place.
+        """Normalize the metadata and apply the defaults of an object that server-side apply has merged, in place.
 
-        Nulls are not pruned, so validation can reject them. Returns a record of the values that normalizing dropped
-        or changed, such as ``labels: {}``, so that they can be put back before the object is stored.
+        Normalizing drops or changes some values that must still be stored, such as ``labels: {}``. They are returned
+        as `AppliedValues`, so that the caller can put them back. Invalid nulls are left for validation to reject.
         """
         schema = self._version.compiled
         applied = {} if self._subresource else {"metadata": obj.get("metadata")}
@@ -107,19 +107,19 @@ class CustomCodec(Codec):
         self._version.compiled.prune(obj)
 
     def _is_writable(self, field: str) -> bool:
-        """Return whether this endpoint takes a top-level field, such as ``spec``, from the client's object.
+        """Return whether writes to this endpoint can change a top-level field. ``metadata`` does not count.
 
-        /status takes only ``status``. The main resource takes the other fields, and also ``status`` if the CRD has no
-        status subresource. The result is False for ``metadata``, which is handled separately.
+        /status can change only ``status``. The main resource can change the other fields, and also ``status`` if the
+        CRD has no status subresource.
         """
         if self._subresource:
             return field == "status"
         return field != "metadata" and not (field == "status" and self._version.has_status)
 
     def _schema_for(self, obj: JsonObject) -> CompiledSchema | None:
-        """Return the CRD's schema for an object's apiVersion, or None if the object's group or kind is not the CRD's.
+        """Return the schema of the CRD version that an object's apiVersion names, or an empty one if there is none.
 
-        A version that the CRD does not define gets an empty schema.
+        Returns None if the object does not belong to this CRD at all, because it has another group or kind.
         """
         group, _, name = (obj.get("apiVersion") or "").rpartition("/")
         if group != self._crd.group or obj.get("kind") != self.kind:

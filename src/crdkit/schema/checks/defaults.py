@@ -25,9 +25,10 @@ _PLACEHOLDER_TYPE: Final = {"apiVersion": "validation/v1", "kind": "Validation"}
 
 
 def check_defaults(root: Structural, at: FieldPath, *, kube: KubeVersion, rules: RuleChecks | None) -> list[FieldError]:
-    """Validate all defaults except those under additionalProperties, which kube-apiserver skips.
+    """Return the errors in a CRD schema's ``default`` values, such as a default of the wrong type.
 
-    The metadata of embedded resources inside a default is normalized in place.
+    Like kube-apiserver, this skips defaults under additionalProperties. As a side effect, it normalizes the metadata
+    of any embedded resource in a default.
     """
     root = dataclasses.replace(root, embedded_resource=True)
     return limit_errors(_DefaultChecker(kube, rules).visit(root, at, ()), kube)
@@ -39,9 +40,10 @@ class _DefaultChecker:
         self._rules = rules
 
     def visit(self, node: Structural, at: FieldPath, steps: Steps) -> Iterator[FieldError]:
-        """Validate the default values of a schema node and its descendants. ``at`` is the node's path in the CRD.
+        """Validate the default values of a schema node and its descendants.
 
-        ``steps`` is the field's path within the nearest enclosing resource, such as ``("metadata", "labels")``.
+        ``at`` is the node's path in the CRD, for error messages. ``steps`` is the path of the corresponding field in
+        the custom resource or embedded resource, such as ``("metadata", "labels")``.
         """
         if node.embedded_resource:
             steps = ()

@@ -49,7 +49,7 @@ def is_mac(string: str) -> bool:
 
 
 def is_request_uri(string: str, *, strict_port: bool = True) -> bool:
-    """Return whether a string is an absolute URI or an absolute path, as Go's url.ParseRequestURI requires.
+    """Return whether a string is an absolute URI (``https://a/b``) or path (``/b``), as Go's ParseRequestURI requires.
 
     ``strict_port`` selects the stricter parsing of ``host:port`` in newer Go releases.
     """

@@ -21,7 +21,10 @@ _MAX_NAME_LENGTHS: Final = {"name": 253, "generateName": 252}
 
 
 def to_cel_schema(node: Structural) -> JsonObject:
-    """Return an OpenAPI schema with only the keywords that affect CEL types, values and costs."""
+    """Convert a parsed CRD schema to the OpenAPI dict that the CEL compiler takes.
+
+    Only keywords that matter to CEL are included: ``type`` and ``maxItems``, for example, but not ``pattern``.
+    """
     keywords = {
         "type": node.type or None,
         "format": node.format or None,

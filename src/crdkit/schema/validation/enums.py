@@ -13,7 +13,7 @@ from crdkit.schema.validation.report import Location, Report
 
 
 class EnumConstraint:
-    """The values that an enum allows. Null is never among them, even if it is listed."""
+    """Validates values against a schema's ``enum``. Null never matches, even if the enum lists it."""
 
     def __init__(self, values: Sequence[Json]) -> None:
         self._values = values
@@ -22,7 +22,8 @@ class EnumConstraint:
     def allows(self, value: Json) -> bool:
         """Return whether a value is in the enum.
 
-        As in kube-apiserver, a number is first converted to each entry's type, so 1.5 matches 1 and 65 matches "A".
+        kube-apiserver first casts a number to the type of each enum entry, and so does this method. Thus 1.5 matches
+        the entry 1, and 65 matches "A", whose code point it is.
         """
         if (value if type(value) is str else _key(value)) in self._keys:
             return True
@@ -50,5 +51,5 @@ def _key(value: Json) -> object:
 
 
 def _rune(code: int) -> str:
-    """Convert an integer to a string as Go does, by treating it as a code point."""
+    """Cast an integer to a string as Go does: 65 becomes ``"A"``, and an invalid code point becomes U+FFFD."""
     return chr(code) if 0 <= code < 0xD800 or 0xE000 <= code <= 0x10FFFF else "\ufffd"

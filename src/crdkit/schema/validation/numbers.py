@@ -75,10 +75,11 @@ class NumberConstraint:
     def _operands(
         self, value: float, bound: float, subject: str, location: Location, report: Report
     ) -> tuple[float, float]:
-        """Return ``(value, bound)`` as two integers or two floats, whichever kube-apiserver would compare.
+        """Convert a number and a schema's minimum, maximum or multipleOf (``bound``) to one type, for comparing them.
 
-        ``bound`` is the schema's minimum, maximum or multipleOf. If the bound itself does not fit the schema's type
-        and format, such as int32, an error is added to ``report``. ``subject`` is the bound's name in that error.
+        As in kube-apiserver, an integer value truncates the bound, so 3 and 2.5 give ``(3, 2)``. But if the bound
+        does not fit the schema's type and format, both become floats, and ``report`` gets an error that calls the
+        bound ``subject``.
         """
         if self._check_fits(float(bound), subject, location, report) and type(value) is int:
             return value, to_int64(float(bound))

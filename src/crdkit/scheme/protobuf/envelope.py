@@ -48,14 +48,17 @@ class Envelope(NamedTuple):
 
 
 def encode(obj: JsonObject, kube: KubeVersion = DEFAULT) -> bytes:
-    """Encode an object according to its apiVersion and kind. Raises `KeyError` if the kind is not built in."""
+    """Encode an object as a Kubernetes protobuf body. Raises `KeyError` if its kind is not built in."""
     header, encode_raw = _encoder(obj.get("apiVersion", "v1"), obj["kind"], kube)
     return header + encode_raw(obj) + _TRAILER
 
 
 @lru_cache(maxsize=256)
 def _encoder(api_version: str, kind: str, kube: KubeVersion) -> tuple[bytes, Encoder]:
-    """Return the bytes that precede every object of a kind in its envelope, and the encoder of the object's field."""
+    """Return the header of a kind's protobuf bodies, and a function that encodes the object to follow that header.
+
+    The header consists of the ``k8s`` magic number, the apiVersion and the kind.
+    """
     type_name = find_type_name(api_version, kind, kube)
     if type_name is None:
         raise KeyError(f"{api_version} {kind} has no protobuf message")
@@ -64,7 +67,7 @@ def _encoder(api_version: str, kind: str, kube: KubeVersion) -> tuple[bytes, Enc
 
 
 def encode_watch_event(event_type: str, obj: bytes) -> bytes:
-    """Wrap an encoded object in a watch event, as a frame with a four-byte length prefix."""
+    """Encode one event of a protobuf watch: a four-byte length, then a WatchEvent that holds ``obj``."""
     content = _encode_event_type(event_type) + _encode_event_object(_encode_raw_extension(obj))
     return len(content).to_bytes(4, "big") + content
 
@@ -85,8 +88,8 @@ def unwrap(data: bytes) -> Envelope:
 def decode(envelope: Envelope, kube: KubeVersion) -> JsonObject | None:
     """Decode the object in a protobuf body to JSON, or return None if its kind is not built in.
 
-    Fields may have zero values such as ``""``, which `crdkit.scheme.decoding.decode` removes. Raises
-    `ProtobufError`.
+    Unset fields may appear with zero values such as ``""``; pass the result to `crdkit.scheme.decoding.decode` to
+    remove them. Raises `ProtobufError`.
     """
     type_name = find_type_name(envelope.api_version, envelope.kind, kube)
     if type_name is None:

@@ -32,7 +32,7 @@ class Dispatcher:
         self._stopping = False
 
     def end_watches(self) -> None:
-        """End all open watches, and any that start later."""
+        """End all open watches because the server is shutting down. Watches that start later end immediately."""
         self._stopping = True
         for stream in self._watches:
             stream.end()

@@ -69,7 +69,10 @@ def parse(method: str, path: str, query: Query = NO_QUERY) -> RequestInfo:
 
 
 def _selected_name(query: Query) -> str:
-    """Return the name that a field selector restricts a list to, which RBAC matches against resourceNames."""
+    """Return ``web`` for a query like ``fieldSelector=metadata.name=web``, or "" if it does not select one name.
+
+    This lets an RBAC rule with resourceNames authorize such a list or watch.
+    """
     selector = query.first("fieldSelector")
     if not selector or "metadata.name" not in selector:
         return ""

@@ -176,7 +176,7 @@ class Client:
     async def _unless_closed(self, operation: Coroutine[Any, Any, T]) -> T:
         """Await a read or write on a gRPC stream, but raise `StorageClosed` as soon as this client is closed.
 
-        Cancelling the stream is not enough: if it has only just been opened, gRPC may never wake up its reader.
+        Without this, a read could hang forever, because gRPC may not wake the reader when a new stream is cancelled.
         """
         task = asyncio.ensure_future(operation)
         try:
@@ -188,7 +188,7 @@ class Client:
             task.cancel()
 
     def forget_token(self) -> None:
-        """Authenticate again on the next call. Tokens expire, and a restarted member loses them."""
+        """Discard the etcd auth token, which may no longer be valid, so that the next call logs in again."""
         self._token = None
 
     async def close(self) -> None:

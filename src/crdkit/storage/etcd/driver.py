@@ -1,4 +1,4 @@
-"""The etcd driver: one transaction per write, and one watch that resumes after interruptions."""
+"""The storage driver that keeps objects in etcd, and watches etcd for the changes that any server makes."""
 
 from __future__ import annotations
 
@@ -131,9 +131,9 @@ class EtcdDriver(SharedDriver):
                 return
 
     async def _advance_revision(self, newest: Revision) -> None:
-        """Make dummy writes until a fresh etcd, now at revision ``newest``, reaches `INITIAL_REVISION`.
+        """Make ``resourceVersion=1`` count as too old on a fresh etcd, as it does on a real cluster.
 
-        The history is then compacted, so that ``resourceVersion=1`` is too old, as it is on a real cluster.
+        Dummy writes raise etcd's revision from ``newest`` to `INITIAL_REVISION`, and the history is then compacted.
         """
         if newest >= INITIAL_REVISION:
             return
@@ -270,9 +270,9 @@ class EtcdDriver(SharedDriver):
             raise FutureRevision(await self.revision()) from error
 
     async def _oldest(self) -> Revision:
-        """Return the oldest revision that etcd still has. Call this only if etcd has been compacted.
+        """Return the oldest revision that etcd still has, which it reports when rejecting a watch from revision 1.
 
-        etcd has no query for it, but reports it when it rejects a watch from revision 1.
+        Call this only if etcd has been compacted, since the watch is not rejected otherwise.
         """
         async with contextlib.aclosing(
             self.client.watch(messages.watch(Range(self._keyspace.prefix), start=1))

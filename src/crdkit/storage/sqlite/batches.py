@@ -20,7 +20,7 @@ SIZE: Final = 8 * 1024 * 1024
 
 @dataclass(slots=True, eq=False)
 class Write:
-    """A pending write and the future that receives its revision."""
+    """A put or delete that is waiting to be committed to SQLite. Its caller awaits ``future`` for the new revision."""
 
     key: str
     value: bytes | None
@@ -42,8 +42,8 @@ class _Rejection:
 class Batch:
     """A group of writes that will be committed in one SQLite transaction.
 
-    The writes are numbered from ``revision + 1``. The ``revisions`` dict maps every stored key to its current
-    revision. The batch updates that dict as writes are added, so each write is checked against the earlier ones.
+    ``revision`` is the store's latest revision before the batch. ``revisions`` maps every stored key to the revision
+    of its last write. Adding a write updates that dict, so that conflicts within the batch are detected too.
     """
 
     def __init__(self, revisions: dict[str, Revision], revision: Revision) -> None:
@@ -63,7 +63,10 @@ class Batch:
         return self._size > SIZE or len(self._accepted) + len(self._rejections) >= COUNT
 
     def add(self, write: Write) -> None:
-        """Add a write to the transaction if its expected revisions match, or else set it aside as a conflict."""
+        """Add a write to the transaction, unless its key or a precondition's key is not at the expected revision.
+
+        In that case, the write is not stored, and `resolve` later fails it with `Conflict`.
+        """
         key, value, revisions = write.key, write.value, self._revisions
         actual = revisions.get(key, ABSENT)
         if actual != write.expected:
@@ -86,16 +89,18 @@ class Batch:
             self._size += len(value)
 
     def conflicting_revisions(self) -> list[Revision]:
-        """Return the revisions that the caller must read from the database to report this batch's conflicts.
+        """Return the revisions of the database rows with which writes in this batch conflicted.
 
-        A rejected write gets a `Conflict` error, which includes the current value of the conflicting key.
+        The caller reads those rows and passes them to `resolve`, so that each `Conflict` error has the key's current
+        value.
         """
         return [rejection.actual for rejection in self._rejections if ABSENT < rejection.actual <= self._revision]
 
     def resolve(self, values: Mapping[Revision, bytes]) -> None:
-        """After the commit, complete each write's future with its new revision or with a `Conflict` error.
+        """Give each waiting writer its result once the batch is committed: the new revision, or a `Conflict` error.
 
-        ``values`` has the stored values to include in those errors, for the revisions from `conflicting_revisions`.
+        A `Conflict` includes the key's current value, so ``values`` must have the value for each of
+        `conflicting_revisions`.
         """
         for future, revision in self._accepted:
             if not future.done():
@@ -113,10 +118,10 @@ class Batch:
         return Entry(rejection.key, value, actual)
 
     def fail(self, error: Exception) -> None:
-        """Fail every write with ``error`` after a failed commit, and roll back the in-memory revision of each key.
+        """After a failed commit, pass ``error`` to every waiting writer and restore each key's revision.
 
-        A write that was rejected as a conflict gets ``error`` too, since the conflict may have been with a write
-        that is now rolled back.
+        Even writers that were due a `Conflict` get ``error``, since the write that beat them may never have been
+        stored.
         """
         for _, key, actual, *_ in reversed(self.rows):
             if actual == ABSENT:

@@ -125,7 +125,7 @@ def make_row(revision: Revision, key: str, previous: Revision, value: bytes | No
 
 
 def insert(connection: sqlite3.Connection, rows: Sequence[Row]) -> None:
-    """Insert rows with one statement, which is one transaction and releases the GIL only once."""
+    """Insert rows atomically. A single statement is used, so that the thread has to regain the GIL only once."""
     placeholders = ", ".join(["(?, ?, ?, ?, ?, ?, ?)"] * len(rows))
     connection.execute(f"INSERT INTO entries VALUES {placeholders}", list(chain.from_iterable(rows)))  # noqa: S608
 
@@ -140,12 +140,12 @@ def newest(connection: sqlite3.Connection) -> Revision:
 
 
 def compacted(connection: sqlite3.Connection) -> Revision:
-    """Return the oldest readable revision."""
+    """Return the revision up to which history has been compacted, which is the oldest one that can still be read."""
     return Revision(_number(connection, "SELECT revision FROM compaction"))
 
 
 def ages(connection: sqlite3.Connection, prefix: str) -> dict[Revision, float]:
-    """Return the age in seconds of each row whose key starts with ``prefix``, by the row's revision."""
+    """Return ``{revision: seconds since it was written}`` for the rows whose keys start with ``prefix``."""
     query = "SELECT revision, max(? - coalesce(written, 0), 0) FROM entries WHERE key >= ? AND key < ?"
     return dict(connection.execute(query, (time.time(), prefix, prefix_end(prefix))))
 
@@ -153,7 +153,7 @@ def ages(connection: sqlite3.Connection, prefix: str) -> dict[Revision, float]:
 def salvage(connection: sqlite3.Connection) -> tuple[list[Entry], list[Entry]]:
     """Read the latest version of every object from a damaged database, and return ``(intact, corrupt)`` entries.
 
-    Checksums tell them apart. The query does not select by key or use the key index, which may be damaged too.
+    An entry is corrupt if it fails its checksum. The whole table is scanned, because its index may be damaged too.
     """
     intact: list[Entry] = []
     corrupt: list[Entry] = []
@@ -200,7 +200,7 @@ def read(connection: sqlite3.Connection, prefix: str, at: Revision | None, after
 
 @contextmanager
 def _gc_paused() -> Iterator[None]:
-    """Pause garbage collection, which would take a third of the time of loading a large store."""
+    """Disable Python's garbage collector inside the block, which cuts the time to load a large database by a third."""
     was_enabled = gc.isenabled()
     gc.disable()
     try:
@@ -215,9 +215,10 @@ def _count(connection: sqlite3.Connection, bounds: tuple[str, str, str, Revision
 
 
 def recent(connection: sqlite3.Connection, count: int, size: int) -> tuple[Revision, list[Event]]:
-    """Return the latest changes, up to ``count`` events and ``size`` bytes, as ``(revision, all events after it)``.
+    """Load the latest changes, up to ``count`` events and ``size`` bytes, so that watches can resume after a restart.
 
-    If a row is corrupt, only the events after it are returned.
+    Returns ``(start, events)``, with every event after the revision ``start``. To avoid gaps, the events go back no
+    further than the latest corrupt row.
     """
     last = newest(connection)
     oldest = Revision(max(last - count, compacted(connection)))
@@ -239,7 +240,7 @@ def recent(connection: sqlite3.Connection, count: int, size: int) -> tuple[Revis
 
 
 def compact(connection: sqlite3.Connection, upto: Revision) -> None:
-    """Delete the rows superseded at or before revision ``upto``, in one transaction."""
+    """Discard old history: delete the rows that no read at revision ``upto`` or later needs, in one transaction."""
     connection.execute("BEGIN IMMEDIATE")
     try:
         since = compacted(connection)
@@ -258,9 +259,9 @@ def compact(connection: sqlite3.Connection, upto: Revision) -> None:
 
 
 def checkpoint(connection: sqlite3.Connection, mode: str) -> None:
-    """Copy the write-ahead log into the database file, in ``PASSIVE`` or ``RESTART`` mode.
+    """Copy SQLite's write-ahead log into the database file, as far as active readers allow.
 
-    ``RESTART`` gives up if a reader still needs the log; the next checkpoint tries again.
+    ``mode`` is the argument of ``PRAGMA wal_checkpoint``: ``PASSIVE`` or ``RESTART``.
     """
     connection.execute(f"PRAGMA wal_checkpoint({mode})").fetchall()
 

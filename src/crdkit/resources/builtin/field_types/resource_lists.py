@@ -114,7 +114,7 @@ def is_integer(name: str) -> bool:
 
 
 def name_value(name: str) -> fmt.Typed:
-    """Wrap a resource name so that a field error prints it as kube-apiserver does: without quotes before 1.34."""
+    """Wrap a resource name so that errors show it as kube-apiserver does: ``cpu`` before 1.34, and ``"cpu"`` since."""
     return fmt.Typed(name, name)
 
 
@@ -146,7 +146,10 @@ def validate_resource_quantity(name: str, value: str, path: FieldPath) -> Iterat
 
 
 def quantity_struct(value: str) -> fmt.Typed:
-    """Wrap a quantity so that a field error prints it as ``resource.Quantity{...}`` in older Kubernetes releases."""
+    """Wrap a quantity so that errors show it as kube-apiserver does.
+
+    Newer releases print ``"100m"``, for example, and older ones print the Go struct, ``resource.Quantity{...}``.
+    """
     parsed = quantity(value)
     amount = f"i:resource.int64Amount{{value:{parsed.number}, scale:{parsed.exponent}}}"
     rest = f'd:resource.infDecAmount{{Dec:(*inf.Dec)(nil)}}, s:"{value}", Format:"{parsed.format}"'

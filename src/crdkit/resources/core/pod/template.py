@@ -19,7 +19,7 @@ def set_template_defaults(template: JsonObject) -> None:
 
 
 def drop_disabled_template_fields(template: JsonObject, old: JsonObject | None, kube: KubeVersion) -> None:
-    """Remove the fields whose feature gates are off by default, unless the old template uses them."""
+    """Remove a pod template's fields whose feature gates are off, unless the stored template already sets them."""
     drop_disabled_spec_fields(template["spec"], old["spec"] if old else {}, kube)
 
 
