@@ -22,7 +22,11 @@ if TYPE_CHECKING:
 
 
 class Admission:
-    """Runs admission webhooks and policies. Run a phase only for writes that have candidates in its prefilter."""
+    """Runs the admission webhooks and policies for a write.
+
+    To save work, callers first ask ``mutating_prefilter`` or ``validating_prefilter`` whether any webhook or policy
+    might match the write. If none can, they skip `mutate` or `validate`.
+    """
 
     def __init__(
         self, cache: Cache, kube: KubeVersion, caller: Caller, authorizer: Authorizer, *, source: ParamSource

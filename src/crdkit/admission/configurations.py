@@ -47,7 +47,7 @@ class Configurations:
         self.generation += 1
 
     def stop(self) -> None:
-        """Unsubscribe from the storage cache."""
+        """Stop following changes to webhook configurations, policies and bindings."""
         while self._unsubscribe:
             self._unsubscribe.pop()()
 

@@ -23,19 +23,16 @@ class Reinvocation:
         self._output: JsonObject | None = None
 
     def begin(self, obj: JsonObject | None) -> None:
-        """Check, before the second round of mutation, whether ``obj`` has changed since `end` was called.
+        """Start a round of mutation, scheduling reruns if ``obj`` has changed since the previous round ended.
 
-        For example, a webhook may have changed the object after the policies ran. The policies that have
-        ``reinvocationPolicy: IfNeeded`` must then run again. In the first round, this does nothing.
+        For example, if a webhook changed the object after the policies ran, the policies with ``reinvocationPolicy:
+        IfNeeded`` must run again.
         """
         if self.is_second_pass and not deep_equal(self._output, obj):
             self.record_change()
 
     def end(self, obj: JsonObject | None) -> None:
-        """Remember the object after all webhooks, or all policies, have run, so that `begin` can see later changes.
-
-        No copy is needed, because mutations replace the object instead of modifying it.
-        """
+        """Remember the object at the end of a round of mutation, so that the next round can detect changes to it."""
         self._output = obj
 
     def record_change(self) -> None:

@@ -26,7 +26,7 @@ class User:
     extra: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
     def with_group(self, group: str) -> User:
-        """Return this user as a member of one more group."""
+        """Return a user like this one whose groups also include ``group``."""
         return self if group in self.groups else replace(self, groups=(*self.groups, group))
 
     def to_user_info(self) -> JsonObject:

@@ -53,7 +53,7 @@ def select_if_present(container: Value, key: Value) -> Value:
 
 
 def _list_index(key: Value) -> int:
-    """Convert a number to a list index. Raises `EvaluationError` if the conversion is lossy."""
+    """Convert a CEL number to a list index: ``2.0`` gives 2, while ``2.5`` or ``"a"`` raises `EvaluationError`."""
     kind = key.__class__
     if kind is int or (kind is Uint and key <= MAX_INT) or (kind is float and key.is_integer() and abs(key) < MAX_INT):
         return int(key)
@@ -70,7 +70,7 @@ def check_key(key: Value) -> Value:
 
 
 def go_type_name(value: Value) -> str:
-    """Return the name of the Go type that cel-go uses for a value; some error messages include it."""
+    """Return cel-go's name for the type of a value, such as ``types.String``, for use in error messages."""
     if (name := _GO_NAMES.get(value.__class__)) is not None:
         return name
     if isinstance(value, LISTS):

@@ -19,14 +19,14 @@ _CARET, _WIDE_CARET = "^", "\uff3e"
 
 @record
 class Issue:
-    """A compile error and its source offset in code points."""
+    """An error found while compiling a CEL expression. ``offset`` is the index of the character it points at."""
 
     offset: int
     message: str
 
 
 class Source:
-    """The source of an expression, with the offsets of its lines. Only LF ends a line."""
+    """The text of a CEL expression, with methods to show compile errors at their line and column."""
 
     __slots__ = ("_starts", "text")
 

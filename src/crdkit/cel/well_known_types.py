@@ -27,9 +27,10 @@ from crdkit.meta.records import record
 
 @record
 class Message:
-    """A standard protobuf type that CEL expressions can construct, such as ``google.protobuf.Duration``.
+    """A standard protobuf type that CEL expressions can construct, as in ``google.protobuf.Int32Value{value: 1}``.
 
-    ``make`` turns the given field values into a CEL value of type ``type``.
+    In that example, ``make`` receives ``{"value": 1}`` and returns ``1``, and ``type`` is the CEL type of this
+    result.
     """
 
     type: Type

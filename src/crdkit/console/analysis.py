@@ -39,7 +39,10 @@ class Analysis:
         return self.crd
 
     def with_field_validation(self, *, strict: bool) -> Analysis:
-        """Return an analysis in which the CRD's own unknown fields make it invalid if ``strict``, or are warnings."""
+        """Return this analysis adjusted for how unknown fields in the CRD manifest, such as typos, are to be treated.
+
+        With ``strict``, they make the CRD invalid. Otherwise they are only warnings.
+        """
         # These are the only errors that the server reports for a CRD that it can store.
         unknown = [each for each in self.findings if self.crd and each.severity is Severity.ERROR and not each.rule]
         if strict:
@@ -48,7 +51,7 @@ class Analysis:
         return replace(self, findings=findings)
 
     def as_json(self) -> JsonObject:
-        """Return the analysis in the form of the front end's ``Analysis`` type."""
+        """Return the CRD's served versions, findings and CEL costs as JSON for the web console."""
         return {
             "servedVersions": [version.name for version in self.crd.stored.served_versions] if self.crd else [],
             "findings": [finding_json(finding) for finding in self.findings],
@@ -58,7 +61,7 @@ class Analysis:
 
 @lru_cache(maxsize=4)  # The playground sends the same CRD with every edit of the object.
 def analyze(source: str, kube: KubeVersion) -> Analysis:
-    """Analyze the YAML or JSON source of one CRD. Style rules are included; their findings are notes."""
+    """Validate one CRD given as YAML or JSON, run every lint rule on it, and estimate the cost of its CEL rules."""
     document = parse_one(source, _CRD.file)
     if isinstance(document, Document) and not is_crd(document.value):
         document = DocumentError("expected a CustomResourceDefinition of apiextensions.k8s.io", document.line("kind"))

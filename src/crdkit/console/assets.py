@@ -1,4 +1,4 @@
-"""The static files of the front end. They contain no data, so they are served without authentication."""
+"""Serves the web console's HTML, scripts and styles. They hold no cluster data, so they need no authentication."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _CONTENT_TYPES: Final = {
 
 
 class Assets:
-    """Holds the files in memory, so that no request path reaches the file system."""
+    """Serves the web console's static files from memory, so that a crafted URL cannot read other files on disk."""
 
     def __init__(self) -> None:
         directory = resources.files("crdkit.console") / "static"

@@ -18,7 +18,7 @@ from crdkit.resources.registry import Registry
 
 
 async def apply(registry: Registry, inputs: Sequence[Input]) -> Report:
-    """Store the valid objects. The report has a finding for each object that was rejected, skipped or altered."""
+    """Apply the manifests given to ``crdkit ui``, and report each object that was rejected, skipped or altered."""
     settings = validator.Settings(registry.kube, FieldValidation.WARN, store=True)
     orphaned = [Input(file, _without_owners(document)) for file, document in inputs]
     report = await validator.validate_in(Cluster(registry, server_side=False), orphaned, settings)
@@ -37,7 +37,10 @@ async def apply(registry: Registry, inputs: Sequence[Input]) -> Report:
 
 
 def describe_problems(report: Report, inputs: Sequence[Input]) -> list[JsonObject]:
-    """Group the findings of `apply` by object. A CRD comes with its source, to be fixed in the playground."""
+    """Return the problems in the manifests given to ``crdkit ui`` as JSON, with one entry per affected object.
+
+    The entry for a CRD includes its source text, so that the user can fix it in the web console's editor.
+    """
     by_subject: dict[Subject, list[JsonObject]] = {}
     for finding in report.ordered():
         by_subject.setdefault(finding.subject, []).append(finding_json(finding))
@@ -53,7 +56,10 @@ def describe_problems(report: Report, inputs: Sequence[Input]) -> list[JsonObjec
 
 
 def _without_owners(document: ScanResult) -> ScanResult:
-    """Remove owner references, with which the garbage collector would delete the object at once."""
+    """Return a manifest without its ownerReferences.
+
+    Their UIDs come from another cluster, so the garbage collector would find no owner and delete the object.
+    """
     match document:
         case Document(value={"metadata": {"ownerReferences": [_, *_]}}):
             return replace(document, value=without_metadata(document.value, "ownerReferences"))

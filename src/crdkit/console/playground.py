@@ -1,4 +1,4 @@
-"""Runs the playground's object through the write pipeline, and lists the fields that were defaulted or pruned."""
+"""Dry-runs a custom resource typed into the web console, and reports its errors and defaulted or pruned fields."""
 
 from __future__ import annotations
 
@@ -23,10 +23,10 @@ _OLD_OBJECT: Final = Subject("oldObject", 0)
 
 
 def dry_run(crd: CRD, source: str, old_source: str, subresource: str, *, strict: bool) -> JsonObject:
-    """Return the outcome of a create, or of an update if ``old_source`` is not blank, as the front end's ``Write``.
+    """Dry-run a write of the custom resource in the YAML ``source``, and return the outcome for the web console.
 
-    An update may go to a ``subresource``. With ``strict``, unknown fields are errors.
-    Nothing is stored, and no webhook is called.
+    The write is a create if ``old_source`` is blank. Otherwise it updates that object, or its ``subresource``. With
+    ``strict``, unknown fields are errors. No webhook is called.
     """
     document = parse_one(source, _OBJECT.file)
     old = parse_one(old_source, _OLD_OBJECT.file) if old_source.strip() else None
@@ -47,7 +47,10 @@ def dry_run(crd: CRD, source: str, old_source: str, subresource: str, *, strict:
 
 
 def _write(crd: CRD, document: Document, old: Document | None, subresource: str) -> ValidationResult:
-    """Return the server's response. Raises `ValueError` if ``old`` cannot be updated in this way."""
+    """Dry-run creating the custom resource in ``document``, or updating ``old`` to it, and return the result.
+
+    Raises `ValueError` if the write cannot be tried, for example because it needs a conversion webhook.
+    """
     if subresource and (subresource != "status" or old is None):
         raise ValueError("only the status subresource can be updated, and that needs an old object")
     if old and old.value.get("kind") != crd.kind:
@@ -59,7 +62,10 @@ def _write(crd: CRD, document: Document, old: Document | None, subresource: str)
 
 
 def _ignored_changes(crd: CRD, document: Document, old: Document, subresource: str) -> Iterator[Finding]:
-    """Yield a warning for each changed top-level field that the update neither validates nor stores."""
+    """Warn about the changes that an update ignores because the CRD has a status subresource.
+
+    An ordinary update ignores ``status``, and an update of /status ignores fields such as ``spec``.
+    """
     version = crd.stored.version(str(document.value.get("apiVersion")).rpartition("/")[2])
     if version is None or not version.has_status:
         return
@@ -81,7 +87,10 @@ def _outcome(findings: Sequence[Finding]) -> JsonObject:
 
 
 def _mutations(crd: CRD, document: Document, result: ValidationResult, subresource: str) -> JsonObject:
-    """Return the object that was stored or failed validation, and how it differs from the submitted one."""
+    """Return the custom resource after a dry run, with lists of the fields that were defaulted and pruned.
+
+    ``document`` is what the user submitted. The lists are computed even if the object failed validation.
+    """
     decoded = crd.default(crd.prune(document.value))
     final = result.object or decoded
     submitted, kept = dict(_walk(document.value)), dict(_walk(final))

@@ -1,7 +1,7 @@
-"""The main module of a worker process.
+"""The subprocess in which the web console analyzes CRDs, so that a costly analysis cannot stall the server.
 
-Each line of standard input is a JSON request that names a ``tool``. Each line of standard output is an HTTP status
-code, a space and a JSON response.
+Each line of standard input is a JSON request whose ``tool`` field selects the analysis. Each line of standard output
+is an HTTP status code, a space and a JSON response.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ MAX_MEMORY_BYTES: Final = 2 << 30
 
 
 def main() -> None:
-    """Respond to requests until standard input is closed."""
+    """Read the web console's analysis requests from standard input, one per line, and print a response to each."""
     _limit_memory()
     threading.Thread(target=_exit_with_parent, args=(os.getppid(),), daemon=True).start()
     for line in sys.stdin.buffer:
@@ -36,7 +36,7 @@ def main() -> None:
 
 
 def respond(request: bytes) -> tuple[int, bytes]:
-    """Return the status code and the JSON response for a request."""
+    """Run the analysis that a JSON request from the web console asks for, and return an HTTP status code and body."""
     try:
         return 200, json.encode(_run_tool(json.decode(request)))
     except (ValueError, json.JsonError) as error:
@@ -72,7 +72,7 @@ def _run_tool(request: Json) -> JsonObject:
 
 
 def _exit_with_parent(parent_pid: int) -> None:
-    """End this process if the server is killed, since nothing else would then stop an endless analysis."""
+    """Wait until the parent server process is gone, then exit, so that this worker is never left running."""
     while os.getppid() == parent_pid:
         time.sleep(0.5)
     os._exit(1)

@@ -19,7 +19,7 @@ _TIMEOUT_SECONDS: Final = 5
 
 
 def main(arguments: Sequence[str]) -> None:
-    """Run ``kubectl get ns default``, and fail for every other command."""
+    """Emulate ``kubectl get ns default``, which fabric8's tests use as a readiness check. Other commands fail."""
     flags, command = go_flags.parse(arguments)
     if command != ["get", "ns", "default"] or flags.keys() - {"request-timeout"} != set(_REQUIRED_FLAGS):
         StandIn("kubectl").report("the tests run kubectl, which was not found on PATH")

@@ -24,9 +24,10 @@ _UNUSED: Final = (
 
 
 def run(command: Sequence[str], assets: Assets, report: Callable[[str], object]) -> int:
-    """Run a test command with crdkit in place of envtest's servers, and return its exit status as a shell would.
+    """Run a test command with crdkit in place of envtest's kube-apiserver and etcd, and return its exit status.
 
-    ``report`` is called with each message from those servers. Raises `OSError` if the command cannot be started.
+    If signal N killed the command, the status is 128 + N. ``report`` is called with each message that the fake
+    servers have for the user. Raises `OSError` if the command cannot be started.
     """
     with tempfile.TemporaryDirectory(prefix="crdkit-envtest-") as temporary:
         directory = Path(temporary)
@@ -46,7 +47,8 @@ def run(command: Sequence[str], assets: Assets, report: Callable[[str], object])
 class _RunLog:
     """Follows the log file to which the fake kube-apiserver and etcd processes write messages for the user.
 
-    Each of them holds a shared lock on the file while it runs, and exits when the file is deleted.
+    The file also serves to stop those processes. Deleting it makes them exit, and their locks on it show whether any
+    is still running.
     """
 
     def __init__(self, file: TextIO, report: Callable[[str], object]) -> None:
@@ -54,7 +56,7 @@ class _RunLog:
         self._seen: set[str] = set()
 
     def relay_until(self, done: Callable[[], bool]) -> None:
-        """Show the user new log lines until ``done()`` is true. Lines that several servers repeat appear once."""
+        """Show the user the messages of the fake kube-apiserver and etcd, without repeats, until ``done()`` is true."""
         while not done():
             self._relay()
             time.sleep(POLL_SECONDS)

@@ -23,9 +23,10 @@ POLL_SECONDS: Final = 0.1
 
 
 class StandIn:
-    """Connects a process that impersonates ``program``, such as etcd, to the test run that started it.
+    """Lets a fake envtest binary show messages to the user, and stops its process when the tests end.
 
-    Creating one starts a watchdog, which sends this process SIGTERM when the tests end.
+    ``program`` is the name of the binary, such as ``etcd``. The constructor starts a thread that waits for the tests
+    to end and then sends this process SIGTERM.
     """
 
     def __init__(self, program: str) -> None:
@@ -42,8 +43,8 @@ class StandIn:
     def report(self, message: str) -> None:
         """Show a message to the user, even though envtest discards this process's output.
 
-        It goes to the log that ``crdkit envtest`` follows, or else to the terminal or the test process's standard
-        error.
+        Under ``crdkit envtest -- COMMAND``, the message goes to a log file that crdkit prints. Otherwise it goes to
+        the terminal or, if there is none, to the test process's standard error.
         """
         line = f"crdkit envtest: {self._program}: {message}\n"
         sys.stderr.write(line)

@@ -128,9 +128,9 @@ def unsigned_zeros(data: bytes) -> bytes:
 
 
 def _may_have_floats(data: bytes) -> bool:
-    """Return whether orjson's output may contain a float that Go would write differently, such as ``1.0``.
+    """Return whether encoded JSON may contain a float that Go writes differently, such as ``1.0`` for Go's ``1``.
 
-    This is a quick filter with false positives. It saves most documents a regex search that is ten times slower.
+    False lets the caller skip the much slower step of rewriting such numbers. True may be a false alarm.
     """
     return bool(_ZERO_FRACTION.search(data) or _EXPONENT.search(data))
 

@@ -172,7 +172,11 @@ class _Scanner:
             raise JsonError("unexpected end of JSON input")
 
     def _peek(self) -> str:
-        """Return the next character without consuming it, or a space at the end of the input, as in Go."""
+        """Return the next character without consuming it.
+
+        At the end of the input this is a space, because Go reports truncated JSON such as ``tru`` as ``invalid
+        character ' '``.
+        """
         return self._source[self._position : self._position + 1] or " "
 
     def _accept(self, chars: str) -> bool:
@@ -191,5 +195,5 @@ class _Scanner:
 
 
 def _quote_char(char: str) -> str:
-    """Put a character in single quotes for a syntax error message, escaping it as Go does."""
+    """Quote and escape a character for a JSON syntax error in Go's style, as in ``invalid character 'x'``."""
     return "'" + {"'": "\\'", '"': '"'}.get(char, fmt.quote(char)[1:-1]) + "'"

@@ -55,7 +55,7 @@ class Url:
 
     @property
     def hostname(self) -> str:
-        """The host without its port and brackets."""
+        """The host without its port or IPv6 brackets: ``[::1]:443`` gives ``::1``."""
         return self._host_and_port()[0]
 
     @property
@@ -72,7 +72,7 @@ class Url:
 
     @property
     def escaped_path(self) -> str:
-        """The URL's path in percent-encoded form. The original spelling is kept if it was validly encoded."""
+        """The URL's path, percent-encoded: ``/a b`` gives ``/a%20b``. A path that is already encoded is unchanged."""
         return "*" if self.path == "*" else _escaped(self.path, _IN_PATH)
 
     def query_values(self) -> dict[str, list[str]]:
@@ -104,9 +104,9 @@ class Url:
 
 
 def parse(raw_url: str, *, strict_port: bool = True) -> Url:
-    """Parse a URL as url.Parse does. Raises `UrlError`.
+    """Split a URL into its components as Go's url.Parse does. Raises `UrlError`.
 
-    Without ``strict_port``, a host name may contain colons, as it could before Go 1.26.
+    With ``strict_port=False``, extra colons as in ``http://a:b:80`` are accepted, as they were before Go 1.26.
     """
     before, _, fragment = raw_url.partition("#")
     url = _parse(before, request=False, strict_port=strict_port)

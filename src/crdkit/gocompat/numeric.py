@@ -15,10 +15,9 @@ _EXACT: Final = 1 << 53
 
 
 def parse_decimal(string: str) -> int:
-    """Parse a string of digits with an optional sign, without the slowness or errors of `int` on huge input.
+    """Parse a decimal integer such as ``-42`` for a caller that then checks whether it fits into 64 bits.
 
-    A number with more than 40 digits is not parsed exactly. The result is then a placeholder outside the 64-bit
-    range, which the caller's range check rejects.
+    `int` is slow or fails on huge input, so a number with more than 40 digits just gives a fixed out-of-range value.
     """
     if len(string) <= _MAX_DIGITS:
         return int(string)
@@ -30,8 +29,8 @@ def parse_decimal(string: str) -> int:
 def round_trip(value: float) -> int | float:
     """Return the number that results when kube-apiserver writes a float as JSON and reads it back.
 
-    Whole numbers in the int64 range become integers: 2.0 gives 2. Go writes the shortest digits that identify the
-    float, so 9223372036854774784 gives 9223372036854775000.
+    2.5 is unchanged, but 2.0 becomes the integer 2. Very large whole numbers are also rounded: 9223372036854774784.0
+    gives 9223372036854775000.
     """
     if not value.is_integer() or not -(1 << 63) <= value < 1 << 63:
         return value

@@ -31,7 +31,7 @@ class TimeError(ValueError):
 
 
 def parse_error(string: str, layout: str) -> TimeError:
-    """Build the error that Go's time.Parse gives for a timestamp that the caller has found to be invalid.
+    """Build Go's error for an invalid timestamp, such as ``parsing time "2024-13-01": month out of range``.
 
     ``layout`` is the expected format in Go's notation, in which ``2006-01-02`` means year-month-day.
     """

@@ -23,10 +23,10 @@ _REPLICAS: Final[Path] = ("f:spec", "f:replicas")
 
 
 class ScaleFieldManager(FieldManager):
-    """Handles server-side apply and managedFields for the /scale subresource of a custom resource.
+    """Updates managedFields for writes to the /scale subresource of a custom resource.
 
-    It reproduces a quirk of kube-apiserver: an apply that changes the Scale fails with a conversion error, because
-    the Scale is passed to the CRD's version converter.
+    Updates and ordinary patches work as usual. A server-side apply that changes the Scale is deliberately rejected,
+    because kube-apiserver fails it with a conversion error too.
     """
 
     def __init__(self, kube: KubeVersion) -> None:

@@ -24,9 +24,10 @@ def _same_booleans(left: Json, right: Json) -> bool:
 
 
 class NonJsonValue(str):
-    """Stands in for a value that JSON cannot express, such as a CEL timestamp from a mutating admission policy.
+    """A placeholder for a non-JSON value, such as a CEL timestamp, in a mutating admission policy's patch.
 
-    It fails every type check of server-side apply, and carries the strings that kube-apiserver's error would show.
+    Merging the patch rejects the placeholder as having the wrong type. It exists so that this error can print the
+    value as kube-apiserver does.
     """
 
     __slots__ = ("go_type", "syntax")
@@ -34,9 +35,10 @@ class NonJsonValue(str):
     go_type: str
 
     def __new__(cls, text: str, syntax: str, go_type: str) -> Self:
-        """Create the placeholder from the three strings that kube-apiserver's errors may show for the value.
+        """Create a placeholder for a non-JSON value, given the ways in which error messages may print it.
 
-        ``text`` is the output of Go's ``%v`` format, ``syntax`` that of ``%#v``, and ``go_type`` that of ``%T``.
+        ``text`` is its readable form (Go's ``%v``), ``syntax`` its form as Go source code (``%#v``), and ``go_type``
+        the name of its type, such as ``time.Time``.
         """
         value = super().__new__(cls, text)
         value.syntax = syntax

@@ -140,10 +140,10 @@ class Feature(enum.Enum):
 
 
 class SchemeNames(NamedTuple):
-    """The Go source locations that one release of kube-apiserver quotes in decoding errors.
+    """The scheme names in errors such as ``no kind "X" is registered ... in scheme "scheme.go:30"``.
 
-    In ``no kind "X" is registered ... in scheme "scheme.go:30"``, the scheme (a registry of Go types) is named after
-    the line that created it. There is one field for each scheme that clients can see.
+    A scheme is one of kube-apiserver's registries of Go types. Its name is the file and line that created it, and so
+    varies between releases.
     """
 
     custom_resource: str

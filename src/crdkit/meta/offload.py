@@ -51,9 +51,10 @@ async def run_in_thread_if(large: bool, function: Callable[P, T], /, *args: P.ar
 
 
 async def run_by_size(size: int, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
-    """Call a function in the one worker thread reserved for inputs of about ``size`` bytes.
+    """Call a function in a worker thread that is chosen by ``size``, the number of bytes it will process.
 
-    Small inputs never queue behind large ones, and large ones take turns, which bounds the memory used to parse them.
+    There is one thread for each range of sizes. So small inputs never wait for large ones, and large inputs run one
+    at a time, which limits memory use.
     """
     return await _run(_pool(f"size-{bisect_left(_SIZE_CLASSES, size)}", 1), partial(function, *args, **kwargs))
 

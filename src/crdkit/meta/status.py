@@ -110,9 +110,9 @@ def unknown(message: str) -> StatusError:
 
 
 def invalid(resource: GroupResource, name: str, errors: Sequence[FieldError], kube: KubeVersion) -> StatusError:
-    """Return the 422 error for an object that failed validation, listing each field error as a cause.
+    """Return the 422 error for an object that failed validation: ``Deployment.apps "web" is invalid: ...``.
 
-    Here ``resource`` must hold the kind, since the message reads ``Deployment.apps "web" is invalid``.
+    Build ``resource`` from the kind (``Deployment``), not the plural name. Each field error becomes a Status cause.
     """
     details = _details(name, resource)
     causes = details["causes"] = [error.cause(kube) for error in errors]

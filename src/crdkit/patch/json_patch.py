@@ -64,7 +64,7 @@ def apply_patch(document: JsonObject, operations: list[JsonObject], kube: KubeVe
 
 
 def split_pointer(pointer: str) -> list[str]:
-    """Return the unescaped tokens of a JSON Pointer (RFC 6901). Anything before the first slash is ignored."""
+    """Split a JSON Pointer (RFC 6901) into unescaped keys: ``/labels/a~1b`` gives ``["labels", "a/b"]``."""
     return [token.replace("~1", "/").replace("~0", "~") for token in pointer.split("/")[1:]]
 
 
@@ -136,9 +136,9 @@ class _Patcher:
             raise TestFailed(f"testing value {path} failed: test failed")
 
     def _locate(self, pointer: str, context: str) -> tuple[Json, str]:
-        """Return the object or list that contains a JSON Pointer's target, and the target's key or index in it.
+        """Return the parent and the last key of a JSON Pointer: ``/spec/size`` gives ``(root["spec"], "size")``.
 
-        If there is no such container, raises `PatchFailed` with ``context`` as the start of the message.
+        If the parent is not an object or list, raises `PatchFailed` with a message that starts with ``context``.
         """
         parent, tokens = self.root, split_pointer(pointer)
         try:

@@ -1,8 +1,7 @@
-"""Emulates the visible effects of kube-apiserver applying patches to JSON text instead of to parsed values.
+"""Preserves the client's spelling of JSON in a patch, such as ``1.50`` for 1.5, where kube-apiserver does.
 
-kube-apiserver keeps numbers and strings exactly as the client wrote them, such as ``1.50``. It sorts the keys of
-only those objects that lie on the path to a patched field. Clients notice this in ``test`` operations, and in error
-messages that quote the patched object.
+kube-apiserver patches JSON text, while crdkit patches parsed values. The difference shows in two places: ``test``
+operations compare spellings, and some errors quote the patched object with its spelling and key order.
 """
 
 from __future__ import annotations
@@ -32,10 +31,10 @@ _ESCAPED_IN_HTML: Final = re.compile("[<>&\u2028\u2029]")
 
 
 def render_merge_patched(body: bytes, patch: JsonObject, original: JsonObject, *, typed: bool) -> str:
-    """Return the result of a merge patch as the exact JSON text that kube-apiserver quotes in error messages.
+    """Apply a merge patch, and return the JSON text that kube-apiserver would quote in an error message.
 
-    Numbers and strings keep their spelling from ``body``, the unparsed patch. Set ``typed`` for a built-in kind,
-    where objects that the patch does not touch keep their key order instead of being sorted.
+    Values are spelled as in ``body``, the unparsed patch, so ``1.50`` stays ``1.50``. Keys are sorted. For a
+    built-in kind (``typed``), they are sorted only in the nested objects that the patch touches.
     """
     raw = _decode_raw(body, escape_html=True)
     patched = merge_patch.apply_patch(original, patch if raw is None else raw)
@@ -45,10 +44,10 @@ def render_merge_patched(body: bytes, patch: JsonObject, original: JsonObject, *
 def render_json_patched(
     body: bytes, operations: list[JsonObject], original: JsonObject, patched: JsonObject, *, typed: bool
 ) -> str:
-    """Return the result of a JSON Patch as the exact JSON text that kube-apiserver quotes in error messages.
+    """Format ``patched``, the result of a JSON Patch, as kube-apiserver would quote it in an error message.
 
-    ``patched`` is the parsed result. Numbers and strings keep their spelling from ``body``, the unparsed patch. Set
-    ``typed`` for a built-in kind, where untouched objects keep their key order. May modify ``original``.
+    Values are spelled as in ``body``, the unparsed patch, so ``1.50`` stays ``1.50``. For a built-in kind
+    (``typed``), keys are sorted only in the nested objects that the patch touches. May modify ``original``.
     """
     raw = _decode_raw(body, keep_order=True, escape_html=True)
     if raw is not None and all(operation.get("op") in _KEEPS_VALUES and operation["path"] for operation in operations):
@@ -95,8 +94,8 @@ def _visited_paths(operations: list[JsonObject]) -> _PathTree:
 def _order_unvisited(patched: Any, visited: _PathTree | None) -> Any:
     """Prepare the result of a JSON Patch for printing with the same key order as in kube-apiserver.
 
-    Objects that no patch path passes through are wrapped in `Ordered`, which prevents their keys from being sorted.
-    ``visited`` is the tree of paths that pass through ``patched``, or None if there are none.
+    For a patch of ``/spec/size``, ``visited`` is ``{"spec": {}}``, and only the keys of the root and of ``spec`` are
+    to be sorted. Every other object is wrapped in `Ordered`, which keeps its key order.
     """
     if type(patched) is list:
         return [_order_unvisited(item, (visited or {}).get(str(index))) for index, item in enumerate(patched)]
@@ -121,9 +120,10 @@ def _order_untouched(patched: Any, original: Any) -> Any:
 
 
 def _decode_raw(body: bytes, *, keep_order: bool = False, escape_html: bool = False) -> Any:
-    """Parse a patch but keep each number and string as its source text. Return None if the patch is too large.
+    """Parse a patch, keeping the spelling of numbers and strings, such as ``1.50``. Return None if it is too large.
 
-    ``keep_order`` preserves the key order for printing. ``escape_html`` escapes ``<``, ``>`` and ``&`` as Go does.
+    The options affect how the result is later printed. ``keep_order`` prevents sorting of its keys, and
+    ``escape_html`` writes ``<``, ``>`` and ``&`` as Unicode escapes, as Go does.
     """
     if len(body) > _MAX_BYTES:
         return None

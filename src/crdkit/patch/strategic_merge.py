@@ -37,8 +37,8 @@ class MalformedPatch(BadPatch):
 def apply_patch(target: Json, patch: JsonObject, keys: MergeKeys, path: str = "") -> JsonObject:
     """Apply a strategic merge patch to ``target`` and return the result. Raises `BadPatch`.
 
-    ``target`` is not modified and shares its untouched parts with the result. ``$`` directives are removed from
-    ``patch``. ``path`` is the dotted path of ``target``, used to look up merge keys in ``keys``.
+    ``keys`` gives the merge key of each list, as in ``{"spec.containers": "name"}``, and ``path`` is the location of
+    ``target`` in that notation. ``patch`` may be modified. ``target`` is not, but shares values with the result.
     """
     if _PATCH in patch:
         if patch[_PATCH] not in ("replace", "delete"):
@@ -85,9 +85,9 @@ def _merge_field(result: JsonObject, name: str, value: Json, keys: MergeKeys, pa
 
 
 def _strip_directives(value: Json) -> Json:
-    """Return part of a patch as ordinary data, for insertion where there is nothing to merge it with.
+    """Clean up a value that a patch adds as a new field, by dropping null fields and nested ``$patch`` objects.
 
-    Null fields are removed, and so are nested objects that contain a ``$patch`` directive.
+    For example, ``{"a": 1, "b": null, "c": {"$patch": "delete"}}`` gives ``{"a": 1}``.
     """
     if type(value) is dict:
         return {
@@ -145,9 +145,9 @@ def _apply_list_directives(old: list[Json], patch: list[Json], key: str) -> tupl
 
 
 def _merge_with_order(result: JsonObject, patch: JsonObject, name: str, keys: MergeKeys, path: str) -> None:
-    """Merge the list field ``name`` into ``result``, in the order given by its ``$setElementOrder`` directive.
+    """Merge the list ``patch[name]`` into ``result[name]``, and sort it as ``$setElementOrder/<name>`` specifies.
 
-    The list and the directive are removed from ``patch``.
+    Both keys are removed from ``patch``, so that the caller does not apply them again.
     """
     key = keys.get(path, "")
     order, old, items = map(
@@ -172,10 +172,10 @@ def _require_list(value: Json) -> list[Json]:
 
 
 def _reorder(items: list[Json], order: list[Json], old: list[Json], key: str) -> list[Json]:
-    """Sort the items of a merged list into the sequence given by ``order``, matching them by the merge key ``key``.
+    """Sort a patched list, ``items``, into the given ``order``. The field ``key`` identifies each item.
 
-    Items that ``order`` does not mention keep their relative position from ``old``, the list before the patch, as
-    far as possible.
+    Items that are not in ``order`` are placed by their position in ``old``, the list before the patch. For example,
+    if ``old`` is ``[x, a, b]`` and ``order`` is ``[b, a]``, the result is ``[x, b, a]``.
     """
     new_positions, old_positions = _positions(order, key), _positions(old, key)
 
@@ -193,12 +193,15 @@ def _reorder(items: list[Json], order: list[Json], old: list[Json], key: str) ->
 
 
 def _positions(items: list[Json], key: str) -> dict[Hashable, int]:
-    """Map each list item's merge key value, or the item itself if it is a scalar, to its first index."""
+    """Return the index at which each item first occurs in a list, keyed by ``_identity(item, key)``."""
     return {_identity(items[index], key): index for index in reversed(range(len(items)))}
 
 
 def _identity(item: Json, key: str = "") -> Hashable:
-    """Return a hashable ID for a list item: the value of its merge key ``key``, or the item itself if not an object."""
+    """Return a hashable ID by which to match a list item in a patch with an item in the patched list.
+
+    An object is identified by its field ``key``, such as a container's ``name``, and any other item by its value.
+    """
     value: Json = item.get(key) if type(item) is dict else item
     return type(value).__name__, fmt.to_json(value) if type(value) in (dict, list) else value
 

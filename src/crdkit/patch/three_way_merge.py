@@ -16,10 +16,10 @@ _UNIONS: Final = ("spec.strategy",)
 
 
 def merge(live: Json, last_applied: Json, desired: Json, keys: MergeKeys, path: str = "") -> Json:
-    """Return ``live`` with the desired fields set, and without those that were last applied but are now omitted.
+    """Merge the manifest ``desired`` into the ``live`` object as ``kubectl apply`` does, and return the result.
 
-    ``keys`` maps the paths of lists that are merged item by item to the field that identifies an item, as in
-    ``{"spec.containers": "name"}``. Other lists are replaced. ``path`` is where these values are in the object.
+    Fields that are in ``last_applied`` but not in ``desired`` are removed. Lists are replaced, unless ``keys`` gives
+    them a merge key, as in ``{"spec.containers": "name"}``. ``path`` is the current location in recursive calls.
     """
     if type(desired) is dict and type(live) is dict and path not in keys:
         return _merge_map(live, last_applied if type(last_applied) is dict else {}, desired, keys, path)
@@ -48,9 +48,9 @@ def _merge_map(live: JsonObject, last: JsonObject, desired: JsonObject, keys: Me
 
 
 def _by_merge_key(items: list[Json], key: str) -> dict[tuple[str, int], Json]:
-    """Index list items by the value of their field ``key`` and by how many earlier items had the same value.
+    """Index list items by their field ``key``, numbering duplicates so that none is lost.
 
-    Values can repeat: a port number may be listed for both TCP and UDP.
+    For example, the TCP and UDP entries for port 53 get the keys ``("53", 0)`` and ``("53", 1)``.
     """
     seen: Counter[str] = Counter()
     indexed = {}

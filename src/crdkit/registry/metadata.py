@@ -151,10 +151,7 @@ def check_resource_version(new: JsonObject, old: JsonObject, info: ResourceInfo)
 
 
 def validate_update(new: JsonObject, old: JsonObject, info: ResourceInfo) -> list[FieldError]:
-    """Validate an update of ObjectMeta from ``old`` to ``new``, using the checks that apply to every kind.
-
-    As in kube-apiserver, a kind's own validation often repeats these checks, so clients may see an error twice.
-    """
+    """Validate an update of ObjectMeta from ``old`` to ``new``, using the checks that apply to every kind."""
     unchecked = new.copy()
     for field in _INDEPENDENT_FIELDS:
         if field in new and new[field] == old.get(field):

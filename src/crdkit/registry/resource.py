@@ -33,7 +33,7 @@ _serials: Final = itertools.count(1)
 
 
 class ResourceChanged(Exception):
-    """The CRD or namespace changed while a request was in progress, so the request must be handled again."""
+    """Raised to restart a request, because its object's CRD or Namespace changed while it was being handled."""
 
 
 class Resource(ABC):
@@ -109,29 +109,29 @@ class Resource(ABC):
         return None
 
     def reads_back_unchanged(self, ctx: WriteContext, obj: JsonObject, encoded: Encoded) -> bool:
-        """Return whether ``obj``, once stored as ``encoded``, would need no pruning or defaulting when it is read.
+        """Return whether reading ``obj`` back from storage is certain not to prune or default any field.
 
-        If so, responses can reuse the stored bytes. Returning False is always safe.
+        If so, responses can reuse ``encoded``, its stored JSON. False only makes reads slower.
         """
         return True
 
     def default_growth(self) -> int:
-        """Estimate how many times larger an object can become when its schema's defaults are applied.
+        """Estimate the factor by which schema defaults can multiply the number of JSON values in an object.
 
-        Size is counted in JSON values. A small request body that can grow a lot may still need a worker thread.
+        Callers use it to decide whether a request is large enough to need a worker thread.
         """
         return 1
 
     def preconditions(self) -> list[Precondition]:
         """Return the conditions that storage must check when it commits a write to this resource.
 
-        A custom resource requires that its CRD is still at the same revision. Raises `ResourceChanged` if the CRD
-        has already changed.
+        For a custom resource, the condition is that its CRD is unchanged, so that no object is stored under an
+        outdated schema. Raises `ResourceChanged` if the CRD has already changed.
         """
         return []
 
     def needs_webhook(self, entry: Entry) -> bool:
-        """Return whether reading an entry calls a conversion webhook."""
+        """Return whether a conversion webhook is needed to serve the stored object ``entry`` in this API version."""
         return False
 
     async def prefetch(self, entries: Sequence[Entry]) -> Mapping[str, Serialization]:
@@ -260,10 +260,9 @@ class Endpoint:
         return self.codec.to_external(obj)
 
     def view_for_update(self, old: JsonObject) -> JsonObject:
-        """Return the stored object ``old`` in the form that an update through this endpoint starts from.
+        """Return the stored object ``old`` in the form to which a PUT or PATCH at this URL path is applied.
 
-        For example, a patch is applied to the result. It is usually what a GET returns. For /scale, it is a Scale
-        with managedFields added.
+        That is usually what a GET returns. For /scale, it is a Scale with managedFields added.
         """
         return self.view(old)
 
@@ -272,7 +271,10 @@ class Endpoint:
         return view
 
     async def read(self, entry: Entry, revision: int | None = None) -> JsonObject:
-        """Return the object in a storage entry as this endpoint presents it. The caller may modify the result."""
+        """Return a stored object as a GET of this URL path would, such as a Scale for /scale.
+
+        The caller may modify the result. ``revision`` overrides its resourceVersion.
+        """
         return self.view(await self.resource.read(entry, revision))
 
     def render_unstored(self, encoded: Encoded, revision: int) -> bytes:

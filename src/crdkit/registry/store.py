@@ -94,9 +94,11 @@ class Store:
     ) -> Entry:
         """Store an encoded object if ``key`` is still at revision ``expected`` (0 to create), and return the entry.
 
-        ``preconditions`` name other keys that must also be unchanged. Pass ``canonical`` if the object needs no
-        conversion, pruning or defaulting when read, so that responses can reuse its bytes. Raises `Conflict` if a
-        revision differs, or `StatusError` if the object is too large.
+        ``preconditions`` give the expected revisions of other keys, such as the object's CRD. Raises `Conflict` if
+        any revision differs, or `StatusError` if the object is too large.
+
+        ``canonical=True`` lets responses reuse the stored bytes. Pass it only if they need no conversion, pruning or
+        defaulting.
         """
         limits.check_size(key, encoded.data, expected)
         write = self.cache.put(key, encoded.data, expected=expected, preconditions=preconditions)
@@ -169,9 +171,10 @@ class Store:
 
 
 def _with_applied_values(ctx: WriteContext, obj: JsonObject) -> JsonObject:
-    """Return ``obj`` with the empty values that a server-side apply set, such as ``labels: {}``, restored.
+    """Return ``obj`` for storage, putting back empty values like ``labels: {}`` that a server-side apply sent.
 
-    Decoding drops such values, but kube-apiserver stores them if the request uses the storage version.
+    Decoding the request dropped them. As in kube-apiserver, they are put back only if the request's API version is
+    the storage version.
     """
     if ctx.applied is None or ctx.info.api_version != ctx.info.stored_api_version:
         return obj

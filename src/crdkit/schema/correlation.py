@@ -50,8 +50,9 @@ class Correlated:
     def is_unchanged(self) -> bool:
         """Return whether an update left this value unchanged.
 
-        Order is ignored in lists with ``x-kubernetes-list-type: map``. As in kube-apiserver, an item of such a list
-        always counts as changed if it lacks a key, and so does a field that has no schema.
+        Reordering an ``x-kubernetes-list-type: map`` list is not a change. As in kube-apiserver, parts that cannot
+        be paired with an old value count as changed: map list items that lack a key field, and fields without a
+        schema.
         """
         return self._comparison.equal(self.schema, self.value, self.old)
 

@@ -41,10 +41,10 @@ class EmbeddedResources:
         return ((resource, path) for _, resource, path in self._nodes.find(value, at) if isinstance(resource, dict))
 
     def coerce(self, value: Json, at: FieldPath = ROOT, *, drop_invalid: bool = False) -> list[str]:
-        """Normalize the metadata of each embedded resource in place and return the paths of unknown fields.
+        """Normalize the metadata of each embedded resource in place, and return the paths of its unknown fields.
 
-        Raises `CoercionError`. With ``drop_invalid``, fields of the wrong type are dropped instead, except that
-        metadata that is not an object stays as it is.
+        A field of the wrong type, such as ``kind: 5``, raises `CoercionError`, or is dropped if ``drop_invalid`` is
+        set. The ``metadata`` field itself is never dropped, even if it is not an object.
         """
         unknown: list[FieldPath] = []
         for resource, path in self._find(value, at):

@@ -23,7 +23,7 @@ _UNEXPECTED_END: Final = "unexpected end of JSON path"
 
 
 class InvalidFieldPath(ValueError):
-    """A path is malformed or does not name a field. The message is for the client."""
+    """Raised when a JSON path in a CRD, such as ``.spec.size``, is malformed or names no field of the schema."""
 
 
 class ResolvedPath(NamedTuple):

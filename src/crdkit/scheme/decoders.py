@@ -19,9 +19,9 @@ from crdkit.scheme.types import Field
 
 
 def number_literal(value: float) -> str:
-    """Guess how the client wrote a JSON number, since parsing has lost the original text.
+    """Format a number for a decoding error as a Go client would have sent it: ``1e-05`` gives ``0.00001``.
 
-    This assumes a Go client, which uses no exponent between 1e-6 and 1e21.
+    kube-apiserver quotes the request's own text, which is no longer available here after parsing.
     """
     literal = repr(value)
     if "e" not in literal or not 1e-6 <= abs(value) < 1e21:
@@ -30,7 +30,7 @@ def number_literal(value: float) -> str:
 
 
 class ScalarDecoder(Decoder):
-    """Decodes a string or a bool."""
+    """Decodes a string or bool field of a built-in kind, which only requires checking the JSON value's type."""
 
     def __init__(self, go_name: str, zero: str | bool) -> None:
         self.go_name = self.reflect_kind = go_name
@@ -47,7 +47,7 @@ class ScalarDecoder(Decoder):
 
 
 class IntegerDecoder(Decoder):
-    """Decodes a signed integer of a given width."""
+    """Decodes an int32 or int64 field of a built-in kind, rejecting floats and numbers that exceed ``bits`` bits."""
 
     def __init__(self, bits: int) -> None:
         self.go_name = self.reflect_kind = f"int{bits}"
@@ -66,7 +66,7 @@ class IntegerDecoder(Decoder):
 
 
 class FloatDecoder(Decoder):
-    """Decodes a float64, which Go writes as an integer if it has no fraction."""
+    """Decodes a float64 field of a built-in kind. As in Go's JSON output, ``2.0`` becomes ``2``."""
 
     go_name = reflect_kind = "float64"
 
@@ -82,7 +82,7 @@ class FloatDecoder(Decoder):
 
 
 class BytesDecoder(Decoder):
-    """Decodes a Go ``[]byte`` field, which is a base64 string in JSON, and normalizes its encoding."""
+    """Decodes a base64 field, such as a value in a Secret's ``data``, and returns it as base64 without line breaks."""
 
     go_name = "[]uint8"
     reflect_kind = "slice"
@@ -154,11 +154,12 @@ A named tuple would take several times as long to unpack.
 
 
 class StructDecoder(Decoder):
-    """Decodes a JSON object as a Go struct, and returns it as Go would write it back.
+    """Checks a JSON object against the fields of a Go struct, and normalizes it as kube-apiserver would.
 
-    Unknown fields and empty ``omitempty`` fields are dropped, other missing fields get zero values, and all are put
-    in declaration order. ``resolve`` returns the decoder for a field's type. It is called lazily, as types can be
-    recursive.
+    For a ContainerPort, ``{"name": "", "typo": 1}`` gives ``{"containerPort": 0}``: unknown and empty optional
+    fields are dropped, and missing required fields get zero values. Keys come out in the order of ``fields``.
+
+    ``resolve`` takes the name of a field's type and returns its `Decoder`.
     """
 
     def __init__(self, go_name: str, fields: Mapping[str, Field], resolve: Callable[[str], Decoder]) -> None:

@@ -1,4 +1,4 @@
-"""Decoding JSON into built-in types, with the results and errors of kube-apiserver's typed serializer."""
+"""Checks and normalizes the JSON of built-in kinds such as Pod, with the same results and errors as kube-apiserver."""
 
 from __future__ import annotations
 
@@ -42,11 +42,13 @@ class Decoded:
 def decode(
     type_name: str, value: Json, *, kube: KubeVersion, duplicates: Iterable[str] = (), keep_empty: bool = False
 ) -> Decoded:
-    """Check and normalize a JSON value as a built-in type such as ``core.v1.Pod``. Raises `DecodeError`.
+    """Check a JSON value against a built-in type such as ``core.v1.Pod``, and return a normalized copy.
 
-    Unknown fields are dropped and listed in the result. ``duplicates`` holds the JSON parser's "duplicate field"
-    messages; those about known fields are listed too. ``keep_empty`` keeps empty optional lists and maps. The input
-    is not modified, and the result shares only FieldsV1 and RawExtension values with it.
+    A field of the wrong type raises `DecodeError`. Unknown fields are dropped, as are empty optional lists and maps
+    unless ``keep_empty`` is set. Free-form values (FieldsV1 and RawExtension) are not copied.
+
+    For ``fieldValidation``, the result also lists unknown and repeated fields. The repeated ones come from
+    ``duplicates``, the JSON parser's messages such as ``duplicate field "spec"``.
     """
     state = DecodeState(kube, duplicates, keep_empty=keep_empty)
     decoded = _run(type_name, value, state)
@@ -151,8 +153,8 @@ def _decode_schema_or_bool(value: Json, state: DecodeState) -> Json:
 def _decode_schema_or_array(value: Json, state: DecodeState) -> Json:
     """Decode the ``items`` keyword of a CRD schema, which holds a schema or a list of schemas.
 
-    kube-apiserver decodes anything else, such as ``items: 5``, as present but empty. For such input, this returns
-    the placeholder True if ``state.keep_empty`` is set, so that validation sees the keyword, and None otherwise.
+    As in kube-apiserver, another value such as ``items: 5`` is not a decoding error. It gives None, or True if
+    ``state.keep_empty`` is set, so that CRD validation can still see that ``items`` was present.
     """
     if isinstance(value, dict):
         return _nested(_SCHEMA, value, state)

@@ -103,7 +103,10 @@ def storage_version_hash(group: str, version: str, kind: str) -> str:
 
 @cache
 def all_kinds(kube: KubeVersion) -> tuple[BuiltinKind, ...]:
-    """Return the kinds that a default kube-apiserver serves, and StorageVersionMigration, in discovery order."""
+    """Return the built-in kinds of a Kubernetes release, in the order in which discovery lists them.
+
+    These are the kinds that kube-apiserver enables by default, plus StorageVersionMigration.
+    """
     content = (DATA_DIRECTORY / "resources.txt").read_text(encoding="utf-8")
     return tuple(_parse_kind(row, subresources) for row, subresources in parse_entries(content, kube))
 

@@ -21,10 +21,10 @@ OVERHEAD: Final = 200
 
 
 class History:
-    """Holds, in order, every storage event whose revision is greater than ``oldest``.
+    """Keeps the most recent storage events, so that watches and lists can start from an earlier revision.
 
-    When the history exceeds ``count`` events or ``size`` bytes, it drops the earliest events and raises the value of
-    ``oldest``.
+    It holds at most ``count`` events and ``size`` bytes. ``oldest`` is the earliest revision that one can start
+    from, and advances as old events are dropped.
     """
 
     def __init__(self, oldest: Revision, events: Iterable[Event] = (), *, count: int = COUNT, size: int = SIZE) -> None:
@@ -46,7 +46,7 @@ class History:
             self.oldest = first.revision
 
     def after(self, revision: Revision) -> list[Event]:
-        """Return the events after ``revision``. Raises `Compacted` if some have been evicted."""
+        """Return the storage events after ``revision``. Raises `Compacted` if the history does not go back that far."""
         if revision < self.oldest:
             raise Compacted(self.oldest)
         later = list(takewhile(lambda event: event.revision > revision, reversed(self._events)))
@@ -70,5 +70,9 @@ class History:
 
 
 def _retained_bytes(event: Event) -> int:
-    """Return the bytes that keeping an event in the history costs: the value it replaced, plus a fixed overhead."""
+    """Estimate the memory, in bytes, that keeping a storage event in the history uses.
+
+    Of the object's two values, only the previous one counts. The new one is held anyway, as the current value or by
+    a later event.
+    """
     return OVERHEAD if event.previous is None else OVERHEAD + len(event.previous.value)

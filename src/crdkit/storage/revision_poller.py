@@ -14,9 +14,10 @@ MAX_DEFERRAL_SECONDS: Final = 0.01
 
 
 class RevisionPoller:
-    """Asks etcd for its current revision on behalf of many callers, with at most one query in flight.
+    """Asks etcd for its current revision, letting concurrent callers share one query.
 
-    A query that has already been sent might miss a newer write, so callers that arrive later share the next one.
+    Only one query runs at a time. Callers that arrive while it runs wait for the next query, because the running one
+    could return a revision from before they arrived.
     """
 
     def __init__(self, read_revision: Callable[[], Awaitable[Revision]]) -> None:
@@ -39,9 +40,10 @@ class RevisionPoller:
         return future
 
     async def defer_during(self, write: Awaitable[Revision]) -> Revision:
-        """Await a write to etcd, holding back the next query until it ends or `MAX_DEFERRAL_SECONDS` pass.
+        """Await ``write``, and meanwhile delay queries for etcd's revision by up to `MAX_DEFERRAL_SECONDS`.
 
-        The requests that arrive meanwhile then proceed together, so etcd commits their writes as a group.
+        The delay improves throughput. API requests that are waiting for the revision resume at the same moment, so
+        etcd can commit their own writes in one batch.
         """
         self._writes += 1
         try:

@@ -37,10 +37,10 @@ class RecordingClient(Client):
     def wait_for_request(
         self, *, count: int = 1, timeout: float | None = None, **match: Unpack[Match]
     ) -> RecordedRequest:
-        """Wait until clients have sent ``count`` matching requests, and return the one that reached the count.
+        """Wait until clients have sent ``count`` matching requests, and return the last of those.
 
-        Requests are selected as by `requests`, so those sent before this call count too. Raises `WaitTimeout` after
-        ``timeout`` seconds (by default the server's).
+        Keyword arguments filter the requests, as in ``verb="create", kind="Pod"``; see `Match`. Requests recorded
+        before this call count too. Raises `WaitTimeout` after ``timeout`` seconds (by default ``server.timeout``).
         """
         for _ in waiting.attempts(self.timeout if timeout is None else timeout):
             if len(requests := self.requests(**match)) >= count:
@@ -65,10 +65,10 @@ class RecordingClient(Client):
         raise WaitTimeout(f"clients did not stop writing for {quiet:g}s\n{_section('writes', writes)}")
 
     def minimal_role(self, *, user: str | None = None, name: str = "operator") -> str:
-        """Return YAML for the smallest ClusterRole and Roles that allow the recorded requests, even forbidden ones.
+        """Return YAML for the smallest ClusterRole and Roles that would allow the requests that clients have sent.
 
-        ``user`` selects the requests of one user name instead of all, and ``name`` names the roles. Raises
-        `LookupError` if there are no such requests.
+        Requests that were denied with 403 count too. Pass ``user`` to consider only that user's requests. ``name``
+        becomes the roles' ``metadata.name``. Raises `LookupError` if no request was recorded.
         """
         requests = self.requests() if user is None else self.requests(user=user)
         if not requests:

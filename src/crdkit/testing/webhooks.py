@@ -124,10 +124,10 @@ class Webhooks:
         self._client.patch("crd", f"{mapping.resource.plural}.{mapping.group}", [operation])
 
     def service(self, name: str, *, namespace: str = "default", port: int = 0) -> WebhookEndpoint:
-        """Route webhook calls for the Service ``name`` to a local port, and return where and how to listen.
+        """Route webhook calls for the Service ``name`` to a local ``port``, where 0 picks a free one.
 
-        This lets you test a real webhook server with its unmodified configuration: the ``caBundle`` next to a
-        matching ``clientConfig.service`` is ignored. ``port`` is the local port, and 0 picks a free one.
+        Returns the address and TLS certificate with which to start your webhook server. Its webhook configuration
+        needs no changes, because the API server trusts this certificate instead of the configured ``caBundle``.
         """
         if not port:
             with socket.create_server((LOOPBACK, 0)) as probe:

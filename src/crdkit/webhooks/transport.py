@@ -49,7 +49,10 @@ class _Connector(aiohttp.TCPConnector):
 
 
 class Transport:
-    """Sends requests without proxies, cookies or compression. Create it on the event loop that will use it."""
+    """The HTTP client for calling webhooks. It uses no proxies, cookies or compression.
+
+    Create it on the event loop that will use it.
+    """
 
     def __init__(self, services: ServiceResolver) -> None:
         self._services = services
@@ -102,7 +105,10 @@ class Transport:
             return await _read_response(response, url)
 
     async def _tls_context(self, ca_bundle: bytes, server_name: str) -> ssl.SSLContext:
-        """Return the shared TLS context for a CA bundle and server name. aiohttp pools connections by context."""
+        """Return a cached TLS context for calling the webhook ``server_name`` while trusting ``ca_bundle``.
+
+        Caching matters because aiohttp reuses a connection only for requests with the same context object.
+        """
         key = (ca_bundle, server_name)
         if context := self._tls_contexts.get(key):
             return context
@@ -113,7 +119,7 @@ class Transport:
 
 
 def _create_tls_context(ca_bundle: bytes) -> ssl.SSLContext:
-    """Trust the valid certificates of a PEM bundle, or the system's CAs if the bundle is empty."""
+    """Create a client TLS context that trusts the PEM ``ca_bundle``, or the system's CAs if the bundle is empty."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     context.hostname_checks_common_name = False

@@ -62,8 +62,8 @@ class _Invocation(NamedTuple):
 class _Dispatcher:
     """Finds the mutating policies that match one request, applies them and collects their errors.
 
-    Policies may match different API versions of the object. As in kube-apiserver, each version is then mutated
-    separately, and only the one that the last policy used is kept.
+    If one policy matches the object as v1 and the next as v2, each mutates its own copy. As in kube-apiserver, only
+    the copy that the last policy used is kept.
     """
 
     def __init__(self, context: PluginContext, attributes: Attributes, reinvocation: Reinvocation) -> None:

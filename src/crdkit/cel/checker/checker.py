@@ -411,9 +411,9 @@ def _qualifiers(node: Node) -> list[str] | None:
 
 
 def _instantiate(type_: Type, fresh: Mapping[str, Type]) -> Type:
-    """Replace each type parameter, like the ``T`` in ``list(T)``, with its entry in ``fresh``.
+    """Substitute the type parameters in a CEL type: ``list(T)`` becomes ``list(T1)`` if ``fresh`` maps T to T1.
 
-    This gives every call of a generic function its own type variables.
+    This lets the checker infer ``T`` separately for each call of a generic function.
     """
     if not type_.parameters:
         return fresh[type_.name] if type_.kind is Kind.PARAMETER else type_

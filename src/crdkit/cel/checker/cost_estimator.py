@@ -64,7 +64,10 @@ class _EntrySizes:
 
 @record
 class _Local:
-    """What the cost estimator knows about a loop variable: its size, and its origin, such as ``self.ports.@items``."""
+    """The estimated size of a CEL loop variable, and the path at which to look up its limits in the schema.
+
+    For ``p`` in ``self.ports.all(p, ...)``, the path is ``("self", "ports", "@items")``.
+    """
 
     path: Path
     size: Interval | None
@@ -176,10 +179,9 @@ class _Estimator:
         return total
 
     def index_size(self, node: Call, overload: Overload, size: Interval | None) -> Interval | None:
-        """Estimate the size of the element that ``a[b]`` selects, or return None if it is unknown.
+        """Estimate the length of the result of ``a[b]``, and record the path at which its schema limits are found.
 
-        This also records the element's path, so that its limits can be looked up in the schema later. If ``node`` is
-        not an indexing operation, the existing estimate ``size`` is returned.
+        Returns None if the length is unknown. For a call that is not an index operation, returns ``size`` unchanged.
         """
         step = _INDEX_STEPS.get(overload.id)
         if step is None:
@@ -254,9 +256,9 @@ class _Estimator:
         return cost.plus(iterations.times(per_iteration))
 
     def record_result_size(self, node: Comprehension, iterations: Interval) -> None:
-        """Estimate and record the size of the result of a CEL loop such as ``items.map(x, x.name)``.
+        """Estimate how long the result of a CEL loop can be, and save the estimate in ``self.sizes``.
 
-        A loop that builds a list or map is assumed to add one entry per iteration.
+        For example, ``items.map(x, x.name)`` is assumed to produce one element per iteration.
         """
         if isinstance(node.init, Literal):
             size = self.known_size(node.init)
@@ -269,7 +271,10 @@ class _Estimator:
                 self.entries[node.id] = entries
 
     def variables(self, node: Comprehension) -> dict[str, _Local]:
-        """Return the estimated size and the schema path of each loop variable, such as ``x`` in ``l.all(x, p)``."""
+        """Estimate the size of each variable of a CEL loop, such as ``p`` in ``self.ports.all(p, p > 0)``.
+
+        The result is keyed by variable name. Each entry also has the path of the variable's values in the schema.
+        """
         entries, path = self.known_entries(node.range), self.path(node.range)
         is_list = (self.checked.type(node.range).kind if entries is None else entries.kind) is Kind.LIST
         keys = _Local((*path, "@indices" if is_list else "@keys"), None if entries is None else entries.key)

@@ -27,7 +27,10 @@ def _actual(arguments: Sequence[Value], _result: Value) -> int:
 
 
 def _traversal_cost(value: Value) -> int:
-    """Return the CEL cost of scanning a value and all that it contains: 1 per 10 string bytes, 1 per other scalar."""
+    """Return the CEL cost of searching through a value, including any nested lists and maps.
+
+    Strings and bytes cost 1 for every 10 bytes, and other scalars cost 1. So ``[7, "0123456789"]`` costs 2.
+    """
     check_time()
     if value.__class__ is str:
         return int(len(value.encode("utf-8", "surrogatepass")) * 0.1)

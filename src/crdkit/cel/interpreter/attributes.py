@@ -1,8 +1,7 @@
-"""Evaluation of field and index accesses such as ``self.ports[0].name``, which cel-go calls attributes.
+"""Evaluates field and index accesses such as ``self.ports[0]``, which cel-go calls attributes.
 
-Each step (a "qualifier", like ``.ports`` or ``[0]``) has a CEL cost of 1 even if it fails, and the access as a whole
-costs 1 more, except inside ``has()``. An optional step like ``.?name`` that finds nothing is free and skips the
-rest.
+The parts ``.ports`` and ``[0]`` are called qualifiers. Each has a CEL cost of 1, even if it fails. Reading ``self``
+costs 1 more, except inside ``has()``. In ``self.?a.b``, neither qualifier costs anything if ``a`` is missing.
 """
 
 from __future__ import annotations
@@ -27,9 +26,10 @@ from crdkit.cel.values import MISSING, NONE, Optional, Value
 
 
 def variable(slot: int, name: str, initialize: Evaluator | None = None) -> Attribute:
-    """Build the interpreter's code for reading a CEL variable. ``slot`` is its index in the list of variable values.
+    """Compile a read of the CEL variable ``name``, whose value is kept in ``frame.slots[slot]`` during evaluation.
 
-    If the variable is unset, ``initialize`` computes its value. Without ``initialize``, that is an evaluation error.
+    If the variable has no value yet, the read calls ``initialize`` to compute one, or fails if ``initialize`` is
+    None.
     """
 
     def evaluate(frame: Frame) -> Value:
@@ -62,10 +62,10 @@ def evaluator(plan: Plan) -> Evaluator:
 
 
 def resolver(plan: Plan, qualifiers: tuple[Qualifier, ...] = ()) -> Evaluator:
-    """Return a function that evaluates a CEL subexpression and then the field or index accesses in ``qualifiers``.
+    """Turn a compiled CEL subexpression into a function that evaluates it without charging for reading its variable.
 
-    Each access has a CEL cost of 1. Unlike with `evaluator`, reading the variable itself is free, so ``a.b`` costs 1
-    instead of 2. cel-go counts this way in the branches of ``? :`` and inside an index.
+    For example, ``a.b`` then has a CEL cost of 1 instead of the usual 2. cel-go counts this way in the branches of
+    ``? :`` and inside an index. ``qualifiers`` are further field or index accesses to apply to the result.
     """
     match plan:
         case Conditional():
@@ -112,9 +112,9 @@ def _qualified(root: Evaluator, qualifiers: tuple[Qualifier, ...]) -> Evaluator:
 
 
 def _select_optional(value: Value, qualifiers: tuple[Qualifier, ...], frame: Frame) -> Value:
-    """Evaluate the rest of an optional access such as ``value.?a.b``. ``qualifiers`` holds its fields and indexes.
+    """Evaluate an optional CEL access such as ``value.?a.b``, where ``qualifiers`` holds ``.?a`` and ``.b``.
 
-    Returns a CEL optional, which is empty if one of them is missing. Inside ``has()``, returns a boolean instead.
+    The result is a CEL optional, which is empty if ``a`` or ``b`` is missing. Inside ``has()``, it is a boolean.
     """
     for qualifier in qualifiers:
         key = qualifier.key if qualifier.compute_key is None else check_key(qualifier.compute_key(frame))

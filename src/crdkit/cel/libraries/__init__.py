@@ -14,9 +14,10 @@ from crdkit.meta.version import KubeVersion
 
 
 def libraries(compatibility: KubeVersion, kube: KubeVersion) -> Iterator[Library]:
-    """Yield the CEL function libraries that existed in the Kubernetes version ``compatibility``.
+    """Yield the CEL function libraries that an expression may use.
 
-    They behave as in ``kube``, the server's version, which may be newer.
+    The Kubernetes version ``compatibility`` decides which libraries are available. The server's version ``kube``,
+    which may be newer, decides how their functions behave.
     """
     yield from (urls.LIBRARY, urls.parsers(kube), regex.LIBRARY, lists.LIBRARY, authorization.LIBRARY)
     yield from (quantity.LIBRARY, strings.LIBRARY, string_format.LIBRARY, sets.LIBRARY, ip.LIBRARY, cidr.LIBRARY)

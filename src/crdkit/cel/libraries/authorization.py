@@ -1,6 +1,6 @@
-"""The Kubernetes authorizer library: ``authorizer.group('').resource('pods').check('get').allowed()``.
+"""The CEL functions with which admission expressions check a user's permissions.
 
-The functions are declared in every environment, but only admission expressions have an ``authorizer`` variable.
+For example: ``authorizer.group('').resource('pods').check('get').allowed()``.
 """
 
 from __future__ import annotations
@@ -82,7 +82,7 @@ class PathCheck(_AuthorizationValue):
 
 @record
 class GroupCheck(_AuthorizationValue):
-    """An incomplete authorization check that has an API group but no resource yet."""
+    """The CEL value of ``authorizer.group('apps')``: a permission check that still needs its resource and verb."""
 
     cel_type: ClassVar[Type] = GROUP_CHECK
     user: UserAuthorizer

@@ -96,7 +96,10 @@ def _validate_cost(arguments: Sequence[Value], _result: Value) -> int:
 
 
 def _validate(named: NamedFormat, string: str) -> Optional:
-    """Return an optional list of error messages, which has no value if the string is valid."""
+    """Implement CEL calls such as ``format.uuid().validate(string)``.
+
+    Returns ``optional.none()`` for a valid string, and otherwise a CEL optional that holds the error messages.
+    """
     messages = named.check(string)
     return Optional(messages) if messages else NONE
 

@@ -22,7 +22,8 @@ LIBRARY.equality(QUANTITY, fixed(1))
 class QuantityValue(Opaque):
     """A Kubernetes quantity, such as ``1.5Gi``, as a CEL value.
 
-    ``is_sum`` marks a result of ``add`` or ``sub``, which kube-apiserver rejects on the right-hand side of ``==``.
+    ``is_sum`` marks a result of ``add`` or ``sub``. It is needed to reproduce a quirk of kube-apiserver, where
+    ``a.add(b) == c`` works but ``c == a.add(b)`` is an error.
     """
 
     __slots__ = ("is_sum", "quantity")
@@ -66,8 +67,8 @@ def is_quantity(string: str) -> bool:
 def compare(left: QuantityValue, right: QuantityValue) -> int:
     """Return -1, 0 or 1 as the quantity ``left`` is less than, equal to or greater than ``right``.
 
-    This reproduces a side effect in kube-apiserver: if ``right`` is held as a big decimal instead of an int64,
-    ``left`` becomes one too, which affects a later ``isInteger()``.
+    As in kube-apiserver, comparing has a side effect: if ``right`` is not represented as an int64, for example
+    because it has too many digits, ``left.isInteger()`` is false from then on.
     """
     left.quantity.is_int64 &= right.quantity.is_int64
     return left.quantity.compare(right.quantity)

@@ -36,7 +36,10 @@ def find(string: str, pattern: str) -> str:
 @LIBRARY.member("findAll", (STRING, STRING), list_of(STRING), cost=_COST, size=_result_size)
 @LIBRARY.member("findAll", (STRING, STRING, INT), list_of(STRING), cost=_COST, size=_result_size)
 def find_all(string: str, pattern: str, limit: int = -1) -> list[str]:
-    """Return up to ``limit`` non-overlapping matches, or all of them if it is negative."""
+    """Implement CEL's ``findAll``: ``'a1 b22'.findAll('[0-9]+') == ['1', '22']``.
+
+    At most ``limit`` matches are returned. A negative ``limit`` means no limit.
+    """
     return StringList(_compile(pattern).find_all(string, limit))
 
 

@@ -65,8 +65,8 @@ class UnstructuredList(ListValue, Unstructured):
 class SetList(UnstructuredList):
     """A CEL list with ``x-kubernetes-list-type: set``. ``==`` ignores order, and ``+`` gives the union.
 
-    kube-apiserver looks up the other operand's CEL values among this list's unconverted JSON items. Items that
-    conversion changes, such as ``date-time`` strings, are never found, so such a set does not even equal itself.
+    As in kube-apiserver, both operators compare the left list's JSON values with the right list's CEL values. So a
+    set of ``date-time`` items does not equal itself: they are strings on the left and timestamps on the right.
     """
 
     __slots__ = ()
@@ -75,7 +75,7 @@ class SetList(UnstructuredList):
         return {_set_key(self.adapt(raw) if isinstance(raw, dict | list) else raw) for raw in self.raw}
 
     def equals(self, other: Value) -> bool:
-        """Return whether the other list has the same length and only elements of this list."""
+        """Implement CEL's ``==`` for a set: the lengths are equal, and every element of ``other`` is in this set."""
         if not isinstance(other, LISTS):
             raise no_such_overload()
         if len(self.raw) != len(other):
@@ -95,7 +95,10 @@ class SetList(UnstructuredList):
 
 
 def _set_key(value: Value) -> tuple[type, Value]:
-    """Return a hashable key for an item of a set. As in kube-apiserver, bytes, objects and arrays raise `Panic`."""
+    """Return a hashable form of an item of an ``x-kubernetes-list-type: set`` list, for membership tests.
+
+    Raises `Panic` for bytes, objects and arrays, because kube-apiserver panics when it tries to hash them.
+    """
     if isinstance(value, bytes):
         raise Panic("runtime error: hash of unhashable type []uint8")
     if isinstance(value, Unstructured) and isinstance(value.raw, dict | list):
@@ -104,7 +107,7 @@ def _set_key(value: Value) -> tuple[type, Value]:
 
 
 def _hash_key(value: Value) -> tuple[type, Value]:
-    """Return a hashable key that distinguishes values by type and content."""
+    """Convert a CEL value, even a list or map, to a Python dict key. ``1``, ``1.0`` and ``true`` get different keys."""
     value = underlying_json(value)
     if isinstance(value, list):
         reserve((len(value) + 1) * 16 * ELEMENT_BYTES)

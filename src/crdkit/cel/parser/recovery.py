@@ -75,9 +75,10 @@ class RecoveringParser:
         return tokens[min(self._index + ahead, len(tokens) - 1)]
 
     def advance(self) -> Token:
-        """Return the current token and move to the next. Call this when the token fits the grammar.
+        """Consume and return the current token, which the caller has found to fit the grammar.
 
-        After a syntax error, further errors are suppressed. This call turns reporting back on.
+        A fitting token shows that the parser has recovered from any earlier syntax error, so new errors are reported
+        again from here on.
         """
         self._recovering = False
         self._error_states.clear()
@@ -90,9 +91,9 @@ class RecoveringParser:
     def expect(self, state: str, kind: Kind, follow: Kinds = END) -> Token:
         """Consume and return a token of the given kind, or report a syntax error.
 
-        Parsing continues after two simple errors. A single extra token is skipped. A missing token is made up,
-        provided that the current token is one that may ``follow`` it. Any other error raises `RecognitionError`, in
-        which ``state`` identifies the caller's position in the grammar.
+        Parsing continues after two simple errors. One extra token is skipped, like ``b`` in ``(a b)``. A missing
+        token is inserted, like the ``)`` of ``(a``, if the current token's kind is in ``follow``. Any other error
+        raises `RecognitionError`, labelled with ``state``, the caller's name for this place in the grammar.
         """
         if self.token.kind is kind:
             return self.advance()
@@ -106,11 +107,11 @@ class RecoveringParser:
         return Token(kind, f"<missing {NAMES[kind]}>", self.token.offset)
 
     def sync(self, state: str, expected: Kinds) -> None:
-        """Check that the current token is one of ``expected``, without consuming it.
+        """Report a syntax error unless the current token is one of ``expected``. A fitting token is not consumed.
 
-        If only the next token fits, the current one is reported and skipped. If neither fits, this raises
-        `RecognitionError`, in which ``state`` identifies the caller's position in the grammar. Nothing is checked
-        directly after another syntax error.
+        One extra token before a fitting one is reported and skipped. Any other mismatch raises `RecognitionError`,
+        labelled with ``state``, the caller's name for this place in the grammar. To avoid follow-up errors, nothing
+        is checked while the parser is recovering from an earlier one.
         """
         if not (self.token.kind in expected or self._recovering or self._delete_token(expected)):
             raise RecognitionError(self._describe("mismatched", expected), self.token, state)
@@ -122,9 +123,10 @@ class RecoveringParser:
             self._skip_to(expected)
 
     def no_viable_alternative(self, state: str, ahead: int = 0) -> RecognitionError:
-        """Return the "no viable alternative" syntax error, for input that fits no form of the current grammar rule.
+        """Build the syntax error for tokens that fit no grammar rule, as in ``no viable alternative at input '.'``.
 
-        The offending token is ``ahead`` positions after the current one. ``state`` labels the place in the grammar.
+        The offending token is ``ahead`` positions after the current one. ``state`` is the caller's name for this
+        place in the grammar, which lets the parser notice when it keeps failing there.
         """
         offending = self.peek(ahead)
         end = offending.offset if offending.kind is Kind.EOF else offending.end
@@ -183,7 +185,11 @@ class RecoveringParser:
         return True
 
     def _skip_to(self, expected: Kinds) -> None:
-        """After a syntax error, skip tokens until one is in ``expected`` or may follow a grammar rule being parsed."""
+        """After a syntax error, skip to a token at which parsing can resume.
+
+        That is a token in ``expected``, the end of the input, or a token that can continue an enclosing expression,
+        such as the ``)`` of a call.
+        """
         stop = expected.union({Kind.EOF}, *self._follows)
         while self.token.kind not in stop:
             self._consume()

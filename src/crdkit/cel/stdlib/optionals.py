@@ -85,7 +85,7 @@ def first(values: Value) -> Optional:
 @LIBRARY.function("optional.unwrap", (_OPTIONALS,), _LIST)
 @LIBRARY.member("unwrapOpt", (_OPTIONALS,), _LIST)
 def unwrap(optionals: Value) -> list[Value]:
-    """Return the values of the non-empty optionals in a list."""
+    """Extract the values from a list of CEL optionals: ``[optional.of(1), optional.none()]`` gives ``[1]``."""
     reserve(len(optionals) * ELEMENT_BYTES)
     values = []
     for optional in optionals:

@@ -50,8 +50,9 @@ class Keep:
 class Delete:
     """The garbage collector's decision to delete an object.
 
-    ``propagation`` is the propagationPolicy to use; with None, the object's finalizers determine it. ``unblock``
-    first clears blockOwnerDeletion on its owner references, so that objects that own each other do not wait forever.
+    ``propagation`` is the propagationPolicy, or None to let the object's finalizers decide. If ``unblock`` is true,
+    blockOwnerDeletion is first cleared in the object's ownerReferences. That keeps two objects that own each other
+    from waiting for each other forever.
     """
 
     propagation: str | None = None

@@ -1,4 +1,4 @@
-"""An index from owner UIDs to dependents, which also determines the objects to reconcile after each write."""
+"""Tracks ownerReferences, so that the garbage collector knows which objects to check after each write."""
 
 from __future__ import annotations
 
@@ -24,8 +24,7 @@ class _Owner:
 class DependencyIndex:
     """The garbage collector's graph of which objects own which.
 
-    Owners are identified by UID, and dependents by storage key, such as ``/registry/pods/default/web``. Objects that
-    have no owner or dependent and are not in foreground deletion take no space.
+    Owners are identified by UID, and dependents by storage key, such as ``/registry/pods/default/web``.
     """
 
     def __init__(self) -> None:
@@ -42,7 +41,7 @@ class DependencyIndex:
         return key in self._references or key in self._waiting
 
     def saw_deletion(self, uid: str) -> bool:
-        """Return whether an owner that still has dependents is known to have been deleted."""
+        """Return whether the owner with this UID was deleted. Deletions are remembered only while dependents remain."""
         owner = self._owners.get(uid)
         return owner is not None and owner.deleted
 
@@ -126,9 +125,10 @@ class DependencyIndex:
             del self._owners[uid]
 
     def _update_waiting(self, key: str, metadata: JsonObject, affected: dict[str, None]) -> None:
-        """Update the index's record of whether an object is in foreground deletion, waiting for its dependents.
+        """Record that the object at ``key`` has entered or left foreground deletion, if its ``metadata`` shows that.
 
-        If that changed, the storage keys that the garbage collector must check again are added to ``affected``.
+        The garbage collector must then check its dependents, and on entering also the object itself. Their storage
+        keys are added to ``affected``.
         """
         uid = metadata.get("uid", "")
         if waits_for_dependents(metadata) == (key in self._waiting):

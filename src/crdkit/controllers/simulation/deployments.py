@@ -160,10 +160,10 @@ def _set_conditions(deployment: JsonObject, *, failing: bool) -> None:
 
 
 def _set_replica_failure(obj: JsonObject, message: str | None) -> None:
-    """Add a ReplicaFailure condition with ``message`` to a workload, or remove it if ``message`` is None.
+    """Add a ReplicaFailure condition to a workload that has none, or remove it if ``message`` is None.
 
-    An existing message is kept. Each retry fails with a different pod name, which would cause endless status
-    updates.
+    An existing condition is not updated: each retry's message names a different pod, so the status would never stop
+    changing.
     """
     condition = find_condition(obj, "ReplicaFailure")
     if message and not condition:

@@ -40,8 +40,8 @@ class WorkloadSimulator(Simulator):
     async def dependents(self, kind: BuiltinKind, owner: JsonObject) -> list[JsonObject]:
         """Return the objects of ``kind`` that the workload ``owner`` controls, oldest first, except terminating ones.
 
-        Objects that match its selector and have no controller are adopted first. Objects that stop matching are not
-        released, because a webhook that changes labels would then cause endless replacements.
+        The workload first adopts any orphans that match its selector. Unlike in Kubernetes, it keeps objects whose
+        labels no longer match. Otherwise, a webhook that changes labels would make it create replacements forever.
         """
         uid, selector = owner["metadata"]["uid"], owner["spec"]["selector"]
         candidates = await self.scan(
@@ -58,10 +58,10 @@ class WorkloadSimulator(Simulator):
         return sorted(owned, key=lambda obj: obj["metadata"]["creationTimestamp"])
 
     async def create_pods(self, owner: JsonObject, pods: Sequence[JsonObject], desired: int = 0) -> str | None:
-        """Create ``pods`` for the workload ``owner``, and return an error message or None.
+        """Create ``pods`` for the workload ``owner``, and return a failure message for its status, or None.
 
-        Creation stops at the first failure. A 409 Conflict gives no message, because the workload is simply retried.
-        ``desired`` is the total number of pods that the workload wants; more than `MAX_PODS` is an error.
+        The first failure stops creation and schedules a retry. A 409 Conflict is temporary, so it returns None. A
+        message is also returned if ``desired``, the workload's total number of pods, exceeds `MAX_PODS`.
         """
         try:
             async for pod in time_sliced(pods):

@@ -68,7 +68,7 @@ def _check_spec(crd: JsonObject, options: ValidationOptions) -> Iterator[FieldEr
 
 
 def _check_immutable(new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-    """Reject changes to the group and plural, and to the scope and kind of an established CRD."""
+    """Reject changes to a CRD's group and plural name. Once it is Established, its scope and kind are fixed too."""
     once_established = ("spec.scope", "spec.names.kind") if is_true(old, "Established") else ()
     for path in (*once_established, "spec.group", "spec.names.plural"):
         value, old_value = new, old

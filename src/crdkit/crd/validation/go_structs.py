@@ -38,5 +38,8 @@ _VERSION: Final = struct(
 
 
 def versions_struct(versions: list[JsonObject] | None) -> Rendered:
-    """Format a CRD's ``spec.versions`` for an error message, as kube-apiserver prints its internal Go structs."""
+    """Format a CRD's ``spec.versions`` as kube-apiserver prints the list after "Invalid value:" in an error.
+
+    The output uses Go's field names, such as ``Name`` and ``Served``.
+    """
     return slice_of(_VERSION).render(versions)

@@ -18,10 +18,10 @@ _SHAREABLE_FIELDS: Final = ("schema", "subresources", "additionalPrinterColumns"
 
 @record
 class InternalSpec:
-    """A CRD's versions, rearranged as kube-apiserver does before validation so that error paths match.
+    """A CRD's ``spec.versions``, split into the settings that all versions share and those that differ.
 
-    A schema, subresources, printer columns or selectable fields that are identical in all versions move to
-    ``shared``. ``versions`` holds the entries of ``spec.versions`` without them.
+    For example, if all versions have the same schema, it is in ``shared`` and not in ``versions``. kube-apiserver
+    validates this form, so it reports an error in that schema once, under ``spec.validation``.
     """
 
     shared: JsonObject

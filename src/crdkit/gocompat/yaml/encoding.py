@@ -64,5 +64,5 @@ def _scalar(value: Any) -> pyyaml.ScalarEvent:
 
 
 def _needs_quotes(string: str) -> bool:
-    """Return whether a YAML 1.1 parser would resolve the unquoted string to another type."""
+    """Return whether a string, such as ``yes`` or ``1.5``, needs quotes for YAML to read it back as a string."""
     return not isinstance(resolve(string), str) or bool(_BASE_60.fullmatch(string) or is_timestamp(string))

@@ -27,9 +27,9 @@ def item_element(list_: ListType, item: Json) -> Element:
 
 
 def has_optional_keys(root: Type) -> bool:
-    """Return whether a schema has a ``map`` list, at any depth, with a key field that has no default.
+    """Return whether a schema has, at any depth, an ``x-kubernetes-list-map-keys`` field without a default.
 
-    In built-in types, every key that Go always writes has a default, so only such lists can have unidentifiable items.
+    A list item may lack such a key, in which case server-side apply may be unable to identify the item.
     """
     pending: list[Type | None] = [root]
     seen = set()

@@ -46,9 +46,9 @@ def _map_fields(map_: MapType, value: JsonObject) -> FieldSet:
 
 
 def _list_fields(list_: ListType, value: list[Json]) -> FieldSet:
-    """Return the FieldsV1 tree for the items of a ``map`` or ``set`` list.
+    """Return the FieldsV1 tree for a ``map`` or ``set`` list, with an entry like ``k:{"name":"web"}`` per item.
 
-    Items with the same key, which only stored objects can have, become one entry without children.
+    If several items have the same key, they share one entry, which lists none of their fields.
     """
     fields: FieldSet = {}
     for item in value:

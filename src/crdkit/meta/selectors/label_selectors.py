@@ -80,15 +80,14 @@ def parse(string: str, kube: KubeVersion) -> LabelSelector:
 
 @cache
 def _parser_for(kube: KubeVersion) -> Callable[[str], LabelSelector]:
-    """Return a parser that caches its results, since a controller uses the same few selectors for all its lists."""
+    """Return a function that parses label selectors and caches the results, since clients repeat the same few."""
     return cache_short_strings(lambda string: _Parser(_scan(string), kube).selector())
 
 
 def _scan(string: str) -> list[tuple[str, str]]:
-    """Split a label selector into ``(kind, text)`` tokens, followed by an end marker.
+    """Split a label selector into ``(kind, text)`` tokens, stopping at a NUL character as Go does.
 
-    Keys and values have the kind `_NAME`. For operators and punctuation, the kind equals the text. As in Go, a NUL
-    character ends the input.
+    ``a=b`` gives ``[(_NAME, "a"), ("=", "="), (_NAME, "b"), (_END, "")]``.
     """
     literals = _TOKEN.findall(string.partition("\0")[0])
     return [*((literal if literal in _RESERVED else _NAME, literal) for literal in literals), (_END, "")]

@@ -22,10 +22,7 @@ _CONFIG_KEY: Final = "[-._a-zA-Z0-9]+"
 
 
 def _matcher(pattern: str) -> Callable[[str], re.Match[str] | None]:
-    """Return a function that matches a whole string against the regular expression ``pattern``.
-
-    Groups are made non-capturing for speed. Callers cannot write them that way, as error messages quote the pattern.
-    """
+    """Return a function that matches a whole string against the regular expression ``pattern``, capturing no groups."""
     return re.compile(pattern.replace("(", "(?:"), re.ASCII).fullmatch
 
 
@@ -79,7 +76,7 @@ def dns1123_label(value: str) -> list[str]:
 def dns1123_subdomain(value: str, unit: str = "characters") -> list[str]:
     """Return error messages unless a value is an RFC 1123 subdomain, as most object names must be.
 
-    ``unit`` is the last word of the message "must be no more than 253 characters".
+    A value that is too long gets the message "must be no more than 253 <unit>".
     """
     if len(value) <= SUBDOMAIN_LIMIT and _is_subdomain_1123(value):
         return []

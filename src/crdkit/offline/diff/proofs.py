@@ -21,7 +21,8 @@ _MAX_WRITES: Final = 6
 def prove(probe: Probe, old: Sampler, new: Sampler) -> Proof | None:
     """Search for an object that the old CRD accepts and the new one rejects or prunes. Return None if none is found.
 
-    ``probe`` names the changed field and the values to try. ``old`` and ``new`` generate and validate objects.
+    ``probe`` has the path of the field whose schema changed, and values to try in it. The samplers ``old`` and
+    ``new`` generate and validate example objects for the old and the new CRD.
     """
     node = old.root.find(probe.path)
     if node is None or not (old.version.served and new.version.served):
@@ -40,9 +41,9 @@ def prove(probe: Probe, old: Sampler, new: Sampler) -> Proof | None:
 
 
 def _suspects(probe: Probe, node: Node, old: Sampler) -> Iterator[tuple[Json, Json]]:
-    """Yield (value, previous value) pairs that the old schema node accepts and the new one may reject or prune.
+    """Yield values for a field that its old schema, ``node``, accepts but its new schema may reject or prune.
 
-    The previous value is None for a create.
+    Each is yielded as ``(value, None)`` to try it in a create, or ``(value, previous)`` to try it in an update.
     """
     sized = () if probe.size is None else (old.generator.sized(node, probe.size),)
     candidates = chain(probe.values, sized, old.generator.variants(node, probe.hints))
@@ -65,10 +66,10 @@ def _suspects(probe: Probe, node: Node, old: Sampler) -> Iterator[tuple[Json, Js
 
 
 def _repaired(values: list[Json], violates: Callable[[Json, Json], bool], node: Node, old: Sampler) -> Iterator[Json]:
-    """Edit candidate ``values`` until the old schema accepts them, and yield those for which this succeeds.
+    """Turn field values that both the old and the new schema reject into values that only the new one rejects.
 
-    A value proves a breaking change only if it used to be valid. ``node`` is the field's old schema. ``violates``
-    checks that the new schema still rejects the edited value.
+    Such a value proves that the schema change is breaking. ``node`` is the old schema, and ``violates`` tests
+    whether the new one rejects a value. Values that cannot be repaired are skipped.
     """
 
     def condition(value: Json) -> bool:
@@ -81,11 +82,11 @@ def _repaired(values: list[Json], violates: Callable[[Json, Json], bool], node: 
 
 
 def _writes(old: Sampler, example: JsonObject, previous: JsonObject | None) -> Iterator[tuple[JsonObject | None, str]]:
-    """Choose how to submit an example object, and yield at most one ``(object to update, subresource)`` pair.
+    """Decide whether to test the custom resource ``example`` with a create, an update or a status update.
 
-    The object to update is normally ``previous``, where None means a create. If the example has a status and the CRD
-    has a status subresource, the example is sent as an update to /status. Nothing is yielded if the old CRD rejects
-    the object to update.
+    Yields one ``(object to update, subresource)`` pair: ``(None, "")`` for a create, ``(previous, "")`` for an
+    update, or a pair with ``"status"`` if the example's status can only be set through /status. Yields nothing if
+    the old CRD rejects the object to update.
     """
     if previous is not None and not (old.root.accepts(previous) and old.write(previous).accepted):
         return
@@ -98,9 +99,9 @@ def _writes(old: Sampler, example: JsonObject, previous: JsonObject | None) -> I
 
 
 def _outcome(probe: Probe, new: Sampler, stored: JsonObject, after: ValidationResult) -> str:
-    """Return ``rejected: ...`` or ``pruned: ...`` if the new CRD breaks a write, and otherwise an empty string.
+    """Describe how the new CRD breaks an example object: ``rejected: ...``, ``pruned: ...``, or "" if it does not.
 
-    ``stored`` is the object that the old CRD stored, and ``after`` is the result under the new CRD.
+    The example was written once with each CRD. The old CRD produced ``stored``, and the new one produced ``after``.
     """
     # The example may also run into other changes; their errors would only distract.
     prefix = format_path(probe.path).replace("[*]", "[0]")

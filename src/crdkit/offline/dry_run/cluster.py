@@ -153,8 +153,8 @@ class Cluster:
     async def _updated(self, resource: Resource, entry: Entry, manifest: JsonObject) -> JsonObject:
         """Return the request body that updates the stored object ``entry`` to match a manifest.
 
-        As with ``kubectl apply``, a built-in object keeps the fields that the server set, such as a cluster IP.
-        Unlike with kubectl, lists are replaced whole.
+        For a built-in kind, the manifest is merged into the stored object, to keep fields that the server set, such
+        as a cluster IP. This merge replaces lists whole.
         """
         if resource.info.typed:
             applied = self._last_applied.get(entry.key, {})
@@ -199,7 +199,11 @@ def _unknown_fields(request: Request) -> list[str]:
 
 
 def _without_empty_metadata(obj: JsonObject) -> JsonObject:
-    """Remove the empty metadata that decoding adds to templates, so that a merge keeps their generated labels."""
+    """Return a copy of a last-applied manifest without any empty ``metadata``, at any depth outside lists.
+
+    Decoding adds empty metadata to pod templates. If it stayed, the next apply would conclude that the user had
+    removed it, and would delete server-generated labels such as ``job-name``.
+    """
     return {
         name: _without_empty_metadata(value) if isinstance(value, dict) else value
         for name, value in obj.items()

@@ -39,7 +39,7 @@ class InvalidCRD(ValueError):
 
 
 class NeedsWebhook(Exception):
-    """The operation requires the CRD's conversion webhook, which the library does not call."""
+    """Raised when an object must be converted by its CRD's webhook, which offline validation never calls."""
 
 
 def load(source: str | Path | Mapping[str, Any], kube_version: str | KubeVersion | None = None) -> CRD:
@@ -71,10 +71,8 @@ def is_crd(value: JsonObject) -> bool:
 class CRD:
     """Validates, prunes, defaults and converts the custom resources of one CRD without a server.
 
-    Get one from `load`.
-
-    Methods do not modify their arguments unless their name says so. An optional ``version``, such as ``v1``, stands
-    for the version in the request URL, and defaults to that of the object's apiVersion.
+    Get one from `load`. Only ``admit_in_place`` modifies its arguments. Where ``version`` is optional, it selects
+    the CRD version to use, such as ``v1``, and defaults to the one in the object's apiVersion.
     """
 
     def __init__(self, stored: model.CRD, warnings: list[str]) -> None:

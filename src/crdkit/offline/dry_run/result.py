@@ -11,11 +11,11 @@ from crdkit.meta.types import JsonObject
 
 @record
 class ValidationError:
-    """One cause of a rejected write. ``str()`` gives the server's wording: ``spec.replicas: Invalid value: ...``.
+    """One reason why an object was rejected. It is returned, not raised.
 
-    ``path`` is the field path, ``<nil>`` for the whole object, or empty if the object could not be decoded.
-    ``reason`` is the type of the cause, such as ``FieldValueRequired``, or else the reason of the Status. This is a
-    value, not an exception.
+    ``str()`` gives the server's wording, such as ``spec.replicas: Invalid value: ...``. ``path`` is the field path,
+    ``<nil>`` for the whole object, or empty if the object could not be decoded. ``reason`` is a Kubernetes error
+    code, such as ``FieldValueRequired`` or ``BadRequest``.
     """
 
     path: str

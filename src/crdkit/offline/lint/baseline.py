@@ -16,7 +16,7 @@ class Baseline:
     """
 
     def __init__(self, path: Path) -> None:
-        """Read a JSON report. Raises `NoInput` if it is unreadable or malformed."""
+        """Load the saved output of ``crdkit lint -o json``. Raises `NoInput` if it is unreadable or malformed."""
         try:
             findings = json.loads(path.read_bytes())["findings"]
             self._known = {(item["object"], item.get("rule"), item["message"]) for item in findings}

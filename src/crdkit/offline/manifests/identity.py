@@ -35,7 +35,10 @@ def string_at(value: Json, *path: str) -> str:
 
 
 def group_kind(value: JsonObject, *path: str) -> GroupKind:
-    """Return an object's API group and kind. With a ``path`` of field names, read them from that nested object."""
+    """Return the API group and kind that a manifest's ``apiVersion`` and ``kind`` fields name.
+
+    ``path`` selects a nested object to read instead, as in ``group_kind(policy, "spec", "paramKind")``.
+    """
     return GroupKind(string_at(value, *path, "apiVersion").rpartition("/")[0], string_at(value, *path, "kind"))
 
 

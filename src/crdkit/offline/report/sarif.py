@@ -14,7 +14,7 @@ _DEFAULT_RULE: Final = "validation"
 
 
 def render(report: Report) -> str:
-    """Return a SARIF log with one run."""
+    """Return a report's findings as SARIF, the JSON format that code scanning services read."""
     rules = {finding.rule: _rule(finding) for finding in report.findings}
     run = {
         "tool": {"driver": {"name": "crdkit", "rules": list(rules.values())}},

@@ -46,8 +46,8 @@ class Rewritten:
 class Upgraded:
     """The result of converting the v1beta1 CRDs in a file to v1.
 
-    ``data`` is the new content, and ``rewritten`` lists the CRDs. ``malformed`` has the syntax errors of documents
-    that were left as they are.
+    ``data`` is the file's new content, and ``rewritten`` lists the converted CRDs. YAML documents that could not be
+    parsed are copied unchanged, and their errors are in ``malformed``.
     """
 
     data: bytes
@@ -153,6 +153,6 @@ def _is_folded(text: str) -> bool:
 
 
 def _list_offset(text: str) -> int:
-    """Return the number of columns by which the document indents a list under its key."""
+    """Return how far a YAML document indents a list's dashes: 0 if ``- a`` starts in the same column as ``items:``."""
     match = _LIST_UNDER_KEY.search(text)
     return max(len(match[3]) - len(match[1]), 0) if match else 0

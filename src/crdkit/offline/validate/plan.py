@@ -73,9 +73,10 @@ class Step(NamedTuple):
 
 
 class Plan:
-    """Sorts the manifests of a ``crdkit validate`` run into the order in which to apply them, as ``steps``.
+    """Decides in which order ``crdkit validate`` applies manifests. The ordered list is ``steps``.
 
-    ``inputs`` are to be checked, ``against`` are already in the cluster, and ``library`` supplies missing CRDs.
+    ``inputs`` holds the manifests to check, and ``against`` the objects that already exist in the cluster.
+    ``library`` supplies the CRDs that neither of them includes.
     """
 
     def __init__(
@@ -163,7 +164,11 @@ def _param_references(steps: list[Step]) -> Iterator[tuple[GroupKind, JsonObject
 
 
 def _is_param(step: Step, kind: GroupKind, ref: JsonObject) -> bool:
-    """Return whether a policy binding's paramRef, ``ref``, may select a manifest. matchExpressions are ignored."""
+    """Return whether the manifest in ``step`` may be a parameter object of an admission policy.
+
+    ``kind`` is the policy's paramKind, and ``ref`` is its binding's paramRef. Any matchExpressions in the paramRef's
+    selector are assumed to match.
+    """
     selector = ref.get("selector")
     labels = selector.get("matchLabels") if isinstance(selector, dict) else None
     return (

@@ -177,9 +177,9 @@ class _Validator:
             self._add_finding(update, "apiVersion", f"validated as a create, not an update: {problem}")
 
     async def _store_old(self, step: Step, new_api_version: str) -> str:
-        """Store an existing object, so that the manifest for it is validated as an update.
+        """Store an object given with ``--against``, so that its new manifest is later validated as an update.
 
-        ``new_api_version`` is that manifest's apiVersion. Returns an error message, or "" on success.
+        ``new_api_version`` is the apiVersion of the new manifest. Returns an error message, or "" on success.
         """
         old = step.document.value
         if (resource := self._cluster.find(old)) is None:
@@ -203,10 +203,10 @@ class _Validator:
         return ""
 
     def _warn_if_redefined(self, step: Step) -> None:
-        """Warn if an earlier manifest defined the same object.
+        """Warn if an earlier manifest has the same kind, namespace and name as the manifest in ``step``.
 
-        For objects that affect others, such as CRDs and policies, identical copies get no warning. For all other
-        objects, copies from different Helm charts or kustomize overlays get none.
+        Harmless duplicates get no warning. A CRD, policy or other object that affects validation may be repeated
+        with identical content. An ordinary object may appear once in each Helm chart or kustomize overlay.
         """
         document, is_stored = step.document, step.stage is not Stage.DRY_RUN
         scope = step.key, step.existing, "" if is_stored else document.rendered_from
@@ -238,9 +238,10 @@ def _is_unsafe_to_store(kind: GroupKind) -> bool:
 
 
 def _without_ca_bundle(manifest: JsonObject) -> JsonObject:
-    """Return a manifest without the ``caBundle`` of its conversion webhook, if it is a CRD with one.
+    """Return a CRD without the ``caBundle`` of its conversion webhook. Other manifests are returned unchanged.
 
-    In files this is often a placeholder, and the server does not serve a CRD whose bundle is invalid.
+    Manifests often have a placeholder there, such as ``Cg==``, which would keep the CRD from being served. A bundle
+    that is not even base64 is kept, so that validation reports it.
     """
     bundle = string_at(manifest, "spec", "conversion", "webhook", "clientConfig", "caBundle")
     if is_crd(manifest) and len(bundle) % 4 == 0 and _BASE64.fullmatch(bundle):

@@ -40,7 +40,10 @@ class LabelCache:
 
 
 def _decode_labels(value: bytes) -> Json:
-    """Return the labels in an object's JSON, or None. They usually precede managedFields, so the rest is skipped."""
+    """Return ``metadata.labels`` from an object's stored JSON, or None if it has no labels.
+
+    For speed, this first tries parsing only the text before ``managedFields``, where the labels usually are.
+    """
     if b'"labels"' not in value:
         return None
     if (end := value.find(b',"managedFields":[')) >= 0:

@@ -91,10 +91,9 @@ class SerializationCache:
         return b"".join((self.served_head, data[len(self.stored_head) : offset], resource_version, data[offset:]))
 
     def list_items(self, entries: Sequence[Entry], serializations: Sequence[Serialization]) -> ListItems:
-        """Prepare stored objects for the ``items`` of a list response. The JSON is assembled later, on demand.
+        """Return a `ListItems` that can later encode the stored ``entries`` as the ``items`` of a list response.
 
-        ``serializations`` has the response encoding of each entry, in the same order. As in kube-apiserver, items of
-        built-in kinds have no apiVersion or kind.
+        ``serializations`` must have one element for each entry, in the same order.
         """
         head = b'{"metadata":{' if self._typed else self.served_head
         return ListItems(entries, serializations, len(self.stored_head), b"," + head)
@@ -116,9 +115,9 @@ class SerializationCache:
         return cached is not None and cached.data is None
 
     def add(self, entry: Entry, served: Encoded) -> Serialization:
-        """Cache ``served`` as the JSON to use in responses for the stored object ``entry``, and return the record.
+        """Cache the JSON that clients receive for the stored object ``entry``, and return it as a `Serialization`.
 
-        If a newer revision of the object is already cached, the cache is left unchanged.
+        ``served`` is that JSON, after conversion and defaulting. It never replaces a newer revision in the cache.
         """
         added = Serialization(entry.revision, served.offset, None if served.data == entry.value else served.data)
         if self._entries.get(entry.key, added).revision <= entry.revision:
@@ -130,10 +129,10 @@ class SerializationCache:
         return added
 
     async def track_write(self, key: str, canonical: Encoded, write: Awaitable[Revision]) -> Revision:
-        """Await a storage write, cache the written JSON for use in responses, and return the new revision.
+        """Await ``write``, which stores the JSON ``canonical`` at ``key``, and return the new revision.
 
-        ``canonical`` is the JSON that ``write`` stores at ``key``. It must need no conversion, pruning or defaulting
-        when read. The cache learns of it before the write completes, because a watch may receive the event first.
+        The JSON is cached for use in responses, so it must need no conversion, pruning or defaulting. It is
+        available even during the write, because a watch may send the object before the write returns.
         """
         self._in_flight[key] = canonical
         try:
@@ -155,7 +154,7 @@ class SerializationCache:
 
 @record
 class ListItems:
-    """Consecutive items of a list response, encoded on demand. ``len()`` is their size in bytes."""
+    """A batch of stored objects to send in a list response. ``len()`` gives its size in bytes without encoding it."""
 
     entries: Sequence[Entry]
     serializations: Sequence[Serialization]
@@ -182,9 +181,9 @@ def _head(info: ResourceInfo, api_version: str) -> bytes:
 
 
 def _encode_sorted_metadata(metadata: JsonObject) -> tuple[bytes, bytes]:
-    """Encode a custom resource's metadata with sorted keys, split in two where the resourceVersion belongs.
+    """Encode a custom resource's metadata in two parts, between which responses insert the resourceVersion.
 
-    The resourceVersion itself is not stored; responses insert it between the parts. The opening brace is omitted.
+    Keys are sorted, and the opening brace is omitted. An example result is ``(b'"name":"a"', b',"uid":"1"}')``.
     """
     stored = metadata.copy()
     stored.pop("resourceVersion", None)
@@ -194,9 +193,10 @@ def _encode_sorted_metadata(metadata: JsonObject) -> tuple[bytes, bytes]:
 
 
 def _encode_struct_metadata(metadata: JsonObject) -> tuple[bytes, bytes]:
-    """Encode a built-in object's metadata in Go's field order, split in two where the resourceVersion belongs.
+    """Encode a built-in object's metadata in two parts, between which responses insert the resourceVersion.
 
-    The resourceVersion itself is not stored; responses insert it between the parts. The opening brace is omitted.
+    Keys are in Go's field order, and the opening brace is omitted. An example result is ``(b'"name":"a"',
+    b',"generation":1}')``.
     """
     before, after = _select(metadata, _BEFORE_RESOURCE_VERSION), _select(metadata, _AFTER_RESOURCE_VERSION)
     if entries := after.get("managedFields"):

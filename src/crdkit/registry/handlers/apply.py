@@ -69,8 +69,8 @@ def _body_noun(ctx: WriteContext) -> str:
 def _decode(codec: Codec, merged: JsonObject, live: JsonObject | None) -> tuple[JsonObject, AppliedValues]:
     """Decode and default ``merged``, the result of a server-side apply to the stored object ``live``.
 
-    Decoding drops some values that must still be stored, such as ``labels: {}``, so this returns ``(object, dropped
-    values)``. As in kube-apiserver, defaulting is skipped if only managedFields changed.
+    Returns the object and the empty values that decoding dropped, such as ``labels: {}``, so that they can be put
+    back for storage. As in kube-apiserver, an apply that changed only managedFields is not decoded or defaulted.
     """
     if live is None:
         return merged, codec.decode_applied(merged)

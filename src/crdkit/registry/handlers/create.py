@@ -38,10 +38,10 @@ async def decode_new_object(ctx: WriteContext, endpoint: Endpoint) -> JsonObject
 
 
 def check_create_on_update(store: Store, ctx: WriteContext, obj: JsonObject) -> None:
-    """Check that a PUT or server-side apply may create ``obj``, which does not exist yet.
+    """Check that a PUT or server-side apply may create the missing object ``obj``, and prepare it for storage.
 
-    Raises `StatusError` if the user lacks the ``create`` permission or the resourceVersion is malformed. Except in a
-    dry run, this also removes ``metadata.selfLink``, as kube-apiserver does when it stores an object.
+    Raises `StatusError` if the user lacks the ``create`` permission or the resourceVersion is malformed. The only
+    preparation is to remove ``metadata.selfLink``, which a dry run keeps.
     """
     info, request = ctx.info, ctx.request
     attributes = ResourceAttributes(

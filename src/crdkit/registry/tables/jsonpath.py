@@ -41,7 +41,10 @@ class Budget:
         self.remaining = MAX_COST
 
     def spend(self, count: int = 1) -> None:
-        """Count visited values. Raises `LookupFailed` once the budget is used up."""
+        """Record that a JSONPath visited ``count`` more JSON values.
+
+        Raises `LookupFailed` if that exceeds the limit.
+        """
         self.remaining -= count
         if self.remaining < 0:
             raise LookupFailed("the path visits too many values")
@@ -90,7 +93,10 @@ class JSONPath:
 
 
 def _join_fields(parts: Iterable[_Step | str]) -> Iterator[_Step]:
-    """Replace each run of field names, such as those of ``.status.phase``, with a single step."""
+    """Speed up a parsed JSONPath by combining consecutive field names into one lookup function.
+
+    For example, the four parts of ``.spec.ports[0].name`` become three: ``.spec.ports``, ``[0]`` and ``.name``.
+    """
     names: list[str] = []
     for part in parts:
         if isinstance(part, str):

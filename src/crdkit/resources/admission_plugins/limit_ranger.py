@@ -83,10 +83,10 @@ def _violations(kind: str, spec: JsonObject, limits: list[JsonObject]) -> list[s
 
 
 def _bounded_resources(kind: str, spec: JsonObject, limit_type: str) -> list[JsonObject]:
-    """Return the ``{"requests": ..., "limits": ...}`` dicts that a LimitRange item of ``limit_type`` constrains.
+    """Return the ``{"requests": ..., "limits": ...}`` dicts of a Pod or PVC to check against a LimitRange item.
 
-    ``spec`` belongs to a Pod or a PVC, as ``kind`` says. The type Container gives one dict per container, Pod the
-    pod's totals, and PersistentVolumeClaim the claim's requests.
+    ``limit_type`` is the item's ``type``. "Container" gives one dict per container, "Pod" gives the pod's totals,
+    and "PersistentVolumeClaim" gives the claim's requests.
     """
     if limit_type == "Container":
         return [container["resources"] for field in _CONTAINER_LISTS for container in spec.get(field, ())]

@@ -226,7 +226,10 @@ def validate_mutating_policy(obj: JsonObject, old: JsonObject | None, kube: Kube
 
 
 def _validate_mutation(mutation: JsonObject, path: FieldPath, options: _Options) -> Iterator[FieldError]:
-    """Validate a mutation, which must set exactly the field that its patchType names."""
+    """Validate one of a MutatingAdmissionPolicy's ``mutations``, including its CEL expression.
+
+    It must set either ``jsonPatch`` or ``applyConfiguration``, whichever its ``patchType`` names.
+    """
     patch_type = mutation["patchType"]
     if not patch_type:
         yield errors.required(path / "patchType")

@@ -67,18 +67,15 @@ class CRDResource(BuiltinResource):
         return decode_crd(json.decode(entry.value), self.info.kube)
 
     def normalize(self, crd: JsonObject) -> JsonObject:
-        """Return a CRD without its empty optional fields, which is the form that is stored and sent to clients.
-
-        To keep status updates fast, a spec that is reused from the CRD's previous write is not processed again.
-        """
+        """Return a CRD without its empty optional fields, which is the form that is stored and sent to clients."""
         if self._written_with_spec_of(crd) is not None:
             return decoding.normalize({**crd, "spec": {}}, kube=self.info.kube) | {"spec": crd["spec"]}
         return decoding.normalize(crd, kube=self.info.kube)
 
     def _written_with_spec_of(self, crd: JsonObject) -> _Written | None:
-        """Return the cached previous write of a CRD if ``crd`` reuses its spec, and otherwise None.
+        """Return the cached copy of this CRD if its ``spec`` is the very same dict as that of ``crd``, or else None.
 
-        This lets a status update skip processing the large spec again. The specs are compared with ``is``.
+        That is the case in a status update, which can then skip normalizing and encoding the large spec.
         """
         recent = self._recent.get(self.info.key("", crd["metadata"].get("name", "")))
         return recent if recent is not None and recent.crd["spec"] is crd["spec"] else None

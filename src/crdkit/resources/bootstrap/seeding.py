@@ -1,7 +1,7 @@
 """Writes a cluster's initial objects, such as the system namespaces and default roles, directly to storage.
 
-They are already defaulted and valid, which a test verifies. Creating them through the API would slow start-up by
-loading a dozen kinds, and would let a stored admission webhook block it.
+Bypassing the API makes start-up faster, and means that no admission webhook can block it. The objects must therefore
+already be defaulted and valid.
 """
 
 from __future__ import annotations
@@ -24,10 +24,10 @@ _AUTO_UPDATE: Final = "rbac.authorization.kubernetes.io/autoupdate"
 
 
 async def seed(cache: Cache, resources: Iterable[Resource], objects: Iterable[JsonObject]) -> None:
-    """Store each of a cluster's initial ``objects`` that does not exist yet, bypassing admission and validation.
+    """Create a cluster's initial ``objects`` if they are missing, bypassing admission and validation.
 
-    Existing default roles and bindings get back any missing rules and subjects, unless the storage is shared with
-    other servers. ``resources`` must include the REST resource for each object's kind.
+    This also restores rules and subjects that were removed from the default RBAC roles and bindings, unless other
+    servers share the storage. ``resources`` must include a `Resource` for each object's kind.
     """
     # Concurrent writes share one storage transaction.
     await asyncio.gather(*(_put(cache, entry) for entry in _pending_writes(cache, resources, objects)))
@@ -61,9 +61,9 @@ def _stamp(obj: JsonObject, now: str) -> None:
 
 
 def _reconcile(stored: JsonObject, default: JsonObject) -> bool:
-    """Add to a stored role or binding the rules or subjects of its built-in ``default`` that it lacks.
+    """Restore the rules or subjects that were removed from a default RBAC role or binding.
 
-    Return whether ``stored`` was changed. See
+    ``default`` is the original, and ``stored`` is updated in place. Returns whether it changed. See
     https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation.
     """
     opted_out = stored["metadata"].get("annotations", {}).get(_AUTO_UPDATE) == "false"

@@ -1,7 +1,4 @@
-"""Common field checks for validation functions to call directly: non-negative, enumerated and immutable fields.
-
-To declare the checks of a whole struct instead of writing a function, use `rules`.
-"""
+"""Common checks for the fields of built-in kinds: non-negative numbers, enumerations and immutable fields."""
 
 from __future__ import annotations
 
@@ -35,10 +32,7 @@ def enum_field(struct: JsonObject, path: FieldPath, name: str, supported: Sequen
 
 
 def twice(field_errors: Iterable[FieldError]) -> list[FieldError]:
-    """Return the errors twice, for the kinds whose updates kube-apiserver validates twice.
-
-    Clients see the duplicates in the ``details.causes`` of the Status, but not in its message.
-    """
+    """Return a list with every error twice, to match kube-apiserver, which validates updates of some kinds twice."""
     return list(field_errors) * 2
 
 

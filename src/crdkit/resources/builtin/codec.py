@@ -34,8 +34,9 @@ def internal_package(group: str) -> str:
 class BuiltinCodec(Codec):
     """Decodes and defaults the objects that clients send to one built-in resource or subresource.
 
-    ``reset_fields`` are left out of managedFields, as ``status`` is for writes to the main resource. ``versions``
-    converts objects when managedFields has entries from another API version.
+    It also sets up the tracking of managedFields, which needs two arguments. ``reset_fields`` are the fields that a
+    writer does not come to own, such as ``spec`` in a write to /status. ``versions`` converts objects to the API
+    versions that other field managers used.
     """
 
     def __init__(
@@ -105,8 +106,8 @@ class BuiltinCodec(Codec):
     def decode_fields(self, value: JsonObject, duplicates: Sequence[str]) -> Decoded:
         """Check a parsed object's field types and drop its unknown fields. Raises `DecodeError` for a wrong type.
 
-        ``duplicates`` are the parser's messages about repeated keys. They are added to the result's strict field
-        validation errors.
+        ``duplicates`` holds messages from the JSON parser, such as ``duplicate field "spec"``. The result lists them
+        along with the unknown fields, for ``fieldValidation`` to report.
         """
         return decode(self.type_name, value, kube=self.kube, duplicates=duplicates)
 

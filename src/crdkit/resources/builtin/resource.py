@@ -125,10 +125,10 @@ class BuiltinResource(Resource):
                 yield BuiltinScaleEndpoint(self, self._subresource_codec(subresource), strategy)
 
     def create_codec(self, subresource: str, reset_fields: Sequence[str]) -> Codec:
-        """Create the request decoder for the main resource (``subresource`` is "") or a subresource such as /status.
+        """Create the `Codec` that decodes and defaults request bodies for ``subresource`` ("" for the main resource).
 
-        ``reset_fields`` are the fields that the endpoint ignores, such as ``spec`` for /status. They are left out of
-        the writer's managedFields entry.
+        ``reset_fields`` are the fields that such a request cannot change, such as ``spec`` for /status, so the
+        client does not become their owner in managedFields.
         """
         return BuiltinCodec(
             self.builtin_kind,
@@ -140,7 +140,7 @@ class BuiltinResource(Resource):
         )
 
     def _subresource_codec(self, subresource: Subresource) -> Codec:
-        """Create the request decoder for a subresource whose body has its own kind, such as Scale or Eviction."""
+        """Create the `Codec` that decodes request bodies for a subresource with its own kind, such as Scale."""
         group, _, version = (subresource.api_version or self.info.api_version).rpartition("/")
         kind = replace(self.builtin_kind, group=group, version=version, kind=subresource.kind or self.info.kind)
         return BuiltinCodec(kind, self.info.kube, subresource.name)

@@ -23,9 +23,9 @@ def key_pair_error(certificate: bytes, key: bytes) -> str | None:
 
 
 def _select_blocks(data: bytes, is_wanted: Callable[[str], bool]) -> tuple[list[bytes], list[str]]:
-    """Split PEM data into the decoded blocks whose type satisfies ``is_wanted``, and the type names of the rest.
+    """Pick blocks from PEM data by type, and return ``(decoded wanted blocks, types of the skipped blocks)``.
 
-    A block's type is the label in its BEGIN line, such as ``CERTIFICATE``.
+    ``is_wanted`` receives the type in each block's BEGIN line, such as ``CERTIFICATE``.
     """
     blocks = [(block.type, block.body) for block in pem.blocks(data) if block.body is not None]
     return [body for kind, body in blocks if is_wanted(kind)], [kind for kind, _ in blocks if not is_wanted(kind)]

@@ -29,7 +29,7 @@ _SECRETS_DESCRIPTION: Final = (
 
 
 class ServiceAccountStrategy(BuiltinStrategy):
-    """Prepares ServiceAccounts for storage, reducing each entry of ``secrets`` to its name, and provides /token."""
+    """Handles ServiceAccounts and their /token subresource. Only the ``name`` of each item in ``secrets`` is stored."""
 
     metadata_rules = CORE_METADATA_RULES
     return_deleted_object = True

@@ -122,7 +122,10 @@ def _validate_series(series: JsonObject | None) -> Iterator[FieldError]:
 
 
 def _error_value(field: str, value: Json) -> Json:
-    """Wrap the value of an Event field so that a "field is immutable" error prints it as kube-apiserver does."""
+    """Return the value to show for an Event's ``field`` in a "field is immutable" error, as kube-apiserver does.
+
+    For example, an unset ``count`` is shown as 0, and ``source`` as the Go struct ``core.EventSource``.
+    """
     match field:
         case "involvedObject":
             return internal_struct("core.ObjectReference", value, core_event.REFERENCE_FIELDS)

@@ -45,7 +45,7 @@ _SPEC: Final = struct(
 
 
 class CSIDriverStrategy(BuiltinStrategy):
-    """Defaults and validates CSIDrivers, which have no generation until their spec first changes."""
+    """Defaults and validates CSIDrivers. ``metadata.generation`` stays unset until the spec is first updated."""
 
     allow_unconditional_update = False
     return_deleted_object = True

@@ -1,4 +1,4 @@
-"""Checks of individual keywords in every subschema. They run even if the schema is not structural."""
+"""Rejects the keywords and keyword values that Kubernetes does not allow in the schema of a CRD, such as ``$ref``."""
 
 from __future__ import annotations
 
@@ -49,9 +49,8 @@ class _Context:
 class KeywordChecks:
     """Checks the keywords of every node in a CRD's schema. The constructor runs the checks and fills ``errors``.
 
-    If ``structural``, the parsed form of the schema, is given, the constructor also fills ``sites`` with the nodes
-    whose CEL rules the caller should compile. Children come before their parents. A node is left out if it or one of
-    its descendants has an error.
+    Pass ``structural``, the parsed schema, to also collect the nodes that have CEL rules in ``sites``, children
+    first, for compiling later. Nodes with a keyword error in or below them are not collected.
     """
 
     def __init__(self, schema: JsonObject, at: FieldPath, *, structural: Structural | None, kube: KubeVersion) -> None:

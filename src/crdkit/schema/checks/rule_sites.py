@@ -47,7 +47,7 @@ class RuleSite:
 class ExistingRules(NamedTuple):
     """The CEL expressions that a CRD already had before an update.
 
-    To keep rollbacks safe, Kubernetes forbids its newest CEL functions in new expressions. Existing ones are exempt.
+    These may keep using the newest CEL functions, which Kubernetes forbids in added or edited expressions.
     """
 
     rules: frozenset[str] = frozenset()

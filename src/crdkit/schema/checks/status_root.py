@@ -23,9 +23,9 @@ _ALLOWED: Final = (
 
 
 def check_status_root(schema: JsonObject, at: FieldPath) -> Iterator[FieldError]:
-    """Report a root keyword that the status subresource does not allow, or a root type other than ``object``.
+    """Check the top level of the schema of a CRD that has a status subresource, and yield the first error.
 
-    As in kube-apiserver, only the first problem is reported.
+    Its ``type`` must be ``object``, and keywords such as ``anyOf`` are forbidden there.
     """
     context = "at the root of the schema if the status subresource is enabled"
     for name in set_fields(schema):

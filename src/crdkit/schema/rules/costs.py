@@ -1,4 +1,4 @@
-"""The limits on the estimated cost of rules, enforced when a CRD is written."""
+"""The limits on the estimated cost of a CRD's CEL validation rules, which are checked when the CRD is written."""
 
 from __future__ import annotations
 
@@ -32,9 +32,10 @@ class Bound:
 
 
 def enclosing_bounds(site: RuleSite) -> Iterator[Bound]:
-    """Yield the size limit of each list and map that contains a schema node, innermost first.
+    """Yield a `Bound` with the maxItems or maxProperties of each list and map around the schema node ``site``.
 
-    These limits determine how often the node's CEL rules can run. An unset limit is yielded with ``current=None``.
+    These limits determine how often the node's CEL rules can run. The innermost comes first. A list or map without a
+    limit gives a `Bound` whose ``current`` is None.
     """
     for ancestor in site.ancestors():
         node = ancestor.node
@@ -67,7 +68,7 @@ def max_occurrences(min_size: int) -> int:
 
 
 def over_limit(at: FieldPath, subject: str, cost: int, limit: int) -> FieldError:
-    """Return the error for an estimated cost that exceeds its limit."""
+    """Return the error for a CEL cost estimate above ``limit``: ``<subject> exceeds budget by factor of 2.0x ...``."""
     ratio = cost / limit
     factor = "more than 100" if ratio > 100 else f"{ratio:f}" if ratio < 1.5 else f"{ratio:.1f}"
     return forbidden(

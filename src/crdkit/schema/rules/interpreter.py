@@ -66,11 +66,12 @@ class RuleResults:
 
 @record
 class Correlation:
-    """Tracks what the field being validated held before an update, for ``oldSelf`` and for ratcheting.
+    """Gives CEL validation the value that a field had before an update.
 
-    Ratcheting tolerates a failed CEL rule if the value did not change, and ``ratchets`` enables it. ``current``
-    pairs the new value with the old one, or is None if no old value can be identified. In that case, the field
-    counts as unchanged if ``ancestor``, the nearest parent with an old value, is unchanged.
+    Rules read that value as ``oldSelf``. If ``ratchets`` is true, failed rules are tolerated in an unchanged field.
+
+    ``current`` holds the field's new and old values. It is None if there is no matching old value, as for an item of
+    an atomic list. The nearest parent that has one, ``ancestor``, then decides whether the field counts as changed.
     """
 
     current: Correlated | None
@@ -85,7 +86,8 @@ class Correlation:
     def child(self, step: str | int) -> Correlation:
         """Return the `Correlation` for one field or list item of this value. ``step`` is its name or index.
 
-        The top-level apiVersion and kind must pass their CEL rules even if an update leaves them unchanged.
+        For the top-level apiVersion and kind, the result has ratcheting turned off, so failed rules are always
+        errors.
         """
         if self.current is None:
             return self
@@ -131,9 +133,9 @@ def _convert(node: RuleNode, value: Json) -> Value:
 class RuleRunner:
     """Runs a schema's CEL rules on one object and collects the failures.
 
-    ``budget`` limits the total CEL cost. ``inline_budget`` is a lower limit for callers on the event loop: exceeding
-    it raises `BudgetExceeded`, so that they can retry in a worker thread. ``observer`` is told whether each rule
-    passed. With the object's ``uid``, results are remembered for its next update.
+    ``budget`` limits the total CEL cost. Callers on the event loop also pass a smaller ``inline_budget``, and retry
+    in a worker thread if it raises `BudgetExceeded`. ``observer`` receives each rule's result. Passing the object's
+    ``uid`` enables a cache, with which later updates skip the rules of unchanged top-level fields.
     """
 
     def __init__(
@@ -184,10 +186,9 @@ class RuleRunner:
                     self._visit(node.values, item, at.key(name), correlation.child(name))
 
     def _visit_cached(self, node: RuleNode, value: Json, at: FieldPath, correlation: Correlation) -> None:
-        """Run the CEL rules under a top-level field, such as ``spec``, unless they passed in an earlier write.
+        """Run the CEL rules of a top-level field such as ``spec``, unless the same value passed in an earlier write.
 
-        Most updates leave the spec alone. On a cache hit, the remembered cost still counts toward the object's
-        limit.
+        Skipped rules are still charged what they cost then, so that caching does not affect the CEL cost limit.
         """
         old = correlation.old if node.may_use_old_self else None
         # Rules that read oldSelf will see the same input again only if this write does not change the value either.
@@ -309,9 +310,10 @@ class RuleRunner:
         return None
 
     def _add(self, error: FieldError, *, ratcheted: bool = False) -> None:
-        """Record a rule failure as an error, or as a warning if it is ``ratcheted`` (tolerated in an unchanged value).
+        """Record a failed CEL rule as an error, and abort validation if there are now too many errors.
 
-        Too many errors stop validation. Too many warnings do not, because an error may still follow.
+        A ``ratcheted`` failure, which is tolerated because the value did not change, is recorded as a warning
+        instead.
         """
         if ratcheted:
             self._results.warnings.append(error)

@@ -32,10 +32,10 @@ def generate_predicate(node: NodeValidator) -> Predicate:
 
 
 def run_inline(predicate: Predicate, value: Json) -> bool:
-    """Call a generated validation function, limiting its work so that it cannot block the event loop.
+    """Return ``predicate(value)``, the result of a generated schema check, without blocking the event loop for long.
 
-    The function hands keywords such as anyOf to the schema interpreter, which may visit a value many times. Too many
-    such visits raise `BudgetExceeded`, and the caller should retry in a worker thread.
+    If keywords such as anyOf cause too much work, this raises `BudgetExceeded`, and the caller should retry in a
+    worker thread.
     """
     token = _inline_total.set(Report(inline=True))
     try:
@@ -125,9 +125,10 @@ class _Function:
             yield " " + _require(self._child_test(node.child(schema.items)))
 
     def _child_test(self, node: NodeValidator) -> str:
-        """Return a Python expression that tests whether the variable ``child`` is valid under a schema node.
+        """Return Python source that tests a field or list item, held in the variable ``child``, against ``node``.
 
-        Valid strings, integers and booleans are recognized directly. Other values go to the node's own function.
+        The source has the form ``<quick test> or <full check>(child)``. The quick test saves a function call for
+        valid strings, integers and booleans.
         """
         kinds = [kind for kind in node.types.classes if not node.has_junctors or kind in node.junctors_accept]
         inline = [" and ".join(self._scalar_tests(node, kind)) for kind in kinds if kind in (str, int, bool)]

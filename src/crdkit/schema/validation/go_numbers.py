@@ -1,4 +1,4 @@
-"""Go's conversions between int64 and float64, as far as they affect validation."""
+"""Converts floats to integers as kube-apiserver's schema validation does, including its rounding and overflow."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ def to_int64(value: float) -> int:
 
 
 def is_int64(value: float) -> bool:
-    """Return whether the shortest decimal form of a number parses as an int64.
+    """Return whether a number is whole and fits into an int64: true for 2.0, false for 2.5 and 1e19.
 
-    The float -2**63 does not, because it is printed as -9223372036854776000.
+    A float is checked as Go prints it. So the float -2**63, printed as -9223372036854776000, is out of range.
     """
     if isinstance(value, int):
         return value in INT64

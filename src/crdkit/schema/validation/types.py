@@ -25,8 +25,8 @@ _GO_FORMATS: Final[dict[type, str]] = {int: "int64", float: "float64"}
 class TypeConstraint:
     """Checks values against the ``type`` of a schema node.
 
-    ``names`` holds the allowed OpenAPI types, and ``classes`` their Python types. ``for_default`` is for checking
-    the schema's own default, where kube-apiserver ignores ``x-kubernetes-int-or-string`` and keeps unknown formats.
+    Set ``for_default`` if the value is the schema's own ``default``. As in kube-apiserver, the check then ignores
+    ``x-kubernetes-int-or-string``, and takes ``format`` into account even if Kubernetes does not know that format.
     """
 
     def __init__(self, schema: Structural, kube: KubeVersion, *, for_default: bool) -> None:
@@ -42,10 +42,10 @@ class TypeConstraint:
         self.classes = tuple(cls for cls, name in _JSON_TYPES.items() if name in self.names)
 
     def mismatch(self, value: Json) -> tuple[str, str] | None:
-        """Return ``(expected type, actual type)`` for an error message, or None if the value has an allowed type.
+        """Return ``(expected, actual)``, such as ``("string", "integer")``, if a value has the wrong type, or None.
 
-        Two quirks of kube-apiserver apply if the schema has a ``format``. Every string and list is accepted, unless
-        the schema's type is numeric. For other values, the error may name formats instead of types.
+        As in kube-apiserver, a ``format`` in the schema changes the result. With ``type: string, format: date``, the
+        number 5 gives ``("date", "int64")``, and a list is accepted.
         """
         names, kind = self.names, type(value)
         if value is None:

@@ -23,11 +23,11 @@ _GENERATE_AFTER: Final = 250
 class Validator:
     """Validates JSON values against an OpenAPI schema.
 
-    A schema that is used often is translated to a fast Python function that returns True or False. Only values that
-    it rejects go through the slower code that produces error messages.
+    A schema that is used often is translated to a fast Python function that returns True or False. Only invalid
+    values then go through the slower code that produces error messages.
 
-    Set ``for_default`` to validate the schema's own default. kube-apiserver then ignores
-    ``x-kubernetes-int-or-string`` and does not discard unrecognized formats.
+    Set ``for_default`` to validate the schema's own ``default``, whose type kube-apiserver checks slightly
+    differently (see `TypeConstraint`).
     """
 
     def __init__(self, schema: Structural, kube: KubeVersion, *, for_default: bool = False) -> None:

@@ -138,9 +138,9 @@ RAW_JSON: Final = Scalar(LENGTH, json.encode, _decode_json)
 
 
 class Field:
-    """A non-repeated protobuf field, which corresponds to the key ``name`` of a JSON object.
+    """Maps the key ``name`` of a JSON object to the non-repeated protobuf field ``number``.
 
-    With ``always``, a missing value is encoded as the zero value, as Go does for a field that is not a pointer.
+    If ``always`` is true, the field is written even when the key is missing, with a zero value such as 0 or "".
     ``go_name`` is the field's name in error messages.
     """
 
@@ -158,7 +158,10 @@ class Field:
 
 
 class InlineField(Field):
-    """An embedded Go struct: a nested message in protobuf, whose fields belong to the parent object in JSON."""
+    """A nested protobuf message whose fields appear directly in the parent object in JSON.
+
+    For example, a Volume's ``volumeSource.hostPath`` in protobuf is just ``hostPath`` in JSON.
+    """
 
     @override
     def decode_into(self, obj: JsonObject, payload: Payload, depth: int) -> None:
@@ -166,7 +169,7 @@ class InlineField(Field):
 
 
 class RepeatedField(Field):
-    """A repeated field, which is a list in JSON. Kubernetes' messages are proto2, so numbers are not packed."""
+    """A repeated protobuf field, which is a list in JSON. Each item, even a number, is written with its own tag."""
 
     @override
     def encoder(self) -> Encoder:
@@ -212,10 +215,11 @@ class Message(Codec):
 
     @cached_property
     def _encoders(self) -> tuple[list[bytes], dict[str, tuple[int, Encoder]], list[tuple[int, Encoder]]]:
-        """Three lookup tables that speed up encoding this message: ``(unset, named, inline)``.
+        """The tables ``(unset, named, inline)``, precomputed to encode this protobuf message quickly.
 
-        ``unset`` lists, in output order, the bytes to write for each field if it has no value. ``named`` maps a JSON
-        key to its position in that list and its encoder. ``inline`` has the same pairs for embedded structs.
+        Encoding starts from ``unset``, which has each field's bytes for when it has no value, and replaces the
+        entries of fields that are set. ``named`` maps a JSON key to ``(index in unset, encoder)``. ``inline`` lists
+        such a pair for each `InlineField`, which has no JSON key.
         """
         unset, named, inline = [], {}, []
         for position, field in enumerate(sorted(self._fields.values(), key=lambda field: field.number)):
@@ -229,9 +233,10 @@ class Message(Codec):
 
     @cached_property
     def _decoders(self) -> dict[int, tuple[Field, str, bool, bool]]:
-        """A lookup table that speeds up decoding this message.
+        """The fields of this protobuf message, keyed by the tag that precedes each of them in encoded data.
 
-        It maps each tag to ``(field, JSON name, field.always, is a non-repeated string)``.
+        To speed up decoding, each value is a tuple: the field, its ``name`` and ``always`` attributes, and whether
+        it holds a single string.
         """
         return {
             field.number << 3 | field.codec.wire_type: (
@@ -285,7 +290,11 @@ class Message(Codec):
         return obj
 
     def _check_unknown(self, tag: int, content: Payload) -> None:
-        """Raise `ProtobufError` if an unexpected tag has the number of a known field, and so the wrong wire type."""
+        """Check that a protobuf field with an unrecognized ``tag`` may be skipped.
+
+        A tag combines a field number and a wire type. If the number is known, the wire type must be wrong, and this
+        raises `ProtobufError`.
+        """
         if content is not None and (field := self._fields.get(tag >> 3)):
             raise ProtobufError(f"proto: wrong wireType = {tag & 7} for field {field.go_name}")
 

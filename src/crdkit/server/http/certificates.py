@@ -42,7 +42,10 @@ def generate(directory: Path, hosts: Sequence[str]) -> None:
 
 
 def _issue(directory: Path, hosts: Sequence[str]) -> None:
-    """Write the CA certificate, and the serving certificate with its key. The CA's key is discarded."""
+    """Generate a CA and a serving certificate for ``hosts``, and write them to ``directory``.
+
+    Only the server's private key is saved, so that the CA can never sign another certificate.
+    """
     ca_key = ec.generate_private_key(ec.SECP256R1())
     server_key = ec.generate_private_key(ec.SECP256R1())
     ca = (

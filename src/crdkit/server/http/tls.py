@@ -142,7 +142,7 @@ def _server_context(cert_file: Path, key_file: Path | None = None) -> ssl.SSLCon
 
 
 def _verify(context: ssl.SSLContext, ca_file: Path) -> None:
-    """Run a handshake in memory. Raises `OSError` if a client that trusts ``ca_file`` would reject the server."""
+    """Check that a client that trusts ``ca_file`` accepts the server certificate in ``context``, or raise `OSError`."""
     client_context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     client_context.load_verify_locations(ca_file)
     to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()

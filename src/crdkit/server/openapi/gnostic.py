@@ -47,9 +47,10 @@ def _wrap(number: int, codec: Codec) -> Codec:
 
 
 def _named(number: int, codec: Codec) -> Codec:
-    """Return a protobuf codec that encodes a JSON object as repeated name-value pairs in field ``number``.
+    """Return the protobuf codec for an OpenAPI map, such as ``properties`` or ``paths``.
 
-    ``codec`` encodes the values. This is how OpenAPI maps such as ``properties`` and ``paths`` are represented.
+    ``{"a": x, "b": y}`` becomes a message whose repeated field ``number`` holds the pairs ``("a", x)`` and ``("b",
+    y)``. ``codec`` encodes ``x`` and ``y``.
     """
     return wrapper(MapField("value", number, codec))
 
@@ -98,7 +99,7 @@ class _Extensions(InlineField):
 def _validation_fields(first: int) -> Iterator[Field]:
     """Yield the protobuf fields for a schema's validation keywords, such as ``maximum`` and ``pattern``.
 
-    OpenAPI v2 and v3 have them in the same order, and differ only in the ``first`` field number.
+    They are numbered consecutively from ``first``, which differs between OpenAPI v2 and v3.
     """
     yield from _consecutive(first, DOUBLE, "multipleOf", "maximum")
     yield Field("exclusiveMaximum", first + 2, BOOL)

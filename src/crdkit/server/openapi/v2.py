@@ -103,9 +103,9 @@ class _SharedParameters:
 
 
 def _short_hash(data: bytes) -> str:
-    """Hash a shared OpenAPI parameter's JSON to get the suffix that makes its name unique.
+    """Hash an OpenAPI parameter's JSON to get the suffix of its unique name, as in ``pretty-tJGM1-ng``.
 
-    As in kube-apiserver, the suffix is the first 48 bits of the 64-bit FNV-1 hash, in base64.
+    The algorithm, FNV-1 cut to 48 bits, is kube-apiserver's, so that the names match.
     """
     value = _FNV_OFFSET_BASIS
     for byte in data:

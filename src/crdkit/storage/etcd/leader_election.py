@@ -31,11 +31,13 @@ RETRY_INTERVAL: Final = 2.0
 
 
 class LeaderElector:
-    """Competes for leadership through etcd. Calls ``begin`` on winning, and ``end`` on losing it or stopping.
+    """Elects one leader among the servers that share an etcd.
 
-    ``begin`` receives a write precondition that holds only while this server leads. Adding it to writes prevents a
-    former leader from changing anything. ``seconds`` is the lease duration; ``renewal`` and ``retry`` are the
-    seconds between lease renewals and between attempts to become leader.
+    ``begin`` is called when this server becomes the leader, and ``end`` when it stops leading. ``begin`` receives a
+    `Precondition` to attach to writes, which makes them fail once leadership is lost.
+
+    Leadership lasts for ``seconds`` and is renewed every ``renewal`` seconds. The other servers try to take over
+    every ``retry`` seconds.
     """
 
     def __init__(

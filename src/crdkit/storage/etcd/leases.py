@@ -43,5 +43,8 @@ class LeasePool:
         return self._lease
 
     def reset(self) -> None:
-        """Stop reusing the current lease, which etcd may have lost."""
+        """Make the next write of an expiring key request a new lease.
+
+        Call this if etcd may have lost the current one.
+        """
         self._reusable_until = 0.0

@@ -120,7 +120,8 @@ def delete(key: bytes) -> bytes:
 def txn(compared: Sequence[tuple[bytes, int]], operation: bytes) -> bytes:
     """Encode an etcd transaction that runs ``operation``, an encoded put or delete, as a compare-and-swap.
 
-    ``compared`` has ``(key, expected revision)`` pairs. If any differs, the transaction reads those keys instead.
+    It runs only if every ``(key, revision)`` pair in ``compared`` is still current. Otherwise etcd returns the
+    present state of those keys, which shows the caller what changed.
     """
     conditions = (
         _message(1, _number(2, _MOD_REVISION) + _bytes(3, key) + _explicit_number(6, revision))

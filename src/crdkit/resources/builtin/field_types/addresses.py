@@ -1,4 +1,7 @@
-"""Validation of the IP addresses and ports in built-in kinds. See KEP-4858 for the ambiguous forms of addresses."""
+"""Validation of the IP addresses and ports in built-in kinds.
+
+KEP-4858 defines how to treat ambiguous addresses, such as ``010.0.0.1``, which some programs read as octal.
+"""
 
 from __future__ import annotations
 
@@ -37,9 +40,9 @@ def parse_ip(string: str) -> IPv4Address | IPv6Address | None:
 
 
 def validate_ip(string: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate an IP address in a field that older Kubernetes releases parse leniently.
+    """Validate an IP address as strictly as the Kubernetes release ``kube`` does.
 
-    Leading zeros and IPv4-mapped IPv6 addresses are errors only in releases with strict IP validation (KEP-4858).
+    Older releases accept ``010.0.0.1`` and ``::ffff:1.2.3.4``. Those with strict IP validation (KEP-4858) do not.
     """
     return _validate_ip(string, path, legacy=not kube.has(Feature.STRICT_IP_VALIDATION))
 

@@ -1,4 +1,7 @@
-"""Validation of the CIDR strings in built-in kinds. See KEP-4858 for their ambiguous forms."""
+"""Validation of the CIDR strings in built-in kinds.
+
+KEP-4858 defines how to treat ambiguous ones, such as ``10.0.0.1/8``, which could mean a network or one host.
+"""
 
 from __future__ import annotations
 
@@ -51,10 +54,10 @@ def _nonstandard_form(string: str, cidr: IPv4Interface | IPv6Interface) -> str |
 
 
 def validate_cidr(string: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate a CIDR in a field that older Kubernetes releases parse leniently.
+    """Validate a CIDR as strictly as the Kubernetes release ``kube`` does.
 
-    Leading zeros, IPv4-mapped addresses and bits beyond the prefix length are errors only in releases with strict IP
-    validation (KEP-4858).
+    Older releases accept ``010.0.0.0/8``, ``10.0.0.1/8`` and ``::ffff:1.2.3.0/120``. Those with strict IP validation
+    (KEP-4858) do not.
     """
     return _validate_cidr(string, path, legacy=not kube.has(Feature.STRICT_IP_VALIDATION))
 
@@ -81,7 +84,7 @@ def _validate_cidr(string: str, path: FieldPath, *, legacy: bool) -> Iterator[Fi
 
 
 def cidr_warnings(string: str, path: FieldPath) -> Iterator[str]:
-    """Warn about a valid CIDR that is ambiguous or not in canonical form."""
+    """Warn about a CIDR that has host bits set (``10.0.0.1/8``) or a nonstandard spelling (``010.0.0.0/8``)."""
     if (cidr := parse_cidr(string)) is None:
         return
     if has_host_bits := cidr.ip != cidr.network[0]:

@@ -21,10 +21,10 @@ def is_pod_level_resource(name: str) -> bool:
 
 
 def container_total(spec: JsonObject, section: str) -> ResourceList:
-    """Return the most of each resource that a pod's containers need at any one time (KEP-753).
+    """Return the peak ``requests`` or ``limits`` of a pod's containers, as ``section`` selects (KEP-753).
 
-    ``section`` is ``requests`` or ``limits``. Regular containers and sidecars are summed. Other init containers run
-    one at a time, so each is added only to the sidecars that start before it.
+    For each resource, this is the larger of two amounts: the sum of all regular containers and sidecars, and the
+    most that one init container needs together with the sidecars started before it.
     """
     total: ResourceList = {}
     sidecars: ResourceList = {}

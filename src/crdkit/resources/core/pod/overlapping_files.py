@@ -44,9 +44,9 @@ def _describe(kind: str, source: JsonObject) -> str:
 
 
 def _overlaps(files: list[tuple[str, str]]) -> Iterator[str]:
-    """Yield a phrase such as ``"a" with "a/b"`` for each pair of paths that are equal or nested.
+    """Find the file paths in a volume that collide, and yield a phrase such as ``"a" with "a/b"`` for each pair.
 
-    Each item of ``files`` is a path and a suffix to print after it, such as ``(Secret "tls")``.
+    ``files`` holds ``(path, origin)`` pairs. The origin, such as ``(Secret "tls")``, is printed after the path.
     """
     directories = [(f"{path.rstrip('/')}/", origin) for path, origin in files[:_MAX_FILES]]
     for index, (path, origin) in enumerate(directories):

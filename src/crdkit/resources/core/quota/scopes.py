@@ -27,7 +27,10 @@ SCOPE_RESOURCES: Final = {
 
 
 def in_scope(quota: JsonObject, resource: str, obj: JsonObject) -> bool:
-    """Return whether an object of a resource such as ``pods`` satisfies all the scopes of a quota."""
+    """Return whether ``obj`` matches a ResourceQuota's ``scopes`` and ``scopeSelector``.
+
+    ``resource`` is the plural name of the object's kind, such as ``pods``.
+    """
     expressions = [
         *({"scopeName": name, "operator": "Exists"} for name in quota["spec"].get("scopes", ())),
         *quota["spec"].get("scopeSelector", {}).get("matchExpressions", ()),

@@ -109,9 +109,10 @@ def _validate_addresses(spec: JsonObject, old: JsonObject, kube: KubeVersion) ->
 
 
 def _apply_policy(spec: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-    """Validate that the lengths of a Service's clusterIPs and ipFamilies agree with its ipFamilyPolicy.
+    """Enforce a Service's ipFamilyPolicy on the number of its clusterIPs and ipFamilies.
 
-    If an update switches to SingleStack and leaves a list unchanged, its second entry is removed from ``spec``.
+    If an update switches to SingleStack without editing one of these lists, that list is cut to one entry in
+    ``spec``. Other conflicts with the policy yield errors.
     """
     policy = spec["ipFamilyPolicy"]
     for name, (singular, plural) in _LISTS.items():

@@ -107,7 +107,11 @@ def _affinity_terms(spec: JsonObject) -> list[JsonObject]:
 
 
 def _keeps_affinity(spec: JsonObject, old: JsonObject) -> bool:
-    """Return whether an update keeps the node affinity, apart from replacing beta labels with their successors."""
+    """Return whether an update leaves a PersistentVolume's nodeAffinity unchanged.
+
+    Renaming a beta label to its successor, such as ``beta.kubernetes.io/os`` to ``kubernetes.io/os``, does not count
+    as a change.
+    """
     terms, old_terms = _affinity_terms(spec), deep_copy(_affinity_terms(old))
     for term, old_term in zip(terms, old_terms, strict=False):
         for requirement, previous in zip(

@@ -41,7 +41,10 @@ def _validate_downward_source(item: JsonObject, path: FieldPath, scope: Scope) -
 
 
 def _validate_projections(volume: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
-    """Validate that no source of a projected volume has several types, and that no two files have the same path."""
+    """Validate a projected volume's ``sources``.
+
+    Each may set only one field, such as ``secret`` or ``configMap``, and no two files may have the same path.
+    """
     files: list[tuple[str, str]] = []
     for source, source_path in items(volume, "sources", path):
         if token := source.get("serviceAccountToken"):
