@@ -38,7 +38,8 @@ class Program:
         """Evaluate the CEL expression and return its value and cost. ``activation`` maps variable names to values.
 
         Raises `EvaluationError` or `Panic` if evaluation fails, and `CostLimitExceeded` if the cost exceeds
-        ``limit``. A lower ``limit`` also allows less CPU time and memory, so use one on the event loop.
+        ``limit``. Any ``limit`` below the default also selects the much lower CPU time and memory limits for the
+        event loop.
         """
         if self._cost_until_codegen <= 0 and (generate := self._generate) is not None:
             self._generated, self._generate = generate(), None

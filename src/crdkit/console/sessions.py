@@ -28,7 +28,10 @@ class Sessions:
         self._sessions: dict[bytes, _Session] = {}
 
     def issue_code(self, token: str) -> str:
-        """Create a sign-in code that a browser can exchange once for a bearer token, within `CODE_LIFETIME_SECONDS`."""
+        """Create a sign-in code that a browser can exchange once for a session, within `CODE_LIFETIME_SECONDS`.
+
+        The session uses the bearer token ``token``, which is not sent to the browser.
+        """
         code = secrets.token_urlsafe(18)
         self._codes[_digest(code)] = token, time.monotonic() + CODE_LIFETIME_SECONDS
         return code

@@ -43,7 +43,10 @@ def string_to_duration(string: str) -> Duration:
 
 @LIBRARY.function("duration", (INT,), DURATION)
 def int_to_duration(value: int) -> Duration:
-    """Fail a CEL call such as ``duration(5)``. In kube-apiserver too, it compiles but always fails when evaluated."""
+    """Fail the CEL call ``duration(n)`` for an int ``n``, which type-checks but never succeeds in kube-apiserver.
+
+    With a constant, as in ``duration(5)``, the call is already rejected at compile time.
+    """
     raise conversion_error(value, DURATION)
 
 

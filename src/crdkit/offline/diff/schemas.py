@@ -86,7 +86,7 @@ class _Comparison:
     def _probe(self, changed: Node | None = None, hints: Hints | None = None) -> Probe:
         """Return a `Probe`, which says what example would prove a change breaking: a value that the new schema rejects.
 
-        ``changed`` is the old schema with just one change applied, such as a lower ``maximum``. If it is given, it
+        ``changed`` is the old schema with just one change applied, such as a new list type. If it is given, it
         must reject the value too, so that the example demonstrates that particular change.
         """
         nodes = [changed, self.new] if changed else [self.new]

@@ -11,9 +11,10 @@ from crdkit.meta.types import JsonObject
 
 
 class Severity(enum.StrEnum):
-    """How serious a problem in a manifest is. ``ERROR`` means that the API server would reject the object.
+    """How serious a finding is. The members are ordered from most to least serious.
 
-    The enum members are ordered from most to least serious.
+    ``ERROR`` is for failures such as an object that the API server would reject, malformed YAML or a failed test
+    case.
     """
 
     ERROR = "error"

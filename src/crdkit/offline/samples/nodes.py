@@ -146,7 +146,7 @@ class Node:
         return bool(schema.validations or schema.enum or counts_fields or any(junctor_branches(schema)))
 
     def count_errors(self, value: Json, old: Json = None) -> int:
-        """Apply this schema's defaults to ``value`` and count its validation errors. ``old`` is CEL's ``oldSelf``."""
+        """Count the validation errors that ``value`` would have after defaulting. ``old`` is ``oldSelf`` in CEL."""
         value = self._defaulted(value)
         errors = [*self._validator.validate(value, ROOT), *self._unique_lists.validate(value)]
         if self._rules and not any(error.kind is ErrorKind.TYPE_INVALID for error in errors):

@@ -24,8 +24,8 @@ class SampleError(ValueError):
 def sample(crd: CRD, version: str | None = None, *, full: bool = False) -> JsonObject:
     """Generate a valid custom resource for a CRD, or raise `SampleError` if none is found.
 
-    ``version`` defaults to the CRD's preferred version. Only required fields are set. With ``full``, optional fields
-    are set too, as far as the object stays valid.
+    ``version`` defaults to the CRD's preferred version. Only the fields needed to pass the schema and its CEL rules
+    are set. With ``full``, other fields are set too, as far as the object stays valid.
     """
     if not crd.versions:
         raise SampleError(f"{crd.name} serves no version")
