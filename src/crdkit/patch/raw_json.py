@@ -34,7 +34,8 @@ def render_merge_patched(body: bytes, patch: JsonObject, original: JsonObject, *
     """Apply a merge patch, and return the JSON text that kube-apiserver would quote in an error message.
 
     Values are spelled as in ``body``, the unparsed patch, so ``1.50`` stays ``1.50``. Keys are sorted. For a
-    built-in kind (``typed``), they are sorted only in the nested objects that the patch touches.
+    built-in kind (``typed``), they are sorted only at the top level and in the nested objects that the patch
+    touches.
     """
     raw = _decode_raw(body, escape_html=True)
     patched = merge_patch.apply_patch(original, patch if raw is None else raw)
@@ -47,7 +48,8 @@ def render_json_patched(
     """Format ``patched``, the result of a JSON Patch, as kube-apiserver would quote it in an error message.
 
     Values are spelled as in ``body``, the unparsed patch, so ``1.50`` stays ``1.50``. For a built-in kind
-    (``typed``), keys are sorted only in the nested objects that the patch touches. May modify ``original``.
+    (``typed``), keys are sorted only at the top level and in the nested objects that the patch touches. May modify
+    ``original``.
     """
     raw = _decode_raw(body, keep_order=True, escape_html=True)
     if raw is not None and all(operation.get("op") in _KEEPS_VALUES and operation["path"] for operation in operations):

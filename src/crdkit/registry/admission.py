@@ -166,8 +166,8 @@ class RequestAdmission:
     def _dynamic_if_selected(self, candidates: Sequence[Candidate], new: JsonObject | None) -> Admission | None:
         """Return the object that runs admission webhooks and policies, or None if none of them applies to this write.
 
-        None applies if the labels of the object and its namespace match none of the ``candidates``, which hold the
-        label selectors of the webhooks and policies for this resource.
+        The result is None if the labels of the object and its namespace match none of the ``candidates``, which hold
+        the label selectors of the webhooks and policies for this resource.
         """
         if not candidates or self._dynamic is None:
             return None

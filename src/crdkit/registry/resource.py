@@ -33,7 +33,10 @@ _serials: Final = itertools.count(1)
 
 
 class ResourceChanged(Exception):
-    """Raised to restart a request, because its object's CRD or Namespace changed while it was being handled."""
+    """Raised to restart a request, because something that it depends on changed while it was being handled.
+
+    Examples are the object's CRD or Namespace, and a cluster IP that another server allocated first.
+    """
 
 
 class Resource(ABC):

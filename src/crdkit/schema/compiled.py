@@ -90,7 +90,7 @@ class CompiledSchema:
         return [f"metadata.{path}" for path in unknown]
 
     def coerce_applied(self, obj: JsonObject) -> None:
-        """Remove unknown and empty metadata fields from the result of a server-side apply, in place.
+        """Remove unknown and empty metadata fields in place, after a server-side apply or mutating admission.
 
         This includes embedded resources. Fields of the wrong type are removed only from the object's own metadata.
         """

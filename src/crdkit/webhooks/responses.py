@@ -70,7 +70,10 @@ def _generic_message(response: WebhookResponse) -> str:
 
 
 def _body_excerpt(response: WebhookResponse) -> str:
-    """Return the start of a webhook's response body to quote in an error, or "unknown" if the body is not text."""
+    """Return the start of a webhook's response body to quote in an error.
+
+    Returns "unknown" if the response has a Content-Type other than ``text/*``, even if that is JSON.
+    """
     media_type = response.content_type.partition(";")[0].strip().lower()
     if media_type and not media_type.startswith("text/"):
         return _UNKNOWN

@@ -51,10 +51,10 @@ class AppliedValues:
         return obj if metadata is obj["metadata"] and content is obj else {**content, "metadata": metadata}
 
     def forces_update(self, obj: JsonObject) -> bool:
-        """Return whether a server-side apply must be written even if its result ``obj`` equals the stored object.
+        """Return whether a server-side apply counts as a change even if only managedFields timestamps differ.
 
-        kube-apiserver writes it if the client sent a value that reads leave out, such as ``labels: {}`` or a
-        selfLink.
+        ``obj`` is the result of the apply. kube-apiserver counts it if the client sent a value that reads leave out,
+        such as ``labels: {}`` or a selfLink.
         """
         return self._has_self_link or self.restore(obj) is not obj
 

@@ -75,7 +75,8 @@ class CRDResource(BuiltinResource):
     def _written_with_spec_of(self, crd: JsonObject) -> _Written | None:
         """Return the cached copy of this CRD if its ``spec`` is the very same dict as that of ``crd``, or else None.
 
-        That is the case in a status update, which can then skip normalizing and encoding the large spec.
+        That is the case when the server itself updates the status. It can then skip normalizing and encoding the
+        large spec.
         """
         recent = self._recent.get(self.info.key("", crd["metadata"].get("name", "")))
         return recent if recent is not None and recent.crd["spec"] is crd["spec"] else None

@@ -82,7 +82,7 @@ class BuiltinStrategy(Strategy):
     def prepare_for_create(self, obj: JsonObject) -> None:
         """Set or clear the server-controlled fields of an object that is being created.
 
-        The caller has already reset the object's status.
+        If the kind has /status, the caller has already reset the status, unless ``keeps_status_on_create`` is set.
         """
 
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:

@@ -68,7 +68,8 @@ class RuleResults:
 class Correlation:
     """Gives CEL validation the value that a field had before an update.
 
-    Rules read that value as ``oldSelf``. If ``ratchets`` is true, failed rules are tolerated in an unchanged field.
+    Rules read that value as ``oldSelf``. If ``ratchets`` is true, failed rules are tolerated in an unchanged field,
+    unless they use ``oldSelf``.
 
     ``current`` holds the field's new and old values. It is None if there is no matching old value, as for an item of
     an atomic list. The nearest parent that has one, ``ancestor``, then decides whether the field counts as changed.

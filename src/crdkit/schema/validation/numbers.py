@@ -77,9 +77,9 @@ class NumberConstraint:
     ) -> tuple[float, float]:
         """Convert a number and a schema's minimum, maximum or multipleOf (``bound``) to one type, for comparing them.
 
-        As in kube-apiserver, an integer value truncates the bound, so 3 and 2.5 give ``(3, 2)``. But if the bound
-        does not fit the schema's type and format, both become floats, and ``report`` gets an error that calls the
-        bound ``subject``.
+        As in kube-apiserver, an integer value truncates the bound, so with ``type: number``, 3 and 2.5 give
+        ``(3, 2)``. But if the bound does not fit the schema's type and format, both become floats, and ``report`` gets
+        an error that calls the bound ``subject``.
         """
         if self._check_fits(float(bound), subject, location, report) and type(value) is int:
             return value, to_int64(float(bound))

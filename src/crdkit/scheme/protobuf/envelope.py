@@ -88,8 +88,8 @@ def unwrap(data: bytes) -> Envelope:
 def decode(envelope: Envelope, kube: KubeVersion) -> JsonObject | None:
     """Decode the object in a protobuf body to JSON, or return None if its kind is not built in.
 
-    Unset fields may appear with zero values such as ``""``; pass the result to `crdkit.scheme.decoding.decode` to
-    remove them. Raises `ProtobufError`.
+    Unset fields may be missing or hold zero values; pass the result to `crdkit.scheme.decoding.decode` to normalize
+    them. Raises `ProtobufError`.
     """
     type_name = find_type_name(envelope.api_version, envelope.kind, kube)
     if type_name is None:

@@ -30,7 +30,8 @@ _PRIMITIVE_CODECS: Final[Mapping[str, Codec]] = {
 def codec_for(name: str, kube: KubeVersion) -> Codec:
     """Return the protobuf codec (encoder and decoder) for a Go type, such as ``string`` or ``core.v1.Pod``.
 
-    The codec keeps empty fields, such as ``nodeName: ""``, when it decodes. `crdkit.scheme.decoding` removes them.
+    Decoded values are not normalized: an unset field may be missing or hold a zero value. Use
+    `crdkit.scheme.decoding` to get the JSON that kube-apiserver would produce.
     """
     if name in _PRIMITIVE_CODECS:
         return _PRIMITIVE_CODECS[name]

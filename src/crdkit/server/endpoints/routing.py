@@ -25,7 +25,7 @@ _RESOURCE_VERBS: Final = _COLLECTION_VERBS | _OBJECT_VERBS
 
 
 def method_not_allowed() -> StatusError:
-    """Return the 405 error for an HTTP method that a built-in resource does not support."""
+    """Return the 405 error for an HTTP method that a built-in resource or a discovery path does not support."""
     message = "the server does not allow this method on the requested resource"
     return StatusError(failure(405, "MethodNotAllowed", message, {}))
 

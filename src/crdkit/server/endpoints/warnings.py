@@ -14,8 +14,8 @@ _CONTROL_CHARACTER: Final = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 def header_values(warnings: Iterable[str]) -> list[str]:
     """Format each distinct warning as the value of a ``Warning`` header, skipping those with control characters.
 
-    If the warnings exceed 4,096 characters in total, each is cut to 256, and those that still do not fit are
-    dropped.
+    If the warnings exceed 4,096 characters in total, each is cut to 256, and the rest are dropped once the total
+    reaches 4,096.
     """
     messages = list(dict.fromkeys(filter(None, warnings)))
     if sum(map(len, messages)) > MAX_TOTAL_LENGTH:
