@@ -41,10 +41,10 @@ class StandIn:
         threading.Thread(target=self._terminate_after_run, name="envtest-watchdog", daemon=True).start()
 
     def report(self, message: str) -> None:
-        """Show a message to the user, even though envtest discards this process's output.
+        """Show the user a message from our substitute for kube-apiserver or etcd, whose output envtest discards.
 
-        Under ``crdkit envtest -- COMMAND``, the message goes to a log file that crdkit prints. Otherwise it goes to
-        the terminal or, if there is none, to the test process's standard error.
+        Under ``crdkit envtest -- COMMAND``, the message goes to a log file that this command prints. Otherwise it
+        goes to the terminal or, if there is none, to the standard error of the Go test binary.
         """
         line = f"crdkit envtest: {self._program}: {message}\n"
         sys.stderr.write(line)

@@ -53,7 +53,7 @@ class SharedTimer:
         self._handle: asyncio.TimerHandle | None = None
 
     def schedule(self, deadline: float) -> None:
-        """Set the timer to fire at ``deadline``, a `time.monotonic` value. It then expires overdue timeouts."""
+        """Schedule the next check for timed-out requests at ``deadline``, a `time.monotonic` value."""
         if self._handle is not None:
             self._handle.cancel()
         self.next_check = deadline

@@ -75,8 +75,7 @@ class WriteContext:
     def on_event_loop(self) -> bool:
         """Whether this write runs on a server's event loop, where slow work would delay other clients.
 
-        If so, a function called through `run` that turns out to be slow may raise `BudgetExceeded`. `run` then calls
-        it again in a worker thread.
+        If so, validation should limit its own work, and raise `BudgetExceeded` to be restarted in a worker thread.
         """
         return self.cluster is not None and not self.use_thread
 

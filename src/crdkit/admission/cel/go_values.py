@@ -188,10 +188,10 @@ def _timestamp(value: Timestamp) -> NonJsonValue:
 
 
 def to_struct_value(value: Json) -> Json:
-    """Return the JSON that a mutating policy's ``JSONPatch{value: Object{...}}`` writes for its ``value``.
+    """Convert a value for a mutating policy's JSON Patch, with the same loss of precision as kube-apiserver.
 
-    Numbers are rounded to doubles (2**53 + 1 becomes 2**53) and bytes become base64, because kube-apiserver passes
-    the value through a protobuf Struct. Raises `NotJson` for a value that a Struct cannot hold.
+    kube-apiserver passes the value through a protobuf Struct, so numbers are rounded to doubles (2**53 + 1 becomes
+    2**53) and bytes become base64. Raises `NotJson` for a value that a Struct cannot hold.
     """
     if isinstance(value, dict):
         return {name: to_struct_value(child) for name, child in value.items()}

@@ -83,11 +83,10 @@ class CodeWriter:
         return name
 
     def call_interpreter(self, evaluate: object, activation: str) -> str:
-        """Generate Python code that has the interpreter evaluate part of a CEL expression, and counts its cost.
+        """Write a call to the CEL interpreter, for a subexpression that is not translated to Python.
 
-        ``evaluate`` is the interpreter's function for that part. ``activation`` is the name of the Python mapping
-        that holds the CEL variables, such as ``self``. Returns the name of the Python variable that receives the
-        result.
+        The code reads ``result, used = evaluate(activation, limit - cost)``, and adds ``used`` to the total cost.
+        ``activation`` is the name of a dict of CEL variables. Returns the name chosen for ``result``.
         """
         value, cost = self.name(), self.name()
         self.line(f"{value}, {cost} = {self.constant(evaluate)}({activation}, limit - cost)")

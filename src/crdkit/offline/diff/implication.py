@@ -281,9 +281,10 @@ def _apply(function: str, values: list[Any]) -> Any:
 
 
 def _integers(literals: list[Any], minimum: float | None, maximum: float | None) -> list[int]:
-    """Return the values worth trying for an integer field that CEL rules compare with the constants in ``literals``.
+    """Return test values for an integer field, to search for one that an old CEL rule accepts and a new one rejects.
 
-    For example, the constant 5 and the minimum 0 give ``[0, 4, 5, 6]``. Any other value compares like one of these.
+    ``literals`` are the constants in the rules. Only values near them can change a comparison's outcome, so the
+    constant 5 and the minimum 0 give ``[0, 4, 5, 6]``.
     """
     low, high = -(2**63) if minimum is None else int(minimum), 2**63 if maximum is None else int(maximum)
     near = {literal + offset for literal in literals if type(literal) is int for offset in (-1, 0, 1)}

@@ -184,9 +184,9 @@ def _forbidden_property(key: str, at: FieldPath, name: str) -> FieldError:
 
 
 def _only_allows_int_or_string(schema: Structural) -> bool:
-    """Return whether an ``x-kubernetes-int-or-string`` schema has a redundant anyOf, and no allOf, oneOf or not.
+    """Return whether a schema's ``anyOf`` only repeats ``x-kubernetes-int-or-string``, so it need not be evaluated.
 
-    The redundant form is ``anyOf: [{type: integer}, {type: string}]``.
+    That is the case for ``anyOf: [{type: integer}, {type: string}]`` without ``allOf``, ``oneOf`` or ``not``.
     """
     return (
         schema.int_or_string and schema.any_of == INT_OR_STRING and not (schema.one_of or schema.all_of or schema.not_)
