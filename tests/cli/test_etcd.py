@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.storage.errors import StorageError
-from tests.cli.test_serve import get
+from tests.cli.commands.test_serve import get
 from tests.support.etcd import Etcd, needs_etcd
 from tests.support.server_process import ServerProcess, server_process
 

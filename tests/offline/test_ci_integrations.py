@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.cli.test_manifest_commands import crdkit
-from tests.cli.test_validate import write
+from tests.cli.commands.test_manifest_commands import crdkit
+from tests.cli.commands.test_validate import write
 
 ROOT = Path(__file__).parents[2]
 

@@ -13,7 +13,7 @@ import pytest
 
 from crdkit.offline.manifests import sources
 from crdkit.testing import Server
-from tests.cli.test_manifest_commands import TOO_LOW, crdkit
+from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
 from tests.offline.crontabs import crontab, make_crd
 
 BAD = f"bad.yaml:9: error: CronTab default/a: {TOO_LOW}\n"

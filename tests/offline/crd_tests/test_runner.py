@@ -13,7 +13,7 @@ from click.testing import CliRunner, Result
 from crdkit.cli.main import main
 from tests.registry.conftest import kiln_crd
 
-ROOT = Path(__file__).parents[2]
+ROOT = Path(__file__).parents[3]
 EXAMPLE = ROOT / "examples" / "crd-tests"
 HEADER = "crd: backups.yaml\nbase: {spec: {database: orders}}\ncases:\n"
 

@@ -116,7 +116,7 @@ def test_lint_fails_without_crds() -> None:
 
 def test_lint_finds_nothing_in_the_examples() -> None:
     result = crdkit(
-        "lint", Path(__file__).parents[2] / "examples", "--exclude", "examples/console"
+        "lint", Path(__file__).parents[3] / "examples", "--exclude", "examples/console"
     )  # has a deliberate mistake
     assert (result.exit_code, result.stdout) == (0, "")
 
