@@ -105,13 +105,15 @@ class Store:
         revision = await (resource.serializations.track_write(key, encoded, write) if canonical else write)
         return Entry(key, encoded.data, revision)
 
-    async def remove(self, resource: Resource, entry: Entry, obj: JsonObject) -> None:
+    async def remove(self, resource: Resource, entry: Entry, obj: JsonObject) -> Revision:
         """Delete ``entry`` from storage, then run the clean-up of its kind (`Strategy.after_delete`).
 
-        ``obj`` is the decoded object. Raises `Conflict` if it has changed since ``entry`` was read.
+        ``obj`` is the decoded object. Returns the revision of the deletion. Raises `Conflict` if the object has
+        changed since ``entry`` was read.
         """
-        await self.cache.delete(entry.key, expected=entry.revision, preconditions=resource.preconditions())
+        revision = await self.cache.delete(entry.key, expected=entry.revision, preconditions=resource.preconditions())
         await resource.main.strategy.after_delete(self.cluster, obj)
+        return revision
 
     async def _attempt(self, ctx: WriteContext, endpoint: Endpoint, build: Build, entry: Entry | None) -> Response:
         try:

@@ -123,3 +123,13 @@ async def test_crd_deletion_waits_for_finalizers(api: Api) -> None:
     await eventually(deletion_in_progress)
     await api.request("patch", "a", {"metadata": {"finalizers": []}}, type=MERGE)
     await api.wait_for_code(404, "get", NAME, of=CRDS)
+
+
+async def test_deleted_object_has_the_resource_version_of_its_own_deletion(api: Api) -> None:
+    services, endpoints = ({"of": ("", "v1", plural), "namespace": "default"} for plural in ("services", "endpoints"))
+    await api.request("create", body={"metadata": {"name": "a"}, "spec": {"ports": [{"port": 80}]}}, **services)
+    await api.request("create", body={"metadata": {"name": "a"}}, **endpoints)
+    before = api.registry.cache.revision
+    response = await api.request("delete", "a", **services)
+    assert api.registry.cache.revision > before + 1  # The Endpoints were deleted afterwards.
+    assert response.body["metadata"]["resourceVersion"] == str(before + 1)

@@ -33,7 +33,7 @@ class Deletion(NamedTuple):
 
     obj: JsonObject
     entry: Entry
-    """The object's latest storage entry."""
+    """The object's latest storage entry. If the object was removed, the entry has the revision of the removal."""
     removed: bool
     """False if the object remains in storage as terminating."""
 
@@ -53,8 +53,7 @@ async def delete(store: Store, endpoint: Endpoint, request: Request) -> Response
     if not removed and not options.dry_run:
         return Response(code, await response_formats.render_entry(endpoint, request, entry))
     served = await resource.reencode((await resource.encode(obj)).data)
-    revision = entry.revision if options.dry_run else store.cache.revision
-    return Response(code, response_formats.render_unstored(endpoint, request, served, revision))
+    return Response(code, response_formats.render_unstored(endpoint, request, served, entry.revision))
 
 
 async def delete_collection(store: Store, endpoint: Endpoint, request: Request) -> Response:
@@ -113,7 +112,7 @@ async def _attempt(
     terminating = terminating or graceful or _mark_for_finalizers(strategy, obj, options)
     if terminating is None:
         if not options.dry_run:
-            await store.remove(resource, entry, obj)
+            entry = Entry(entry.key, entry.value, await store.remove(resource, entry, obj))
         return Deletion(obj, entry, removed=True)
     if not options.dry_run and (encoded := await resource.encode(terminating)).data != entry.value:
         canonical = resource.serializations.is_canonical(entry) and not resource.uses_webhook
@@ -121,7 +120,7 @@ async def _attempt(
     # Even with a grace period of zero, watchers see a MODIFIED event before the DELETED event.
     removed = graceful is not None and strategy.should_delete_during_update(graceful, graceful)
     if removed and not options.dry_run:
-        await store.remove(resource, entry, terminating)
+        entry = Entry(entry.key, entry.value, await store.remove(resource, entry, terminating))
     return Deletion(terminating, entry, removed)
 
 
