@@ -38,9 +38,13 @@ from crdkit.storage.cache import Cache
 _MAX_ATTEMPTS: Final = 20
 """The maximum number of attempts for a request whose CRD or namespace changes while it is in progress."""
 
+_OBJECT_VERBS: Final = ("get", "update", "patch")
+
 _Handler: TypeAlias = Callable[[Store, Endpoint, Request], Awaitable[Response | WatchResponse]]
-_OBJECT_HANDLERS: Final[Mapping[str, _Handler]] = {"get": get.get, "update": update.update, "patch": patch.patch}
-_RESOURCE_HANDLERS: Final[Mapping[str, _Handler]] = {
+_HANDLERS: Final[Mapping[str, _Handler]] = {
+    "get": get.get,
+    "update": update.update,
+    "patch": patch.patch,
     "create": create.create,
     "delete": delete.delete,
     "deletecollection": delete.delete_collection,
@@ -186,7 +190,7 @@ class Registry:
         earlier_warnings = len(request.warnings)
         for _ in range(_MAX_ATTEMPTS):
             try:
-                endpoint = self._route(request)
+                endpoint = self.route(request)
                 response = await self._dispatch(endpoint, request)
             except ResourceChanged:
                 del request.warnings[earlier_warnings:]
@@ -219,7 +223,12 @@ class Registry:
         elif request.verb == "deletecollection" and resource is not None:
             await listing.parse_options(self.store, resource, request)
 
-    def _route(self, request: Request) -> Endpoint:
+    def route(self, request: Request) -> Endpoint:
+        """Return the endpoint that serves a request, and add a warning to the request if its API is deprecated.
+
+        Raises `PlainTextError` (404) for an unknown resource, and `StatusError` for an unknown subresource (404) or
+        an unsupported verb (405).
+        """
         resource = self.find(request.group, request.version, request.resource)
         if resource is None or not _matches_scope(resource.info, request):
             raise PlainTextError(404, "404 page not found\n")
@@ -228,24 +237,29 @@ class Registry:
         endpoint = resource.endpoint(request.subresource)
         if endpoint is None:
             raise not_found(resource.info.group_resource, request.name)
+        if not _supports(endpoint, request.verb):
+            info = resource.info
+            message = f'{request.verb} is not supported on resources of kind "{info.group_resource}"'
+            details = {"group": info.group, "kind": info.plural} if info.group else {"kind": info.plural}
+            raise StatusError(failure(405, "MethodNotAllowed", message, details))
         return endpoint
 
     def _dispatch(self, endpoint: Endpoint, request: Request) -> Awaitable[Response | WatchResponse]:
-        info, verb = endpoint.resource.info, request.verb
         if isinstance(endpoint, VirtualEndpoint):
             return endpoint.handler(self.store, endpoint, request)
         if isinstance(endpoint, ActionEndpoint):
-            if verb == "create":
-                return perform_action(self.store, endpoint, request)
-        elif verb in _OBJECT_HANDLERS:
-            if not request.name:
-                raise bad_request("name must be provided")
-            return _OBJECT_HANDLERS[verb](self.store, endpoint, request)
-        elif verb in info.verbs and not endpoint.subresource:
-            return _RESOURCE_HANDLERS[verb](self.store, endpoint, request)
-        message = f'{verb} is not supported on resources of kind "{info.group_resource}"'
-        details = {"group": info.group, "kind": info.plural} if info.group else {"kind": info.plural}
-        raise StatusError(failure(405, "MethodNotAllowed", message, details))
+            return perform_action(self.store, endpoint, request)
+        if request.verb in _OBJECT_VERBS and not request.name:
+            raise bad_request("name must be provided")
+        return _HANDLERS[request.verb](self.store, endpoint, request)
+
+
+def _supports(endpoint: Endpoint, verb: str) -> bool:
+    if isinstance(endpoint, VirtualEndpoint):
+        return True
+    if isinstance(endpoint, ActionEndpoint):
+        return verb == "create"
+    return verb in (_OBJECT_VERBS if endpoint.subresource else endpoint.resource.info.verbs)
 
 
 def _matches_scope(info: ResourceInfo, request: Request) -> bool:

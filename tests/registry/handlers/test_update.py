@@ -283,3 +283,9 @@ async def test_rejects_malformed_merge_patch(api: Api, query: str, message: str)
     await api.request("create", body=kiln())
     response = await api.request("patch", "a", b'{"spec":', type=MERGE, query=query)
     assert (response.code, response.message) == (400, message)
+
+
+async def test_update_requires_a_name(api: Api) -> None:
+    await api.create_crd()
+    response = await api.request("update", "", kiln())
+    assert (response.code, response.message) == (400, "name must be provided")

@@ -41,9 +41,9 @@ class Dispatcher:
         """Return the response to an authorized request. Raises `StatusError` or `PlainTextError`."""
         if not request.info.is_resource:
             return await self._serve_path(request)
-        payload = self._router.route(request)
-        request.routed = True
         api_request = _api_request(request)
+        payload = self._router.route(request, api_request)
+        request.routed = True
         if api_request.subresource in STREAMING_SUBRESOURCES:
             media = Media()
         else:

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta.status import PlainTextError, StatusError, bad_request, failure, not_found
+from crdkit.meta.status import PlainTextError, StatusError, bad_request, failure
 from crdkit.registry.encoding.patch_types import BUILTIN_PATCH_TYPES, check_patch_type
+from crdkit.registry.request import Request
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import STREAMING_SUBRESOURCES, BuiltinKind
 from crdkit.server.endpoints import negotiation
@@ -19,9 +20,7 @@ from crdkit.server.endpoints.request_info import PATH_VERBS, RequestInfo
 
 _LIST_VERBS: Final = frozenset({"list", "watch"})
 _COLLECTION_VERBS: Final = _LIST_VERBS | {"create", "deletecollection"}
-_SUBRESOURCE_VERBS: Final = frozenset({"get", "update", "patch"})
-_OBJECT_VERBS: Final = _SUBRESOURCE_VERBS | {"delete"}
-_RESOURCE_VERBS: Final = _COLLECTION_VERBS | _OBJECT_VERBS
+_OBJECT_VERBS: Final = frozenset({"get", "update", "patch", "delete"})
 
 
 def method_not_allowed() -> StatusError:
@@ -38,7 +37,7 @@ class Router:
         self._builtin = {(kind.group, kind.version, kind.plural): kind for kind in registry.kinds()}
         self._builtin_groups = frozenset(kind.group for kind in registry.kinds() if kind.group)
 
-    def route(self, request: HttpRequest) -> Payload:
+    def route(self, request: HttpRequest, api_request: Request) -> Payload:
         """Check a request's path, method and patch type, and return `Payload.BUILTIN` or `Payload.CUSTOM`.
 
         The result says whether the request is for a built-in kind or a custom resource. Raises `StatusError` or
@@ -48,7 +47,7 @@ class Router:
         if (not info.group or info.group in self._builtin_groups) and self._is_builtin(info.path):
             self._route_builtin(request)
             return Payload.BUILTIN
-        self._route_custom(request)
+        self._route_custom(request, api_request)
         return Payload.CUSTOM
 
     def not_found(self, path: str) -> StatusError | PlainTextError:
@@ -89,30 +88,15 @@ class Router:
         if info.verb == "patch":
             check_patch_type(content_type, BUILTIN_PATCH_TYPES)
 
-    def _route_custom(self, request: HttpRequest) -> None:
+    def _route_custom(self, request: HttpRequest, api_request: Request) -> None:
         info = request.info
         if not info.group or not info.path.startswith("/apis/"):
             raise self.not_found(info.path)
-        resource = self._registry.find(info.group, info.version, info.resource)
-        if resource is None or not _matches_scope(info, namespaced=resource.info.namespaced):
-            raise self.not_found(info.path)
-        if warning := resource.main.strategy.deprecation_warning():
-            request.warnings.append(warning)
-        if resource.endpoint(info.subresource) is None:
-            raise not_found(resource.info.group_resource, info.name)
-        if info.verb not in (_SUBRESOURCE_VERBS if info.subresource else _RESOURCE_VERBS):
-            message = f'{info.verb} is not supported on resources of kind "{resource.info.group_resource}"'
-            raise StatusError(failure(405, "MethodNotAllowed", message, {"group": info.group, "kind": info.resource}))
+        resource = self._registry.route(api_request).resource
         if info.verb == "patch":
             check_patch_type(request.headers.get(b"content-type"), resource.patch_types)
         if info.verb in _OBJECT_VERBS and not info.name:
             raise bad_request("name must be provided")
-
-
-def _matches_scope(info: RequestInfo, *, namespaced: bool) -> bool:
-    if namespaced:
-        return bool(info.namespace) or info.verb in _LIST_VERBS
-    return not info.namespace
 
 
 def _verbs_at(kind: BuiltinKind, info: RequestInfo, segments: list[str]) -> frozenset[str]:
