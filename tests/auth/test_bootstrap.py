@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.auth.attributes import NonResourceAttributes, ResourceAttributes
+from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.rules import PolicyRule, allows
 from crdkit.meta.types import JsonObject
 from crdkit.registry.cluster_options import DEFAULT_OPTIONS
@@ -45,12 +45,12 @@ def test_default_access_to_paths(path: str, groups: set[str]) -> None:
     allowed = {
         group
         for group in ("system:authenticated", "system:unauthenticated")
-        if any(allows(rule, NonResourceAttributes("get", path)) for rule in group_rules(group))
+        if any(allows(rule, RequestAttributes.for_path("get", path)) for rule in group_rules(group))
     }
     assert allowed == groups
 
 
 def test_authenticated_users_may_review_their_own_access() -> None:
-    request = ResourceAttributes("create", "authorization.k8s.io", "selfsubjectaccessreviews")
+    request = RequestAttributes("create", "authorization.k8s.io", "selfsubjectaccessreviews")
     assert any(allows(rule, request) for rule in group_rules("system:authenticated"))
     assert not any(allows(rule, request) for rule in group_rules("system:unauthenticated"))

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.auth.attributes import ResourceAttributes
+from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.escalation import EscalationChecker
 from crdkit.auth.rbac import RbacAuthorizer
 from crdkit.auth.user import User
@@ -17,7 +17,7 @@ from tests.auth.conftest import RULE, RbacStore
 ALICE = User("alice", ("dev", "system:authenticated"))
 GROUP = "rbac.authorization.k8s.io"
 ROLES, BINDINGS = GroupResource(GROUP, "roles"), GroupResource(GROUP, "rolebindings")
-CREATE = ResourceAttributes("create", GROUP, "roles", "ns")
+CREATE = RequestAttributes("create", GROUP, "roles", "ns")
 ATTEMPT = (
     'user "alice" (groups=["dev" "system:authenticated"]) is attempting to grant RBAC permissions not currently held:\n'
 )

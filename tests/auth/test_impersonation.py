@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.auth.attributes import NonResourceAttributes, ResourceAttributes
+from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.authorization import AlwaysAllow
 from crdkit.auth.impersonation import impersonate
 from crdkit.auth.rbac import RbacAuthorizer
@@ -16,7 +16,7 @@ from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from tests.auth.conftest import RbacStore
 
 ALICE = User("alice", ("dev", "system:authenticated"))
-LIST = ResourceAttributes("list", "g", "kites", "ns")
+LIST = RequestAttributes("list", "g", "kites", "ns")
 
 
 @pytest.mark.parametrize(
@@ -88,14 +88,16 @@ async def test_each_name_must_be_allowed(rbac: RbacStore) -> None:
 )
 def test_groups_uids_and_extras_need_a_user(headers: list[tuple[str, str]], fields: str) -> None:
     with pytest.raises(StatusError) as raised:
-        impersonate(ALICE, headers, NonResourceAttributes("get", "/version"), AlwaysAllow(), V1_36)
+        impersonate(ALICE, headers, RequestAttributes.for_path("get", "/version"), AlwaysAllow(), V1_36)
     message = f'requested &user.DefaultInfo{{Name:"", {fields}}} without impersonating a user name'
     assert (raised.value.code, raised.value.status["message"]) == (400, message)
 
 
 def test_missing_username_is_an_internal_error_in_1_33() -> None:
     with pytest.raises(PlainTextError) as raised:
-        impersonate(ALICE, [("impersonate-group", "x")], NonResourceAttributes("get", "/version"), AlwaysAllow(), V1_33)
+        impersonate(
+            ALICE, [("impersonate-group", "x")], RequestAttributes.for_path("get", "/version"), AlwaysAllow(), V1_33
+        )
     message = 'Internal Server Error: "/version": requested [{Group  x    }] without impersonating a user\n'
     assert (raised.value.code, raised.value.body) == (500, message)
 
@@ -142,7 +144,7 @@ async def test_constrained_permissions_are_sufficient(
     authorizer = RbacAuthorizer(rbac.resolver)
     assert impersonate(ALICE, headers, LIST, authorizer, V1_36).groups == groups
     with pytest.raises(StatusError):
-        impersonate(ALICE, headers, ResourceAttributes("delete", "g", "kites", "ns"), authorizer, V1_36)
+        impersonate(ALICE, headers, RequestAttributes("delete", "g", "kites", "ns"), authorizer, V1_36)
     with pytest.raises(StatusError):
         impersonate(ALICE, headers, LIST, authorizer, V1_33)
 

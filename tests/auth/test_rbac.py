@@ -6,7 +6,7 @@ import tracemalloc
 
 import pytest
 
-from crdkit.auth.attributes import NonResourceAttributes, ResourceAttributes
+from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.authorization import ALLOWED, NO_OPINION, Decision
 from crdkit.auth.rbac import RbacAuthorizer
 from crdkit.auth.rule_resolver import RuleResolver
@@ -15,8 +15,8 @@ from crdkit.auth.user import User
 from tests.auth.conftest import RULE, RbacStore
 
 ALICE = User("alice", ("dev", "system:authenticated"))
-GET = ResourceAttributes("get", "g", "kites", "ns", "a")
-CLUSTER_LIST = ResourceAttributes("list", "g", "kites")
+GET = RequestAttributes("get", "g", "kites", "ns", "a")
+CLUSTER_LIST = RequestAttributes("list", "g", "kites")
 
 
 def allowed(source: str) -> Decision:
@@ -73,7 +73,7 @@ async def test_role_binding_applies_only_in_its_namespace(rbac: RbacStore) -> No
     authorizer = RbacAuthorizer(rbac.resolver)
     assert authorizer.authorize(ALICE, GET) == allowed('RoleBinding "b/ns" of ClusterRole "r" to User "alice"')
     assert authorizer.authorize(ALICE, CLUSTER_LIST) == NO_OPINION
-    assert authorizer.authorize(ALICE, ResourceAttributes("get", "g", "kites", "other", "a")) == NO_OPINION
+    assert authorizer.authorize(ALICE, RequestAttributes("get", "g", "kites", "other", "a")) == NO_OPINION
 
 
 async def test_cluster_role_binding_applies_everywhere(rbac: RbacStore) -> None:
@@ -126,8 +126,8 @@ async def test_requests_leave_nothing_in_memory(rbac: RbacStore) -> None:
     try:
         for number in range(100):
             name = f"{number:010000}"
-            assert not authorizer.authorize(User(name, (name,)), ResourceAttributes("get", "", name, name)).allowed
-            assert not authorizer.authorize(ALICE, NonResourceAttributes("get", name)).allowed
+            assert not authorizer.authorize(User(name, (name,)), RequestAttributes("get", "", name, name)).allowed
+            assert not authorizer.authorize(ALICE, RequestAttributes.for_path("get", name)).allowed
         assert tracemalloc.get_traced_memory()[0] < 100_000
     finally:
         tracemalloc.stop()

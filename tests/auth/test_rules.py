@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.auth.attributes import NonResourceAttributes, RequestAttributes, ResourceAttributes
+from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.escalation import find_missing
 from crdkit.auth.rules import EVERYTHING, PolicyRule, allows, compact, describe, expand
 
@@ -13,8 +13,8 @@ GET_KITES = PolicyRule(verbs=("get",), groups=("g",), resources=("kites",))
 
 def resource_request(
     verb: str, resource: str, *, name: str = "", subresource: str = "", group: str = "g"
-) -> ResourceAttributes:
-    return ResourceAttributes(verb, group, resource, "default", name, subresource)
+) -> RequestAttributes:
+    return RequestAttributes(verb, group, resource, "default", name, subresource)
 
 
 @pytest.mark.parametrize(
@@ -35,13 +35,13 @@ def resource_request(
         (GET_KITES._replace(names=("a",)), resource_request("get", "kites", name="a"), True),
         (GET_KITES._replace(names=("a",)), resource_request("get", "kites", name="b"), False),
         (GET_KITES._replace(names=("a",)), resource_request("get", "kites"), False),
-        (GET_KITES, NonResourceAttributes("get", "/kites"), False),
-        (PolicyRule(verbs=("get",), urls=("/a",)), NonResourceAttributes("get", "/a"), True),
-        (PolicyRule(verbs=("get",), urls=("/a",)), NonResourceAttributes("get", "/a/b"), False),
-        (PolicyRule(verbs=("get",), urls=("/a/*",)), NonResourceAttributes("get", "/a/b/c"), True),
-        (PolicyRule(verbs=("get",), urls=("/a/*",)), NonResourceAttributes("get", "/a"), False),
-        (PolicyRule(verbs=("get",), urls=("*",)), NonResourceAttributes("get", "/x"), True),
-        (PolicyRule(verbs=("get",), urls=("*",)), NonResourceAttributes("post", "/x"), False),
+        (GET_KITES, RequestAttributes.for_path("get", "/kites"), False),
+        (PolicyRule(verbs=("get",), urls=("/a",)), RequestAttributes.for_path("get", "/a"), True),
+        (PolicyRule(verbs=("get",), urls=("/a",)), RequestAttributes.for_path("get", "/a/b"), False),
+        (PolicyRule(verbs=("get",), urls=("/a/*",)), RequestAttributes.for_path("get", "/a/b/c"), True),
+        (PolicyRule(verbs=("get",), urls=("/a/*",)), RequestAttributes.for_path("get", "/a"), False),
+        (PolicyRule(verbs=("get",), urls=("*",)), RequestAttributes.for_path("get", "/x"), True),
+        (PolicyRule(verbs=("get",), urls=("*",)), RequestAttributes.for_path("post", "/x"), False),
         (PolicyRule(verbs=("get",), urls=("*",)), resource_request("get", "kites"), False),
     ],
 )

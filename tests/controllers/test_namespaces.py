@@ -7,7 +7,8 @@ from typing import Any
 
 import pytest
 
-from crdkit.controllers.namespaces import NamespaceController, RemainingContent, conditions, with_conditions
+from crdkit.controllers.namespaces import NamespaceController, RemainingContent, conditions
+from crdkit.crd.conditions import with_conditions
 from crdkit.resources.registry import Registry
 from tests.registry.conftest import CRDS, Api, kiln, kiln_crd, kube, registry
 from tests.support.waiting import eventually
@@ -53,8 +54,8 @@ def test_conditions_report_remaining_content() -> None:
 
 
 def test_unchanged_condition_keeps_its_last_transition_time() -> None:
-    first = with_conditions({}, RemainingContent(), "then")
-    second = with_conditions(first, RemainingContent(Counter({"crates.example.com": 1})), "now")
+    first = with_conditions({"status": {}}, *conditions(RemainingContent()), now="then")
+    second = with_conditions(first, *conditions(RemainingContent(Counter({"crates.example.com": 1}))), now="now")
     times = {condition["type"]: condition["lastTransitionTime"] for condition in second["status"]["conditions"]}
     assert (times["NamespaceContentRemaining"], times["NamespaceFinalizersRemaining"]) == ("now", "then")
 

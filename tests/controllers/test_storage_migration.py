@@ -38,12 +38,18 @@ def webhook() -> FakeWebhook:
     return FakeWebhook()
 
 
+@pytest.fixture(autouse=True)
+def short_waits(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("crdkit.controllers.storage_migration.DISCOVERY_TIMEOUT", 0.05)
+    monkeypatch.setattr("crdkit.controllers.storage_migration.MIN_DURATION", 0.01)
+
+
 @asynccontextmanager
 async def migrating(cache: Cache, webhook: FakeWebhook, kube: KubeVersion = V1_36) -> AsyncIterator[Api]:
     """Run a registry and the migration controller on an existing cache."""
     registry = Registry(cache, kube, conversion=ConverterFactory(webhook))
     await registry.start(CRDControllers(registry))
-    controller = StorageMigrationController(registry, discovery_timeout=0.05, min_duration=0.01)
+    controller = StorageMigrationController(registry)
     await controller.start()
     yield Api(registry)
     await controller.stop()

@@ -7,7 +7,7 @@ import base64
 import pytest
 
 from crdkit.webhooks.client_config import ClientConfig, Service
-from crdkit.webhooks.services import ServiceError, ServiceResolver
+from crdkit.webhooks.services import ServiceResolver
 
 
 @pytest.mark.parametrize(
@@ -44,5 +44,5 @@ def test_services_are_found_by_name_and_namespace():
     ["", "hooks", "hooks=a:1", "hooks.prod", "hooks.prod=a", "hooks.prod=a:x", "hooks.prod=a:70000", ".prod=a:1"],
 )
 def test_malformed_service_mapping(mapping):
-    with pytest.raises(ServiceError, match=r"is not of the form name\.namespace=host:port"):
+    with pytest.raises(ValueError, match=r"is not of the form name\.namespace=host:port"):
         ServiceResolver.parse([mapping])

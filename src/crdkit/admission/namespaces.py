@@ -11,6 +11,7 @@ from crdkit.meta.status import GroupResource, not_found
 from crdkit.meta.types import JsonObject
 from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.cache import Cache
+from crdkit.storage.types import Entry
 
 _NAMESPACES: Final = GroupResource("", "namespaces")
 _VISIBLE_METADATA: Final = (
@@ -47,9 +48,7 @@ class Namespaces:
 
     def stored_labels(self, name: str) -> dict[str, str]:
         """Return the labels of a stored Namespace, which the caller must not modify. Raises `StatusError` (404)."""
-        entry = self._cache.get(NAMESPACE.prefix + name)
-        if entry is None:
-            raise not_found(_NAMESPACES, name)
+        entry = self._entry(name)
         if (labels := self._labels.get(entry.value)) is None:
             labels = _labels(json.decode(entry.value))
             self._labels.put(entry.value, labels, 4 * len(entry.value))
@@ -62,21 +61,20 @@ class Namespaces:
         """
         if not attributes.namespace or attributes.is_namespace_resource:
             return None
-        namespace = self._get(attributes.namespace)
-        metadata = namespace["metadata"]
+        entry = self._entry(attributes.namespace)
+        namespace = json.decode(entry.value)
+        metadata = namespace["metadata"] | {"resourceVersion": str(entry.revision)}
         return {
             "metadata": {name: metadata[name] for name in _VISIBLE_METADATA if name in metadata},
             "spec": namespace.get("spec") or {},
             "status": namespace.get("status") or {},
         }
 
-    def _get(self, name: str) -> JsonObject:
+    def _entry(self, name: str) -> Entry:
         entry = self._cache.get(NAMESPACE.prefix + name)
         if entry is None:
             raise not_found(_NAMESPACES, name)
-        namespace: JsonObject = json.decode(entry.value)
-        namespace["metadata"]["resourceVersion"] = str(entry.revision)
-        return namespace
+        return entry
 
 
 def _labels(obj: JsonObject) -> dict[str, str]:

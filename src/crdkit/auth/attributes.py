@@ -2,79 +2,35 @@
 
 from __future__ import annotations
 
-from typing import Protocol
+from typing import Self
 
 from crdkit.meta.records import record
 
 
-class RequestAttributes(Protocol):
-    """A request to authorize: a verb on an API resource or on a non-resource path."""
-
-    @property
-    def verb(self) -> str:
-        """The API verb, or the lower-case HTTP method of a non-resource request."""
-
-    @property
-    def path(self) -> str:
-        """The URL path."""
-
-    @property
-    def is_resource(self) -> bool:
-        """Whether the request is for an API resource rather than a path such as ``/healthz``."""
-
-    @property
-    def group(self) -> str:
-        """The API group; empty for the core group."""
-
-    @property
-    def version(self) -> str:
-        """The API version, without the group."""
-
-    @property
-    def resource(self) -> str:
-        """The plural resource name."""
-
-    @property
-    def subresource(self) -> str:
-        """The subresource, such as ``status``, or empty."""
-
-    @property
-    def namespace(self) -> str:
-        """The namespace; empty for the cluster scope."""
-
-    @property
-    def name(self) -> str:
-        """The object name, also set for a list or watch that selects on ``metadata.name``."""
-
-
 @record
-class ResourceAttributes:
-    """An action on an API resource that an authorizer is asked to allow, such as ``bind`` on a ClusterRole.
-
-    Use it to check a permission without an HTTP request for that action, as a SubjectAccessReview does.
-    """
+class RequestAttributes:
+    """A request to authorize: a verb on an API resource, such as ``bind`` on a ClusterRole, or on a URL path."""
 
     verb: str
+    """The API verb, or the lower-case HTTP method of a non-resource request. Empty for an unknown method."""
     group: str
+    """The API group; empty for the core group."""
     resource: str
+    """The plural resource name."""
     namespace: str = ""
+    """The namespace; empty for the cluster scope."""
     name: str = ""
+    """The object name, also set for a list or watch that selects on ``metadata.name``."""
     subresource: str = ""
+    """The subresource, such as ``status``, or empty."""
     version: str = "*"
+    """The API version, without the group."""
     path: str = ""
+    """The URL path."""
     is_resource: bool = True
+    """Whether the request is for an API resource rather than a path such as ``/healthz``."""
 
-
-@record
-class NonResourceAttributes:
-    """Describes a request for a non-resource URL to an authorizer, such as ``get`` on ``/healthz``."""
-
-    verb: str
-    path: str
-    group: str = ""
-    resource: str = ""
-    namespace: str = ""
-    name: str = ""
-    subresource: str = ""
-    version: str = ""
-    is_resource: bool = False
+    @classmethod
+    def for_path(cls, verb: str, path: str) -> Self:
+        """Describe a request for a non-resource URL, such as ``get`` on ``/healthz``."""
+        return cls(verb, group="", resource="", version="", path=path, is_resource=False)

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from crdkit.auth.service_accounts.tokens import Authenticated, InvalidToken, ServiceAccountTokens
 from crdkit.auth.user import ANONYMOUS, AUTHENTICATED, User
-from crdkit.meta.status import StatusError, failure
+from crdkit.meta.status import unauthorized
 
 
 class TokenFileError(ValueError):
@@ -51,7 +51,7 @@ class Authenticator:
         try:
             return self._users.get(self._digest(token)) or self._review_service_account(token, self.audiences).user
         except InvalidToken as error:
-            raise StatusError(failure(401, "Unauthorized", "Unauthorized")) from error
+            raise unauthorized() from error
 
     def review(self, token: str, audiences: Sequence[str] = ()) -> Authenticated:
         """Return the user of a bearer token, and which of ``audiences`` the token is valid for.
@@ -78,13 +78,13 @@ def read_token_file(path: Path) -> dict[str, User]:
     """Read users by token from a CSV file of ``token,user,uid,"group,group"`` rows. Raises `TokenFileError`."""
     try:
         with path.open(newline="", encoding="utf-8") as lines:
-            return parse_tokens(lines, str(path))
+            return _parse_tokens(lines, str(path))
     except (OSError, UnicodeDecodeError, csv.Error) as error:
         msg = f"token file '{path}' cannot be read: {error}"
         raise TokenFileError(msg) from error
 
 
-def parse_tokens(lines: Iterable[str], path: str) -> dict[str, User]:
+def _parse_tokens(lines: Iterable[str], path: str) -> dict[str, User]:
     """Parse the CSV lines of a static token file into users by token. If a token is repeated, its last row wins.
 
     ``path`` is used only in the message of the `TokenFileError` for a row with too few columns.

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from typing import Final
 
 from crdkit.auth import rules
-from crdkit.auth.attributes import RequestAttributes, ResourceAttributes
+from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.authorization import Authorizer
 from crdkit.auth.rule_resolver import RoleNotFound, RuleResolver
 from crdkit.auth.rules import EVERYTHING, PolicyRule
@@ -40,7 +40,7 @@ class EscalationChecker:
         Users with the ``escalate`` permission are exempt. A role with an aggregationRule counts as granting
         everything.
         """
-        escalate = ResourceAttributes("escalate", request.group, request.resource, request.namespace, request.name)
+        escalate = RequestAttributes("escalate", request.group, request.resource, request.namespace, request.name)
         if MASTERS in user.groups or self._authorizer.authorize(user, escalate).allowed:
             return
         name = role["metadata"].get("name") or ""
@@ -65,7 +65,7 @@ class EscalationChecker:
         kind, name = role.get("kind") or "", role.get("name") or ""
         if MASTERS in user.groups or kind not in _ROLE_RESOURCES:  # validation rejects other kinds
             return
-        request = ResourceAttributes("bind", role.get("apiGroup") or "", _ROLE_RESOURCES[kind], namespace, name)
+        request = RequestAttributes("bind", role.get("apiGroup") or "", _ROLE_RESOURCES[kind], namespace, name)
         if self._authorizer.authorize(user, request).allowed:
             return
         try:

@@ -6,11 +6,11 @@ See https://kubernetes.io/docs/reference/access-authn-authz/user-impersonation/.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import fields, replace
+from dataclasses import replace
 from typing import Final
 from urllib.parse import unquote
 
-from crdkit.auth.attributes import RequestAttributes, ResourceAttributes
+from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.authorization import Authorizer, Decision, forbidden_error, require
 from crdkit.auth.user import (
     ANONYMOUS,
@@ -107,16 +107,16 @@ def _node_name(user: User) -> str:
     return name if name != user.name and not names.dns1123_subdomain(name) else ""
 
 
-def _identity_checks(target: User, verb: str, api_group: str) -> dict[str, list[ResourceAttributes]]:
+def _identity_checks(target: User, verb: str, api_group: str) -> dict[str, list[RequestAttributes]]:
     """Return the permissions needed to impersonate a user's name, UID, groups and extras, keyed by RBAC resource."""
     account = split_service_account(target.name)
     resource, (namespace, name) = ("serviceaccounts", account) if account else ("users", ("", target.name))
     return {
-        resource: [ResourceAttributes(verb, api_group, resource, namespace, name)],
-        "uids": [ResourceAttributes(verb, _AUTHENTICATION, "uids", name=target.uid)] if target.uid else [],
-        "groups": [ResourceAttributes(verb, api_group, "groups", name=group) for group in target.groups],
+        resource: [RequestAttributes(verb, api_group, resource, namespace, name)],
+        "uids": [RequestAttributes(verb, _AUTHENTICATION, "uids", name=target.uid)] if target.uid else [],
+        "groups": [RequestAttributes(verb, api_group, "groups", name=group) for group in target.groups],
         "userextras": [
-            ResourceAttributes(verb, _AUTHENTICATION, "userextras", name=value, subresource=key)
+            RequestAttributes(verb, _AUTHENTICATION, "userextras", name=value, subresource=key)
             for key, values in target.extra.items()
             for value in values
         ],
@@ -138,15 +138,14 @@ def _authorize_constrained(
     That takes two permissions: ``impersonate-on:<mode>:<verb>`` on the requested resource, and
     ``impersonate:<mode>`` on the target's identity. An example of a ``mode`` is ``serviceaccount``.
     """
-    copy = ResourceAttributes(*(getattr(request, field.name) for field in fields(ResourceAttributes)))
-    require(authorizer, user, replace(copy, verb=f"impersonate-on:{mode}:{request.verb}"))
+    require(authorizer, user, replace(request, verb=f"impersonate-on:{mode}:{request.verb}"))
     verb = f"impersonate:{mode}"
     if node := _node_name(target):
         name = "*" if mode == "associated-node" else node
-        require(authorizer, user, ResourceAttributes(verb, _AUTHENTICATION, "nodes", name=name))
+        require(authorizer, user, RequestAttributes(verb, _AUTHENTICATION, "nodes", name=name))
         return
     for resource, checks in _identity_checks(target, verb, _AUTHENTICATION).items():
-        base = ResourceAttributes(verb, _AUTHENTICATION, resource)
+        base = RequestAttributes(verb, _AUTHENTICATION, resource)
         for name, reason in _prohibited_values(target, resource):
             raise forbidden_error(user, replace(base, name=name), Decision(False, f"impersonating {reason}"))
         wildcard = replace(base, name="*", subresource="*" if resource == "userextras" else "")

@@ -6,15 +6,10 @@ from dataclasses import replace
 
 from crdkit.auth.user import ANONYMOUS
 from crdkit.gocompat import json
-from crdkit.meta.status import StatusError, failure
+from crdkit.meta.status import StatusError, unauthorized
 from crdkit.meta.types import JsonObject
 from crdkit.registry.request import NO_QUERY
 from crdkit.server.endpoints.messages import JSON, Handler, Headers, HttpRequest, HttpResponse
-
-
-def unauthorized() -> StatusError:
-    """Return the error for missing or invalid credentials."""
-    return StatusError(failure(401, "Unauthorized", "Unauthorized"))
 
 
 class ApiClient:

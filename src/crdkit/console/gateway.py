@@ -6,13 +6,13 @@ import asyncio
 from collections.abc import Sequence
 from typing import Final
 
-from crdkit.console.api_client import ApiClient, unauthorized
+from crdkit.console.api_client import ApiClient
 from crdkit.console.assets import Assets
 from crdkit.console.browser_security import RESPONSE_HEADERS, check_host_and_origin
 from crdkit.console.sessions import Sessions
 from crdkit.console.worker_pool import WorkerPool
 from crdkit.gocompat import json
-from crdkit.meta.status import StatusError, bad_request, failure
+from crdkit.meta.status import StatusError, bad_request, failure, unauthorized
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import SUPPORTED, KubeVersion
 from crdkit.server.endpoints.messages import Handler, HttpRequest, HttpResponse

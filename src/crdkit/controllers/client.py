@@ -44,10 +44,6 @@ class Client:
     def __init__(self, registry: Registry) -> None:
         self._registry, self._cache, self._store = registry, registry.cache, registry.store
 
-    async def create(self, kind: BuiltinKind, obj: JsonObject, user: User) -> None:
-        """Create an object of a built-in kind."""
-        await self.write("create", kind, obj, user)
-
     async def write(
         self, verb: str, kind: BuiltinKind, obj: JsonObject, user: User, subresource: str = ""
     ) -> JsonObject:

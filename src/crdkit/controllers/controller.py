@@ -47,11 +47,6 @@ class Controller(ABC):
     async def reconcile(self, key: str) -> None:
         """Process one work queue item, usually an object's name or storage key. A failure is retried with backoff."""
 
-    @property
-    def idle(self) -> bool:
-        """Whether start-up is complete and no work is queued, running or delayed."""
-        return self._initial_list.done() and not len(self.queue)
-
     async def start(self) -> None:
         """Start the controller in the background."""
         self.subscribe(self.prefix, self.on_event)

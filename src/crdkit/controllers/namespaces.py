@@ -10,6 +10,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.controllers.controller import Controller
+from crdkit.crd.conditions import Condition, with_conditions
 from crdkit.gocompat import json
 from crdkit.meta import time
 from crdkit.meta.records import record
@@ -48,8 +49,8 @@ class RemainingContent:
     errors: list[str] = field(default_factory=list)
 
 
-def conditions(remaining: RemainingContent) -> list[tuple[str, str, str, str]]:
-    """Return the type, status, reason and message of each condition of a terminating namespace."""
+def conditions(remaining: RemainingContent) -> list[Condition]:
+    """Return the status conditions of a terminating namespace, which report what could not be deleted yet."""
     problems = {}
     if errors := dict.fromkeys(remaining.errors):
         message = f"Failed to delete all resource types, {len(errors)} remaining: {'; '.join(errors)}"
@@ -60,28 +61,11 @@ def conditions(remaining: RemainingContent) -> list[tuple[str, str, str, str]]:
     if remaining.finalizers:
         message = f"Some content in the namespace has finalizers remaining: {_describe(remaining.finalizers, 'in')}"
         problems["NamespaceFinalizersRemaining"] = ("SomeFinalizersRemain", message)
-    return [(name, str(name in problems), *problems.get(name, ok)) for name, ok in _CLEARED_CONDITIONS.items()]
+    return [Condition(name, str(name in problems), *problems.get(name, ok)) for name, ok in _CLEARED_CONDITIONS.items()]
 
 
 def _describe(counts: Counter[str], link: str) -> str:
     return ", ".join(f"{name} {link} {count} resource instances" for name, count in sorted(counts.items()))
-
-
-def with_conditions(namespace: JsonObject, remaining: RemainingContent, now: str) -> JsonObject:
-    """Return a copy of a terminating Namespace whose status conditions report what could not be deleted yet."""
-    status = namespace.get("status") or {}
-    by_type = {condition["type"]: condition for condition in status.get("conditions") or ()}
-    for name, state, reason, message in conditions(remaining):
-        old = by_type.get(name)
-        since = old["lastTransitionTime"] if old is not None and old["status"] == state else now
-        by_type[name] = {
-            "type": name,
-            "status": state,
-            "lastTransitionTime": since,
-            "reason": reason,
-            "message": message,
-        }
-    return {**namespace, "status": {**status, "conditions": list(by_type.values())}}
 
 
 def _without_finalizer(namespace: JsonObject) -> JsonObject:
@@ -133,7 +117,7 @@ class NamespaceController(Controller):
             return
         self._terminating[key] = True
         remaining = await self._delete_content(key)
-        await self._update(key, "status", lambda namespace: with_conditions(namespace, remaining, time.now()))
+        await self._update(key, "status", lambda old: with_conditions(old, *conditions(remaining), now=time.now()))
         if remaining.errors:
             self.queue.add_after(key, RETRY_SECONDS)
         elif not remaining.objects:

@@ -13,6 +13,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.auth.user import MASTERS, User
+from crdkit.controllers.client import ignore_concurrent_changes
 from crdkit.controllers.controller import Controller
 from crdkit.crd import migration as crd_migration
 from crdkit.crd.conditions import Condition, is_true, with_conditions
@@ -82,12 +83,9 @@ class StorageMigrationController(Controller):
     prefix = MIGRATION.prefix
     workers = 100  # most of a migration's time is spent waiting
 
-    def __init__(
-        self, registry: Registry, *, discovery_timeout: float = DISCOVERY_TIMEOUT, min_duration: float = MIN_DURATION
-    ) -> None:
+    def __init__(self, registry: Registry) -> None:
         super().__init__(registry)
         self._kind = next(kind for kind in registry.kinds() if kind.kind == MIGRATION.kind)
-        self._discovery_timeout, self._min_duration = discovery_timeout, min_duration
 
     @override
     def on_event(self, event: Event) -> None:
@@ -104,7 +102,7 @@ class StorageMigrationController(Controller):
             self.queue.add(key)
 
     async def _run(self, name: str, target: str) -> None:
-        earliest_end = asyncio.get_running_loop().time() + self._min_duration
+        earliest_end = asyncio.get_running_loop().time() + MIN_DURATION
         await self._update_status(name, lambda migration: mark_running(migration, time.now()))
         generation = await self._mark_crd(name, target)
         failure = None
@@ -148,7 +146,7 @@ class StorageMigrationController(Controller):
         plural, _, group = target.partition(".")
         if (group, plural) == ("", "componentstatuses"):
             raise _unsupported(group, "v1", plural)
-        deadline = asyncio.get_running_loop().time() + self._discovery_timeout
+        deadline = asyncio.get_running_loop().time() + DISCOVERY_TIMEOUT
         while (resource := self._find(group, plural)) is None:
             if asyncio.get_running_loop().time() >= deadline:
                 raise _MigrationFailed("resource does not exist in discovery")
@@ -173,11 +171,10 @@ class StorageMigrationController(Controller):
         """Migrate one object by sending an empty patch, which makes the server save it in the storage version."""
         failed = "migration encountered unhandled error"
         try:
-            await self.client.patch_metadata(resource, entry, {}, _USER)
+            with ignore_concurrent_changes():  # An object that has since been updated or deleted needs no migration.
+                await self.client.patch_metadata(resource, entry, {}, _USER)
         except StatusError as error:
-            # An object that has since been updated or deleted needs no migration.
-            if error.status.get("reason") not in ("Conflict", "NotFound"):
-                raise _MigrationFailed(f"{failed}: {error}") from error
+            raise _MigrationFailed(f"{failed}: {error}") from error
         except PlainTextError as error:
             raise _MigrationFailed(f"{failed}: the server could not find the requested resource") from error
 

@@ -11,6 +11,7 @@ from crdkit.meta.errors import ConversionFailed, aggregate
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.validation import objectmeta
+from crdkit.meta.values import string_at
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.decode_errors import json_type_name
 
@@ -50,7 +51,7 @@ def validate_converted(
     if detail := _type_error(converted, api_version, original["kind"]):
         raise invalid(detail, "object at index 0")
     for field, label in _IDENTITY_FIELDS.items():
-        before, after = _string_field(original.get("metadata"), field), _string_field(converted.get("metadata"), field)
+        before, after = string_at(original, "metadata", field), string_at(converted, "metadata", field)
         if before != after:
             raise invalid(f"must have the same {label}: {before} != {after}", "object")
     try:
@@ -64,20 +65,15 @@ def _decoding_error(value: Json, raw_json: Callable[[], str]) -> str:
         return "unexpected end of JSON input"
     if not isinstance(value, dict):
         return f"json: cannot unmarshal {json_type_name(value)} into Go value of type map[string]interface {{}}"
-    if not _string_field(value, "kind") or _string_field(value, "apiVersion").count("/") > 1:
+    if not string_at(value, "kind") or string_at(value, "apiVersion").count("/") > 1:
         return f"Object 'Kind' is missing in '{raw_json()}'"
     return ""
 
 
 def _type_error(obj: JsonObject, api_version: str, kind: str) -> str:
-    if (actual := _string_field(obj, "apiVersion")) != api_version:
+    if (actual := string_at(obj, "apiVersion")) != api_version:
         return f"invalid groupVersion (expected {api_version}, received {actual.removeprefix('/')})"
     return "" if obj["kind"] == kind else f"invalid kind (expected {kind}, received {obj['kind']})"
-
-
-def _string_field(obj: Json, field: str) -> str:
-    value = obj.get(field) if isinstance(obj, dict) else None
-    return value if isinstance(value, str) else ""
 
 
 def _restore_metadata(original: JsonObject, converted: JsonObject, kube: KubeVersion) -> JsonObject:

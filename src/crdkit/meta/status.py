@@ -93,6 +93,11 @@ def forbidden(resource: GroupResource, name: str, detail: str) -> StatusError:
     )
 
 
+def unauthorized() -> StatusError:
+    """Return the 401 error for missing or invalid credentials."""
+    return StatusError(failure(401, "Unauthorized", "Unauthorized"))
+
+
 def bad_request(message: str) -> StatusError:
     """Return a 400 error."""
     return StatusError(failure(400, "BadRequest", message))

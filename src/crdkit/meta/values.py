@@ -64,3 +64,10 @@ def _same_types(left: Json, right: Json) -> bool:
     elif kind is list:
         return all(map(_same_types, left, right))
     return True
+
+
+def string_at(value: Json, *path: str) -> str:
+    """Return the string at a path of field names, or an empty string if there is none."""
+    for name in path:
+        value = value.get(name) if isinstance(value, dict) else None
+    return value if isinstance(value, str) else ""

@@ -19,7 +19,6 @@ from lightkube.config import client_adapter
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 
-MERGE_PATCH: Final = "application/merge-patch+json"
 PAGE_SIZE: Final = 500
 _TIMEOUT_SECONDS: Final = 60.0
 

@@ -18,7 +18,8 @@ from crdkit.crd import versions
 from crdkit.crd.schemas import version_schema
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.remote.client import MERGE_PATCH, ApiError, Client
+from crdkit.registry.encoding.patch_types import MERGE_PATCH
+from crdkit.remote.client import ApiError, Client
 from crdkit.schema import structural
 
 _CRDS: Final = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"

@@ -11,6 +11,7 @@ from crdkit.gocompat import json
 from crdkit.meta.status import failure
 from crdkit.meta.types import JsonObject
 from crdkit.patch import three_way_merge
+from crdkit.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.scheme.merge_keys import merge_keys
 from crdkit.scheme.types import type_name_for_kind
@@ -26,12 +27,7 @@ __tracebackhide__ = True  # pytest then points at the test's own line
 
 DEFAULT_TIMEOUT: Final = 10.0
 _APPLY_ATTEMPTS: Final = 20
-_PATCH_TYPES: Final = {
-    "merge": "application/merge-patch+json",
-    "json": "application/json-patch+json",
-    "strategic": "application/strategic-merge-patch+json",
-    "apply": "application/apply-patch+yaml",
-}
+_PATCH_TYPES: Final = {"merge": MERGE_PATCH, "json": JSON_PATCH, "strategic": STRATEGIC_PATCH, "apply": APPLY_PATCH}
 
 
 class Match(TypedDict, total=False):

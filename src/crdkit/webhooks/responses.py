@@ -42,8 +42,6 @@ async def call_webhook(caller: Caller, config: ClientConfig, body: bytes, *, tim
 
 def _status_message(body: bytes) -> str | None:
     """Return the ``message`` of a webhook's response body if that is a Status with ``status: Failure``, else None."""
-    if not body:
-        return None
     try:
         document = decode_document(body)
     except DocumentError:

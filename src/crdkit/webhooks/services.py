@@ -9,10 +9,6 @@ from crdkit.meta.records import record
 from crdkit.webhooks.client_config import Service
 
 
-class ServiceError(ValueError):
-    """A ``--service-resolver`` value is not of the form ``name.namespace=host:port``."""
-
-
 @record
 class ServiceResolver:
     """Maps the Services that webhooks refer to, written as ``name.namespace``, to a reachable ``host:port``."""
@@ -21,7 +17,7 @@ class ServiceResolver:
 
     @classmethod
     def parse(cls, mappings: Iterable[str]) -> ServiceResolver:
-        """Parse mappings such as ``hooks.default=127.0.0.1:9443``. Raises `ServiceError`."""
+        """Parse mappings such as ``hooks.default=127.0.0.1:9443``. Raises `ValueError`."""
         return cls(dict(_parse_mapping(mapping) for mapping in mappings))
 
     def find(self, service: Service) -> str | None:
@@ -34,5 +30,5 @@ def _parse_mapping(mapping: str) -> tuple[str, str]:
     name, _, namespace = service.partition(".")
     host, _, port = address.rpartition(":")
     if not (name and namespace and host and port.isdecimal() and 0 < int(port) <= 65535):
-        raise ServiceError(f"{mapping!r} is not of the form name.namespace=host:port")
+        raise ValueError(f"{mapping!r} is not of the form name.namespace=host:port")
     return service, address

@@ -59,7 +59,8 @@ class Cluster:
 
     async def wait_until_idle(self) -> None:
         """Wait until the collector is idle."""
-        await eventually(lambda: self.collector.idle)
+        await self.collector.sync()
+        await eventually(lambda: not len(self.collector.queue))
 
     async def remaining(self, **more: Any) -> list[str]:
         """Return the names of the objects that remain once the collector is idle."""

@@ -72,7 +72,7 @@ def test_resource_requests(line: str, expected: str) -> None:
     "path", ["/", "/api", "/api/v1", "/apis", "/apis/example.com", "/apis/example.com/v1", "/healthz", "/metrics"]
 )
 def test_non_resource_requests_use_the_method_as_verb(path: str) -> None:
-    assert info_of(f"POST {path}") == RequestInfo("post", path)
+    assert info_of(f"POST {path}") == RequestInfo.for_path("post", path)
 
 
 def test_group_and_version() -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from crdkit.auth.attributes import NonResourceAttributes, RequestAttributes, ResourceAttributes
+from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.authorization import Authorizer
 from crdkit.auth.user import User, service_account_user
 from crdkit.cel.libraries.authorization import AuthorizationResult, ResourceCheck, UserAuthorizer
@@ -18,11 +18,11 @@ class BoundAuthorizer:
 
     def check_path(self, verb: str, path: str) -> AuthorizationResult:
         """Check whether the user may use a verb on a non-resource URL path, such as ``/healthz``."""
-        return self._authorize(NonResourceAttributes(verb, path))
+        return self._authorize(RequestAttributes.for_path(verb, path))
 
     def check_resource(self, verb: str, check: ResourceCheck) -> AuthorizationResult:
         """Check whether the user may use a verb on the group, resource, namespace and name in ``check``."""
-        request = ResourceAttributes(verb, check.group, check.resource, check.namespace, check.name, check.subresource)
+        request = RequestAttributes(verb, check.group, check.resource, check.namespace, check.name, check.subresource)
         return self._authorize(request)
 
     def as_service_account(self, namespace: str, name: str) -> UserAuthorizer:

@@ -15,6 +15,7 @@ from crdkit.meta.offload import run_in_thread
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError, forbidden
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import string_at
 from crdkit.meta.version import KubeVersion
 
 
@@ -68,10 +69,8 @@ class Binding:
 
 def denial_error(attributes: Attributes, reason: str, messages: Sequence[str]) -> StatusError:
     """Build the 403 error for a request denied by admission policies, listing ``messages`` in ``details.causes``."""
-    name, metadata = attributes.name, (attributes.obj or {}).get("metadata")
-    if not name and isinstance(metadata, dict):
-        candidates = (metadata.get("name"), metadata.get("generateName"))
-        name = next((value for value in candidates if value and isinstance(value, str)), "")
+    obj = attributes.obj
+    name = attributes.name or string_at(obj, "metadata", "name") or string_at(obj, "metadata", "generateName")
     error = forbidden(attributes.group_resource, name or "Unknown", messages[0])
     error.status["reason"] = reason
     error.status["details"]["causes"] = [{"message": message} for message in messages]

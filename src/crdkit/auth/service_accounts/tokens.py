@@ -5,12 +5,12 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from datetime import UTC, datetime
 from typing import Final, NamedTuple
 
 from crdkit.auth.service_accounts.key_source import KeySource
 from crdkit.auth.user import AUTHENTICATED, User, service_account_user
 from crdkit.gocompat import fmt, json
+from crdkit.meta.time import format_seconds
 from crdkit.meta.types import JsonObject
 from crdkit.meta.uids import new_uid
 from crdkit.scheme.kinds import SERVICE_ACCOUNT, BuiltinKind, find_kind
@@ -73,7 +73,7 @@ class ServiceAccountTokens:
             "sub": service_account_user(account["namespace"], account["name"]).name,
         }
         keys = await self.keys.with_signing_key()
-        return {"token": keys.sign(claims), "expirationTimestamp": _timestamp(now + seconds)}
+        return {"token": keys.sign(claims), "expirationTimestamp": format_seconds(now + seconds)}
 
     def authenticate(self, token: str, audiences: Sequence[str]) -> Authenticated:
         """Return the user of a ServiceAccount token, and which of ``audiences`` the token is valid for.
@@ -124,7 +124,7 @@ class ServiceAccountTokens:
 
     def _is_deleted(self, metadata: JsonObject) -> bool:
         deleted_at: str | None = metadata.get("deletionTimestamp")
-        return deleted_at is not None and deleted_at < _timestamp(self._clock() - LEEWAY_SECONDS)
+        return deleted_at is not None and deleted_at < format_seconds(self._clock() - LEEWAY_SECONDS)
 
 
 def _matching_audiences(claim: str | list[str], requested: Sequence[str]) -> list[str]:
@@ -149,7 +149,3 @@ def _user(claims: JsonObject) -> User:
     account = references[SERVICE_ACCOUNT.singular]
     user = service_account_user(references["namespace"], account["name"]).with_group(AUTHENTICATED)
     return replace(user, uid=account["uid"], extra=extra)
-
-
-def _timestamp(seconds: float) -> str:
-    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%SZ}"

@@ -12,8 +12,9 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.auth.user import AUTHENTICATED, User
+from crdkit.auth.user import AUTHENTICATED, service_account_user
 from crdkit.controllers.controller import Controller
+from crdkit.controllers.events import warning_event
 from crdkit.controllers.garbage_collection.decision import (
     Delete,
     Owner,
@@ -23,12 +24,11 @@ from crdkit.controllers.garbage_collection.decision import (
     decide,
     default_policy,
 )
-from crdkit.controllers.garbage_collection.events import invalid_namespace_event
 from crdkit.controllers.garbage_collection.index import DependencyIndex
 from crdkit.controllers.garbage_collection.kinds import KindMapper, group_of
 from crdkit.controllers.garbage_collection.owners import OwnerResolver
 from crdkit.controllers.garbage_collection.waitlist import CRDWaitlist
-from crdkit.gocompat import json
+from crdkit.gocompat import fmt, json
 from crdkit.meta.status import PlainTextError, StatusError
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
@@ -39,10 +39,8 @@ from crdkit.storage.types import Entry, Event, EventKind
 
 logger = logging.getLogger(__name__)
 
-USER: Final = User(
-    "system:serviceaccount:kube-system:generic-garbage-collector",
-    ("system:serviceaccounts", "system:serviceaccounts:kube-system", AUTHENTICATED),
-)
+_COMPONENT: Final = "garbage-collector-controller"
+USER: Final = service_account_user("kube-system", "generic-garbage-collector").with_group(AUTHENTICATED)
 
 
 class _NotServed(Exception):
@@ -137,7 +135,7 @@ class GarbageCollector(Controller):
             return
         self._reported[key].add(reference["uid"])
         try:
-            await self.client.create(EVENT, invalid_namespace_event(obj, reference, serial=time.time_ns()), USER)
+            await self.client.write("create", EVENT, _invalid_namespace_event(obj, reference), USER)
         except StatusError as error:
             logger.info("an Event about %s was rejected: %s", key, error)
 
@@ -185,3 +183,14 @@ class GarbageCollector(Controller):
         if resource is None:
             raise _NotServed(group_of(key))
         return resource
+
+
+def _invalid_namespace_event(obj: JsonObject, reference: JsonObject) -> JsonObject:
+    """Return the Warning Event for an object whose owner reference points into another namespace."""
+    namespace = obj["metadata"].get("namespace", "")
+    kind = f"{reference.get('apiVersion', '')}/{reference.get('kind', '')}"
+    owner = f"[{kind}, namespace: {namespace}, name: {reference.get('name', '')}, uid: {reference.get('uid', '')}]"
+    message = f"ownerRef {owner} does not exist in namespace {fmt.quote(namespace)}"
+    name = f"{obj['metadata']['name']}.{time.time_ns():016x}"
+    event = warning_event(obj, name=name, component=_COMPONENT, reason="OwnerRefInvalidNamespace", message=message)
+    return event | {"reportingComponent": _COMPONENT}

@@ -19,12 +19,13 @@ from crdkit.controllers.simulation.objects import (
 )
 from crdkit.controllers.simulation.simulator import ANNOTATION
 from crdkit.controllers.simulation.workloads import MAX_PODS, WorkloadSimulator, count_ready, new_pod
+from crdkit.managedfields import last_applied
 from crdkit.meta.types import JsonObject
 from crdkit.resources.core.pod.conditions import find_condition, has_condition, is_finished, set_condition
 
 _HASH: Final = "pod-template-hash"
 _REVISION: Final = "deployment.kubernetes.io/revision"
-_NOT_COPIED: Final = (ANNOTATION, "kubectl.kubernetes.io/last-applied-configuration")
+_NOT_COPIED: Final = (ANNOTATION, last_applied.ANNOTATION)
 
 
 class ReplicaSetSimulator(WorkloadSimulator):

@@ -6,8 +6,10 @@ import hashlib
 from collections.abc import Mapping, Sequence
 from typing import Final
 
+from crdkit.controllers.events import reference
 from crdkit.gocompat import json
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import deep_copy
 from crdkit.scheme.kinds import BuiltinKind, find_kind
 
 POD: Final = find_kind("v1", "Pod")
@@ -47,12 +49,6 @@ def controller_key(obj: JsonObject, kinds: Sequence[BuiltinKind]) -> str | None:
     return None
 
 
-def reference(obj: JsonObject) -> JsonObject:
-    """Return an ObjectReference with the apiVersion, kind, namespace, name and UID of ``obj``."""
-    identity = {name: value for name, value in obj["metadata"].items() if name in ("namespace", "name", "uid")}
-    return {"apiVersion": obj["apiVersion"], "kind": obj["kind"], **identity}
-
-
 def owned_metadata(owner: JsonObject, **metadata: Json) -> JsonObject:
     """Return ``metadata`` for a new object, adding the namespace of ``owner`` and a controller reference to it."""
     link = reference(owner) | {"controller": True, "blockOwnerDeletion": True}
@@ -71,7 +67,7 @@ def annotation(obj: JsonObject, name: str) -> str:
 
 def with_labels(template: JsonObject, labels: Mapping[str, str]) -> JsonObject:
     """Return a copy of an object or template with additional labels."""
-    result: JsonObject = json.decode(json.encode(template))
+    result: JsonObject = deep_copy(template)
     result["metadata"].setdefault("labels", {}).update(labels)
     return result
 

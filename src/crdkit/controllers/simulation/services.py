@@ -8,6 +8,7 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.controllers.events import reference
 from crdkit.controllers.simulation.objects import (
     ENDPOINT_SLICE,
     ENDPOINTS,
@@ -16,7 +17,6 @@ from crdkit.controllers.simulation.objects import (
     digest,
     key_of,
     owned_metadata,
-    reference,
 )
 from crdkit.controllers.simulation.simulator import Simulator
 from crdkit.meta.types import JsonObject

@@ -11,6 +11,7 @@ from typing_extensions import override
 from crdkit.auth.user import MASTERS, User
 from crdkit.controllers.client import ignore_concurrent_changes
 from crdkit.controllers.controller import Controller
+from crdkit.controllers.events import warning_event
 from crdkit.controllers.simulation.objects import (
     WORKLOADS,
     annotation,
@@ -18,10 +19,8 @@ from crdkit.controllers.simulation.objects import (
     digest,
     is_deleted,
     key_of,
-    reference,
 )
 from crdkit.gocompat import json
-from crdkit.meta import time
 from crdkit.meta.status import StatusError
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
@@ -152,10 +151,8 @@ class Simulator(Controller):
     async def delete(self, kind: BuiltinKind, objects: Sequence[JsonObject]) -> None:
         """Delete those of the objects that are not terminating already."""
         async for obj in time_sliced([obj for obj in objects if not is_deleted(obj)]):
-            key, options = (
-                key_of(kind, obj, obj["metadata"]["name"]),
-                {"preconditions": {"uid": obj["metadata"]["uid"]}},
-            )
+            key = key_of(kind, obj, obj["metadata"]["name"])
+            options = {"preconditions": {"uid": obj["metadata"]["uid"]}}
             with ignore_concurrent_changes():
                 await self.client.delete(self.registry.resource_of(kind), key, options, USER)
 
@@ -166,17 +163,7 @@ class Simulator(Controller):
         if namespace is None or is_deleted(namespace):
             return
         name = f"{self.kind.kind.lower()}.{digest([metadata['uid'], metadata.get('generation'), reason])}"
-        event = {
-            "metadata": {"name": name, "namespace": namespace["metadata"]["name"]},
-            "involvedObject": reference(obj),
-            "type": "Warning",
-            "reason": reason,
-            "message": message,
-            "source": {"component": "crdkit-simulation"},
-            "count": 1,
-            "firstTimestamp": time.now(),
-            "lastTimestamp": time.now(),
-        }
+        event = warning_event(obj, name=name, component="crdkit-simulation", reason=reason, message=message)
         await self.ensure(EVENT, event)
 
 

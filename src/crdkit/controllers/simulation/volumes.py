@@ -6,10 +6,10 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.controllers.events import reference
 from crdkit.controllers.simulation.objects import (
     CLAIM,
     VOLUME,
-    reference,
 )
 from crdkit.controllers.simulation.simulator import Simulator
 from crdkit.meta.types import JsonObject

@@ -18,10 +18,10 @@ from crdkit.gocompat import json
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.meta.values import deep_copy
+from crdkit.meta.values import deep_copy, string_at
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.result import ValidationResult, status_errors
-from crdkit.offline.manifests.identity import object_key, string_at
+from crdkit.offline.manifests.identity import object_key
 from crdkit.patch import three_way_merge
 from crdkit.registry import metadata
 from crdkit.registry.cluster_options import ClusterOptions

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.types import JsonObject
+from crdkit.meta.values import string_at
 
 DEFAULT_NAMESPACE: Final = "default"
 
@@ -25,13 +26,6 @@ class ObjectKey(NamedTuple):
     group_kind: GroupKind
     namespace: str
     name: str
-
-
-def string_at(value: Json, *path: str) -> str:
-    """Return the string at a path of field names, or an empty string if there is none."""
-    for name in path:
-        value = value.get(name) if isinstance(value, dict) else None
-    return value if isinstance(value, str) else ""
 
 
 def group_kind(value: JsonObject, *path: str) -> GroupKind:

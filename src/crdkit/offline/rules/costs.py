@@ -14,11 +14,10 @@ from crdkit.gocompat import json
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import deep_copy
+from crdkit.meta.values import deep_copy, string_at
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.manifests.documents import Document, DocumentError, Input
-from crdkit.offline.manifests.identity import string_at
 from crdkit.offline.report.formats import counted
 from crdkit.schema.rules.cost_report import CostEstimate, Suggestion, estimate_rules
 from crdkit.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT, Bound

@@ -8,18 +8,11 @@ from dataclasses import replace
 from typing import Final, NamedTuple
 
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import string_at
 from crdkit.meta.version import SUPPORTED, KubeVersion
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.manifests.documents import Document, Input
-from crdkit.offline.manifests.identity import (
-    GroupKind,
-    ObjectKey,
-    defined_kind,
-    display_name,
-    group_kind,
-    object_key,
-    string_at,
-)
+from crdkit.offline.manifests.identity import GroupKind, ObjectKey, defined_kind, display_name, group_kind, object_key
 from crdkit.offline.report.findings import Finding, Subject
 from crdkit.offline.validate.library import CRDLibrary
 from crdkit.offline.validate.results import parse_finding

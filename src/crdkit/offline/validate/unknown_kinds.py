@@ -7,9 +7,10 @@ from difflib import get_close_matches
 from typing import TypeAlias
 
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import string_at
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult
-from crdkit.offline.manifests.identity import GroupKind, group_kind, string_at
+from crdkit.offline.manifests.identity import GroupKind, group_kind
 
 KnownKinds: TypeAlias = Mapping[GroupKind, Sequence[str]]
 """The apiVersions in which each kind is served."""

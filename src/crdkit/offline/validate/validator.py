@@ -9,14 +9,14 @@ from typing import Final
 
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import deep_copy
+from crdkit.meta.values import deep_copy, string_at
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline.dry_run.cluster import Cluster, start_cluster, without_metadata
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.manifests.documents import Input
-from crdkit.offline.manifests.identity import GroupKind, ObjectKey, defined_kind, string_at
+from crdkit.offline.manifests.identity import GroupKind, ObjectKey, defined_kind
 from crdkit.offline.report.findings import Finding, Report, Severity
 from crdkit.offline.validate import unknown_kinds
 from crdkit.offline.validate.library import CRDLibrary

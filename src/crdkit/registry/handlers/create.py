@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from crdkit.auth.attributes import ResourceAttributes
+from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.authorization import require
 from crdkit.meta.types import JsonObject
 from crdkit.registry import field_management, metadata
@@ -44,7 +44,7 @@ def check_create_on_update(store: Store, ctx: WriteContext, obj: JsonObject) -> 
     preparation is to remove ``metadata.selfLink``, which a dry run keeps.
     """
     info, request = ctx.info, ctx.request
-    attributes = ResourceAttributes(
+    attributes = RequestAttributes(
         "create", info.group, info.plural, request.namespace, request.name, version=info.version
     )
     require(store.cluster.access_control.authorizer, request.user, attributes)

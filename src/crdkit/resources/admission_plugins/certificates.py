@@ -6,7 +6,7 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.auth.attributes import ResourceAttributes
+from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.authorization import Authorizer
 from crdkit.auth.user import MASTERS
 from crdkit.gocompat import fmt
@@ -56,7 +56,7 @@ def _require_signer_permission(authorizer: Authorizer, ctx: WriteContext, csr: J
     signer = csr["spec"]["signerName"]
     for name in (signer, f"{signer.partition('/')[0]}/*"):
         if authorizer.authorize(
-            ctx.request.user, ResourceAttributes(verb, ctx.info.group, "signers", name=name)
+            ctx.request.user, RequestAttributes(verb, ctx.info.group, "signers", name=name)
         ).allowed:
             return
     detail = f"user not permitted to {verb} requests with signerName {fmt.quote(signer)}"

@@ -5,7 +5,7 @@ Otherwise, a policy's messages could leak those objects to its author.
 
 from __future__ import annotations
 
-from crdkit.auth.attributes import ResourceAttributes
+from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.user import MASTERS, User
 from crdkit.gocompat import json
 from crdkit.meta import errors
@@ -62,7 +62,7 @@ def _can_read(cluster: Cluster, user: User, param_kind: JsonObject | None, names
     if param_kind is not None:
         info = cluster.resolve_kind(param_kind["apiVersion"], param_kind["kind"])
         group, resource = param_kind["apiVersion"].rpartition("/")[0], info.plural if info else "*"
-    attributes = ResourceAttributes("get" if name else "list", group, resource, namespace, name)
+    attributes = RequestAttributes("get" if name else "list", group, resource, namespace, name)
     return MASTERS in user.groups or cluster.access_control.authorizer.authorize(user, attributes).allowed
 
 

@@ -8,7 +8,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.auth.access_control import AccessControl
-from crdkit.auth.attributes import NonResourceAttributes, RequestAttributes, ResourceAttributes
+from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.user import User
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
@@ -77,9 +77,9 @@ def _with_decision(review: JsonObject, user: User, access: AccessControl) -> Jso
 
 def _request_attributes(spec: JsonObject) -> RequestAttributes:
     if (attributes := spec.get("nonResourceAttributes")) is not None:
-        return NonResourceAttributes(attributes.get("verb", ""), attributes.get("path", ""))
+        return RequestAttributes.for_path(attributes.get("verb", ""), attributes.get("path", ""))
     fields = ("verb", "group", "resource", "namespace", "name", "subresource", "version")
-    return ResourceAttributes(*(spec["resourceAttributes"].get(field, "") for field in fields))
+    return RequestAttributes(*(spec["resourceAttributes"].get(field, "") for field in fields))
 
 
 def _validate_attributes(spec: JsonObject) -> Iterator[FieldError]:

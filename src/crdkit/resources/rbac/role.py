@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from typing_extensions import override
 
-from crdkit.auth.attributes import ResourceAttributes
+from crdkit.auth.attributes import RequestAttributes
 from crdkit.auth.escalation import EscalationChecker
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
@@ -32,7 +32,7 @@ class RoleStrategy(RbacStrategy):
     async def check_escalation(
         self, checker: EscalationChecker, request: Request, new: JsonObject, old: JsonObject | None
     ) -> None:
-        attributes = ResourceAttributes(request.verb, request.group, request.resource, request.namespace, request.name)
+        attributes = RequestAttributes(request.verb, request.group, request.resource, request.namespace, request.name)
         await checker.check_role(request.user, attributes, self.info.group_resource, new, old)
 
     @override

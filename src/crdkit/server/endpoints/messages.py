@@ -23,7 +23,7 @@ TEXT: Final = "text/plain; charset=utf-8"
 MAX_BODY_BYTES: Final = 3 * 1024 * 1024
 """The limit on a request body, as in kube-apiserver."""
 
-_UNRESOLVED: Final = RequestInfo(verb="", path="")
+_UNRESOLVED: Final = RequestInfo.for_path(verb="", path="")
 
 
 class Headers:

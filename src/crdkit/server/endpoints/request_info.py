@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from crdkit.auth.attributes import RequestAttributes
 from crdkit.gocompat.fmt import quote
 from crdkit.meta.records import record
 from crdkit.meta.selectors import field_selectors
@@ -19,19 +20,9 @@ _NAMESPACE_SUBRESOURCES: Final = frozenset({"status", "finalize"})
 
 
 @record
-class RequestInfo:
+class RequestInfo(RequestAttributes):
     """The attributes of a request that authorization and routing use."""
 
-    verb: str
-    """The Kubernetes verb, which is empty for an unknown method. For non-resource paths, the method in lowercase."""
-    path: str
-    is_resource: bool = False
-    group: str = ""
-    version: str = ""
-    namespace: str = ""
-    resource: str = ""
-    name: str = ""
-    subresource: str = ""
     named_in_path: bool = False
     """False if there is no name, or if it comes from a field selector."""
 
@@ -48,7 +39,7 @@ def parse(method: str, path: str, query: Query = NO_QUERY) -> RequestInfo:
     elif segments[0] == "api" and len(segments) > 2:
         group, version, segments = "", segments[1], segments[2:]
     else:
-        return RequestInfo(method.lower(), path)
+        return RequestInfo.for_path(method.lower(), path)
 
     verb = segments.pop(0) if segments[0] in PATH_VERBS else _VERBS.get(method, "")
     if not segments:
@@ -65,7 +56,7 @@ def parse(method: str, path: str, query: Query = NO_QUERY) -> RequestInfo:
         verb, name = "watch" if flag(query, "watch") else "list", _selected_name(query)
     elif verb == "delete" and not name:
         verb = "deletecollection"
-    return RequestInfo(verb, path, True, group, version, namespace, segments[0], name, subresource, len(segments) > 1)
+    return RequestInfo(verb, group, segments[0], namespace, name, subresource, version, path, True, len(segments) > 1)
 
 
 def _selected_name(query: Query) -> str:

@@ -1,0 +1,30 @@
+"""Builds the Events that controllers report, and the ObjectReferences that point to their subjects."""
+
+from __future__ import annotations
+
+from crdkit.meta import time
+from crdkit.meta.types import JsonObject
+
+
+def reference(obj: JsonObject) -> JsonObject:
+    """Return an ObjectReference with the apiVersion, kind, namespace, name and UID of ``obj``."""
+    identity = {name: value for name, value in obj["metadata"].items() if name in ("namespace", "name", "uid")}
+    return {"apiVersion": obj["apiVersion"], "kind": obj["kind"], **identity}
+
+
+def warning_event(obj: JsonObject, *, name: str, component: str, reason: str, message: str) -> JsonObject:
+    """Return a Warning Event about ``obj``, in its namespace, or in ``default`` if it is cluster-scoped."""
+    now = time.now()
+    return {
+        "apiVersion": "v1",
+        "kind": "Event",
+        "metadata": {"name": name, "namespace": obj["metadata"].get("namespace") or "default"},
+        "involvedObject": reference(obj),
+        "type": "Warning",
+        "reason": reason,
+        "message": message,
+        "source": {"component": component},
+        "count": 1,
+        "firstTimestamp": now,
+        "lastTimestamp": now,
+    }
