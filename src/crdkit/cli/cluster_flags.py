@@ -8,12 +8,12 @@ import ipaddress
 import re
 from collections.abc import Callable
 from dataclasses import fields
-from pathlib import Path
 from typing import Any, Final
 
 import click
 
-_FILE: Final = click.Path(exists=True, dir_okay=False, path_type=Path)
+from crdkit.cli import options
+
 _MAX_PORT: Final = 65535
 
 
@@ -73,12 +73,12 @@ _OPTIONS: Final = (
     ),
     click.option(
         "--service-account-signing-key-file",
-        type=_FILE,
+        type=options.INPUT_FILE,
         help="PEM RSA or ECDSA key that signs ServiceAccount tokens.  [default: generated and kept in the store]",
     ),
     click.option(
         "--service-account-key-file",
-        type=_FILE,
+        type=options.INPUT_FILE,
         multiple=True,
         help="PEM file with more keys or certificates that verify ServiceAccount tokens.",
     ),

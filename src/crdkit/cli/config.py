@@ -9,6 +9,8 @@ from typing import Any, Final, TypeVar
 import click
 import yaml
 
+from crdkit.cli import options
+
 DEFAULT_FILE: Final = Path(".crdkit.yaml")
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 
@@ -20,7 +22,7 @@ def option(command: _Command) -> _Command:
     """
     return click.option(
         "--config",
-        type=click.Path(exists=True, dir_okay=False, path_type=Path),
+        type=options.INPUT_FILE,
         is_eager=True,
         expose_value=False,
         callback=_set_defaults,

@@ -9,9 +9,9 @@ from typing import Any, Final
 
 import click
 
+from crdkit.cli import options
 from crdkit.storage.etcd.settings import ROOT, BadEndpoint, Endpoint, EtcdSettings
 
-_FILE: Final = click.Path(exists=True, dir_okay=False, path_type=Path)
 _OPTIONS: Final = (
     click.option(
         "--etcd-endpoints",
@@ -19,11 +19,13 @@ _OPTIONS: Final = (
         help="Use etcd for storage: comma-separated URLs such as https://host:2379.",
     ),
     click.option("--etcd-prefix", default=ROOT, show_default=True, help="Prefix of all etcd keys."),
-    click.option("--etcd-cafile", type=_FILE, help="CA bundle used to verify etcd's server certificate."),
-    click.option("--etcd-certfile", type=_FILE, help="Client certificate for etcd."),
-    click.option("--etcd-keyfile", type=_FILE, help="Private key for --etcd-certfile."),
+    click.option("--etcd-cafile", type=options.INPUT_FILE, help="CA bundle used to verify etcd's server certificate."),
+    click.option("--etcd-certfile", type=options.INPUT_FILE, help="Client certificate for etcd."),
+    click.option("--etcd-keyfile", type=options.INPUT_FILE, help="Private key for --etcd-certfile."),
     click.option("--etcd-username", default="", help="User name for etcd authentication."),
-    click.option("--etcd-password-file", type=_FILE, help="File containing the password for --etcd-username."),
+    click.option(
+        "--etcd-password-file", type=options.INPUT_FILE, help="File containing the password for --etcd-username."
+    ),
 )
 
 

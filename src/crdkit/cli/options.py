@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import wraps
 from pathlib import Path
 from typing import Any, Final, TypeVar
 
@@ -15,6 +16,11 @@ from crdkit.server.directories import STORE, default_data_directory
 _DATA_DIR_HELP: Final = "Directory for persistent state."
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 _Parsed = TypeVar("_Parsed")
+
+
+INPUT_FILE: Final = click.Path(exists=True, dir_okay=False, path_type=Path)
+FILE: Final = click.Path(dir_okay=False, path_type=Path)
+"""The type of a file name that need not exist yet."""
 
 
 class _Source(click.types.StringParamType):
@@ -99,13 +105,17 @@ def output(*formats: str) -> Callable[[_Command], _Command]:
     return click.option("-o", "--output", type=choices, default="text", show_default=True, help="Output format.")
 
 
-def inputs(command: _Command) -> _Command:
-    """Add PATH arguments and the equivalent kubectl-style ``-f`` option to a command."""
-    command = click.argument("paths", nargs=-1, type=SOURCE, metavar="PATH...")(command)
+def inputs(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add PATH arguments and the equivalent kubectl-style ``-f`` option. The command receives both in ``paths``."""
     description = "File or directory to read; - for standard input. Repeatable."
-    return click.option("-f", "--filename", "filenames", multiple=True, type=SOURCE, metavar="PATH", help=description)(
-        command
-    )
+
+    @click.option("-f", "--filename", "filenames", multiple=True, type=SOURCE, metavar="PATH", help=description)
+    @click.argument("paths", nargs=-1, type=SOURCE, metavar="PATH...")
+    @wraps(command)
+    def wrapper(*, paths: tuple[str, ...], filenames: tuple[str, ...], **values: Any) -> Any:
+        return command(paths=paths + filenames, **values)
+
+    return wrapper
 
 
 def exclude(command: _Command) -> _Command:

@@ -6,7 +6,7 @@ import gc
 import sys
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from typing import TYPE_CHECKING, Final, NoReturn
 
 import click
@@ -29,6 +29,15 @@ def fail(message: str) -> NoReturn:
     """Print an error and exit with status 2."""
     click.echo(f"crdkit: {message}", err=True)
     sys.exit(EXIT_CANNOT_RUN)
+
+
+@contextmanager
+def input_errors() -> Iterator[None]:
+    """Report `NoInput` in one line and exit with status 2. Decorate each command that reads manifests with this."""
+    try:
+        yield
+    except documents.NoInput as error:
+        fail(str(error))
 
 
 class Progress:
@@ -66,29 +75,21 @@ class Progress:
             self._bar.stop()
 
 
-@contextmanager
-def progress() -> Iterator[Progress]:
-    """Provide a progress bar for the duration of the context."""
-    bar = Progress()
-    try:
-        yield bar
-    finally:
-        bar.close()
+def progress() -> closing[Progress]:
+    """Provide a progress bar for the duration of a ``with`` block."""
+    return closing(Progress())
 
 
 def read(paths: Sequence[str], bar: Progress, exclude: Sequence[str] = ()) -> list[Input]:
-    """Read all documents in files, directories, glob patterns and URLs. Exits if a path is missing or unreadable."""
+    """Read all documents in files, directories, glob patterns and URLs. Raises `NoInput` if one is unreadable."""
     if not paths:
         fail("no files given")
     gc.disable()  # the documents live until exit, so scanning them for cycles is wasted time
     bar.begin("Reading")
     inputs = []
-    try:
-        for source in sources.expand(paths, exclude):
-            inputs += sources.read_source(source)
-            bar.advance()
-    except documents.NoInput as error:
-        fail(str(error))
+    for source in sources.expand(paths, exclude):
+        inputs += sources.read_source(source)
+        bar.advance()
     return inputs
 
 

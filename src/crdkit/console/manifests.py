@@ -14,6 +14,8 @@ from crdkit.offline.manifests.documents import Document, Input, ScanResult
 from crdkit.offline.report.findings import Finding, Report, Severity, Subject
 from crdkit.offline.report.formats import finding_json
 from crdkit.offline.validate import validator
+from crdkit.offline.validate.library import CRDLibrary
+from crdkit.offline.validate.plan import Plan
 from crdkit.resources.registry import Registry
 
 
@@ -21,7 +23,8 @@ async def apply(registry: Registry, inputs: Sequence[Input]) -> Report:
     """Apply the manifests given to ``crdkit ui``, and report each object that was rejected, skipped or altered."""
     settings = validator.Settings(registry.kube, FieldValidation.WARN, store=True)
     orphaned = [Input(file, _without_owners(document)) for file, document in inputs]
-    report = await validator.validate_in(Cluster(registry, server_side=False), orphaned, settings)
+    plan = Plan(orphaned, (), CRDLibrary(), registry.kube)
+    report = await validator.apply_plan(Cluster(registry, server_side=False), plan, settings)
 
     def warn(subject: Subject, path: str, message: str) -> None:
         document = inputs[subject.number].document

@@ -15,14 +15,10 @@ from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run import conversion
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
-from crdkit.offline.manifests.documents import Document, DocumentError, Input
+from crdkit.offline.manifests.documents import Document, Input, NoInput, parsed
 from crdkit.offline.manifests.identity import group_kind
 from crdkit.webhooks.client import HttpCaller
 from crdkit.webhooks.services import ServiceResolver
-
-
-class InvalidInput(Exception):
-    """A malformed document or an invalid CRD prevents the whole conversion."""
 
 
 class ConversionResult(NamedTuple):
@@ -46,7 +42,7 @@ async def convert_all(
     """Convert each custom resource in the input to ``version``, and validate it against that version's schema.
 
     ``function``, if given, stands in for the conversion webhook. Otherwise the webhook is called, and ``services``
-    resolves its Service to an address. Raises `InvalidInput` for a malformed document or an invalid CRD.
+    resolves its Service to an address. Raises `NoInput` for a malformed document or an invalid CRD.
     """
     crds, objects = split_inputs(inputs, kube)
     caller = HttpCaller(services)
@@ -60,20 +56,18 @@ async def convert_all(
 def split_inputs(inputs: Iterable[Input], kube: KubeVersion) -> tuple[dict[tuple[str, str], CRD], list[Document]]:
     """Separate parsed manifests into CRDs, keyed by ``(group, kind)``, and all other documents.
 
-    Raises `InvalidInput` for a malformed document or an invalid CRD.
+    Raises `NoInput` for a malformed document or an invalid CRD.
     """
     crds: dict[tuple[str, str], CRD] = {}
     objects: list[Document] = []
-    for file, document in inputs:
-        if isinstance(document, DocumentError):
-            raise InvalidInput(f"{file}:{document.line}: {document}")
+    for document in parsed(inputs):
         if not is_crd(document.value):
             objects.append(document)
             continue
         try:
             crd = CRD.from_manifest(document.value, kube)
         except InvalidCRD as error:
-            raise InvalidInput(f"{file}:{document.line()}: {error}") from error
+            raise NoInput(f"{document.file}:{document.line()}: {error}") from error
         crds[crd.group, crd.kind] = crd
     return crds, objects
 
@@ -113,5 +107,5 @@ def _validate(crd: CRD, obj: JsonObject) -> list[str]:
     # A create alone would ignore the status, and is impossible in a version that is not served.
     errors = [error.text(crd.kube_version) for error in version.compiled.validate(obj)]
     if version.served and not errors:
-        errors = [str(error) for error in crd.admit_in_place(obj).errors]
+        errors = [str(error) for error in crd.admit(obj).errors]
     return [f"invalid in {version.name}: {error}" for error in errors]

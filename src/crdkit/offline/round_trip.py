@@ -13,10 +13,10 @@ from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.convert import InvalidInput, converter_for, split_inputs
+from crdkit.offline.convert import converter_for, split_inputs
 from crdkit.offline.dry_run import conversion
 from crdkit.offline.dry_run.crd import CRD
-from crdkit.offline.manifests.documents import Document, Input
+from crdkit.offline.manifests.documents import Document, Input, NoInput
 from crdkit.offline.manifests.identity import group_kind
 from crdkit.offline.samples.nodes import format_path
 from crdkit.offline.samples.sampler import Sampler
@@ -73,7 +73,7 @@ async def run_round_trips(
 
     If ``version`` is None, all other served or storage versions are tried. If ``inputs`` has only CRDs, sample
     objects with every field set are generated from their schemas. ``function``, if given, is called instead of the
-    conversion webhook. Raises `InvalidInput`.
+    conversion webhook. Raises `NoInput`.
     """
     crds, documents = split_inputs(inputs, kube)
     try:
@@ -82,9 +82,9 @@ async def run_round_trips(
         else:
             trips = [trip for crd in crds.values() for trip in _generated(crd, version)]
     except ValueError as error:
-        raise InvalidInput(str(error)) from error
+        raise NoInput(str(error)) from error
     if not trips:
-        raise InvalidInput("nothing to convert: a round trip needs a CRD with two versions")
+        raise NoInput("nothing to convert: a round trip needs a CRD with two versions")
     caller = HttpCaller(services)
     try:
         factory = ConverterFactory(caller)
@@ -108,7 +108,7 @@ def _for_document(document: Document, crds: dict[tuple[str, str], CRD], version:
     subject = f"{document.file}:{document.line()}"
     group, kind = group_kind(document.value)
     if (crd := crds.get((group, kind))) is None:
-        raise InvalidInput(f"{subject}: no CRD for {kind}.{group} in the input")
+        raise NoInput(f"{subject}: no CRD for {kind}.{group} in the input")
     source = conversion.version_of(crd.stored, document.value["apiVersion"]).name
     for target in _targets(crd, source, version):
         yield RoundTrip(subject, crd, source, target, [document.value])
@@ -119,6 +119,6 @@ def _generated(crd: CRD, version: str | None) -> Iterator[RoundTrip]:
         if targets := _targets(crd, source, version):
             objects, missing = Sampler(crd, source).covering_samples()
             if not objects:
-                raise InvalidInput(f"cannot generate a valid {crd.kind} in {source}; add objects to the input")
+                raise NoInput(f"cannot generate a valid {crd.kind} in {source}; add objects to the input")
             for target in targets:
                 yield RoundTrip(crd.name, crd, source, target, objects, [format_path(path) for path in missing])

@@ -31,7 +31,10 @@ def read(manifest: Manifest, *, strict: bool) -> list[ManifestObject]:
     Raises `ManifestError` for an empty or invalid manifest. With ``strict``, a duplicate YAML or JSON key is
     invalid.
     """
-    objects = [_checked(document, strict=strict) for document in _documents(manifest)]
+    try:
+        objects = [_checked(document, strict=strict) for document in _documents(manifest)]
+    except (documents.NoInput, OSError) as error:
+        raise ManifestError(str(error)) from None
     if not objects:
         raise ManifestError("no objects to apply")
     return sorted(objects, key=lambda obj: _APPLY_ORDER.get(obj.value["kind"], len(_APPLY_ORDER)))
@@ -52,21 +55,15 @@ def _documents(manifest: Manifest) -> Iterator[documents.Document]:
 
 
 def _read_path(path: str) -> list[documents.Document]:
-    try:
-        files = [file for file in documents.expand_paths([path]) if Path(file).stem.lower() not in _KUSTOMIZE_FILES]
-        found = [document for file in files for document in _parse(Path(file).read_bytes(), file)]
-    except (documents.NoInput, OSError) as error:
-        raise ManifestError(str(error)) from None
+    files = [file for file in documents.expand_paths([path]) if Path(file).stem.lower() not in _KUSTOMIZE_FILES]
+    found = [document for file in files for document in _parse(Path(file).read_bytes(), file)]
     if not found:
         raise ManifestError(f"no objects to apply in {path}")
     return found
 
 
 def _parse(data: bytes, file: str) -> Iterator[documents.Document]:
-    for document in documents.scan_bytes(data, file):
-        if isinstance(document, documents.DocumentError):
-            raise ManifestError(f"{file}:{document.line}: {document}")
-        yield document
+    return documents.parsed(documents.parse(data, file))
 
 
 def _checked(document: documents.Document, *, strict: bool) -> ManifestObject:

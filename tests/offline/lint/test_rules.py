@@ -7,11 +7,11 @@ from typing import Any
 
 import pytest
 
+from crdkit.meta.version import DEFAULT
 from crdkit.offline.lint.linter import RULES, lint
 from crdkit.offline.manifests import documents
 from crdkit.offline.manifests.documents import Input
 from crdkit.offline.report.findings import Report
-from crdkit.offline.validate.validator import Settings
 from tests.offline.crontabs import make_crd, schema, version
 
 ROOT = "spec.versions[0].schema.openAPIV3Schema"
@@ -22,7 +22,7 @@ def linted(*crds: dict[str, Any], without: tuple[str, ...] = (), errors_only: bo
     text = "\n".join(json.dumps(item) for item in crds)
     inputs = [Input("a.json", document) for document in documents.scan_bytes(text.encode(), "a.json")]
     return lint(
-        inputs, Settings(), enabled=frozenset(rule.id for rule in RULES).difference(without), errors_only=errors_only
+        inputs, DEFAULT, enabled=frozenset(rule.id for rule in RULES).difference(without), errors_only=errors_only
     )
 
 

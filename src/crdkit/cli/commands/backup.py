@@ -17,7 +17,7 @@ from crdkit.storage.etcd.settings import EtcdSettings
 
 
 @click.command(epilog=options.examples("backup backup.db"))
-@click.argument("file", type=click.Path(dir_okay=False, path_type=Path))
+@click.argument("file", type=options.FILE)
 @options.data_dir
 @etcd_options
 @options.kube_version

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 import sys
+from pathlib import Path
 from typing import Final, TypedDict
 
 import click
@@ -18,7 +19,7 @@ from crdkit.gocompat import json, yaml
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.dry_run.crd import is_crd
+from crdkit.offline.dry_run.crd import read_single_crd
 from crdkit.offline.manifests import documents
 from crdkit.offline.rules import expressions
 from crdkit.offline.rules.expressions import FieldPathError, SchemaField, field_value
@@ -121,15 +122,13 @@ def _read_variables(inputs: _Inputs, kube: KubeVersion) -> expressions.Variables
 def _read_field(file: str, path: str, version: str | None, kube: KubeVersion) -> tuple[SchemaField, str]:
     """Read the CRD in ``file``, and return the schema of its field at ``path`` and its ``spec.names.kind``."""
     try:
-        crds = [document.value for document in documents.read_file(file) if is_crd(document.value)]
+        manifest = read_single_crd(Path(file))
     except OSError as error:
         reporting.fail(f"cannot read {file}: {error.strerror}")
-    except documents.DocumentError as error:
+    except ValueError as error:
         reporting.fail(str(error))
-    if len(crds) != 1:
-        reporting.fail(f"{file} contains {len(crds)} CRDs, expected one")
     try:
-        crd = decoding.decode(crds[0], kube=kube).value
+        crd = decoding.decode(manifest, kube=kube).value
         return expressions.find_field(crd, path, version), crd["spec"]["names"]["kind"]
     except (DecodeError, FieldPathError) as error:
         reporting.fail(f"{file}: {error}")

@@ -13,7 +13,7 @@ from crdkit.cli import options, reporting
 from crdkit.conversion.function import ConversionFunction, describe_exception
 from crdkit.gocompat import yaml
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.convert import InvalidInput, convert_all
+from crdkit.offline.convert import convert_all
 from crdkit.offline.round_trip import RoundTrip, run_round_trips
 from crdkit.webhooks.services import ServiceResolver
 
@@ -40,10 +40,10 @@ from crdkit.webhooks.services import ServiceResolver
 )
 @options.services
 @options.kube_version
+@reporting.input_errors()
 def convert(
     *,
     paths: tuple[str, ...],
-    filenames: tuple[str, ...],
     version: str | None,
     round_trip: bool,
     using: str | None,
@@ -62,15 +62,12 @@ def convert(
         raise click.UsageError("Missing option '--to' or '--round-trip'.")
     resolver = options.parsed("--service-resolver", ServiceResolver.parse, services)
     with reporting.progress() as progress:
-        inputs = reporting.read([*paths, *filenames], progress)
-    try:
-        function = _import_function(using) if using else None
-        if round_trip or version is None:
-            trips = run_round_trips(inputs, version, kube=kube_version, function=function, services=resolver)
-            _report_round_trips(asyncio.run(trips))
-        results = asyncio.run(convert_all(inputs, version, kube=kube_version, function=function, services=resolver))
-    except InvalidInput as error:
-        reporting.fail(str(error))
+        inputs = reporting.read(paths, progress)
+    function = _import_function(using) if using else None
+    if round_trip or version is None:
+        trips = run_round_trips(inputs, version, kube=kube_version, function=function, services=resolver)
+        _report_round_trips(asyncio.run(trips))
+    results = asyncio.run(convert_all(inputs, version, kube=kube_version, function=function, services=resolver))
     if not results:
         click.echo("crdkit: no objects found to convert", err=True)
     separator = ""

@@ -16,9 +16,8 @@ from crdkit.offline.rules import costs
 @click.option("--all", "all_rules", is_flag=True, help="Also show rules under 1% of the per-rule budget.")
 @options.kube_version
 @options.output("json")
-def cost(
-    *, paths: tuple[str, ...], filenames: tuple[str, ...], all_rules: bool, kube_version: KubeVersion, output: str
-) -> None:
+@reporting.input_errors()
+def cost(*, paths: tuple[str, ...], all_rules: bool, kube_version: KubeVersion, output: str) -> None:
     """Estimate the cost of CEL rules (x-kubernetes-validations) as the API server does, and suggest limits.
 
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input.
@@ -28,7 +27,7 @@ def cost(
     or contains no CRD.
     """
     with reporting.progress() as progress:
-        inputs = reporting.read([*paths, *filenames], progress)
+        inputs = reporting.read(paths, progress)
         progress.begin("Estimating", len(inputs))
         report = costs.estimate_costs(inputs, kube_version, advance=progress.advance)
     for error in report.parse_errors:

@@ -12,7 +12,6 @@ from crdkit.offline.diff.changes import Verdict
 from crdkit.offline.diff.objects import check_objects
 from crdkit.offline.diff.output import DiffReport
 from crdkit.offline.diff.revisions import Revision, compared_names, diff_revisions
-from crdkit.offline.manifests.documents import NoInput
 
 
 @click.command(
@@ -41,6 +40,7 @@ from crdkit.offline.manifests.documents import NoInput
 )
 @options.kube_version
 @options.output("markdown", "json")
+@reporting.input_errors()
 def diff(*, old: str, new: str, objects: tuple[str, ...], fail_on: str, kube_version: KubeVersion, output: str) -> None:
     """Classify each change from the CRDs in OLD to those in NEW as breaking, review or compatible.
 
@@ -52,10 +52,7 @@ def diff(*, old: str, new: str, objects: tuple[str, ...], fail_on: str, kube_ver
 
     Exits with 0 if no change is breaking, 1 if one is, and 2 if the input could not be read or has an invalid CRD.
     """
-    try:
-        report = _compare(Revision(old, new, kube_version), Revision(new, old, kube_version), objects)
-    except NoInput as error:
-        reporting.fail(str(error))
+    report = _compare(Revision(old, new, kube_version), Revision(new, old, kube_version), objects)
     click.echo(report.render(output))
     sys.exit(1 if report.verdict in (Verdict.BREAKING, fail_on) else 0)
 

@@ -12,15 +12,12 @@ from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.lint import linter
 from crdkit.offline.lint.baseline import Baseline
-from crdkit.offline.manifests.documents import NoInput
 from crdkit.offline.report.findings import Report, Severity
-from crdkit.offline.validate.validator import Settings
 
 
 @record
 class _Options:
     paths: tuple[str, ...]
-    filenames: tuple[str, ...]
     exclude: tuple[str, ...]
     style: bool
     only: tuple[str, ...]
@@ -38,7 +35,7 @@ class _Options:
 @click.option("--without", multiple=True, metavar="RULE", help="Disable a rule. Repeatable.")
 @click.option(
     "--baseline",
-    type=click.Path(dir_okay=False, path_type=Path),
+    type=options.FILE,
     help="Suppress the findings in this earlier output of -o json.",
 )
 @click.option(
@@ -53,6 +50,7 @@ class _Options:
 @options.kube_version
 @options.output("json", "junit", "github", "sarif")
 @config.option
+@reporting.input_errors()
 def lint(*, list_rules: bool, fail_on: str, output: str, **values: Any) -> None:
     """Check CRDs for errors that the API server would report, and for likely mistakes that it would accept.
 
@@ -65,10 +63,7 @@ def lint(*, list_rules: bool, fail_on: str, output: str, **values: Any) -> None:
         for rule in linter.RULES:
             click.echo(f"{rule.id} ({rule.severity})\n    why: {rule.why}\n    fix: {rule.fix}")
         return
-    try:
-        report = _run(_Options(**values))
-    except NoInput as error:
-        reporting.fail(str(error))
+    report = _run(_Options(**values))
     reporting.finish(report, output, failed=report.fails_at(Severity(fail_on)))
 
 
@@ -83,10 +78,11 @@ def _run(given: _Options) -> Report:
     enabled = _enabled_rules(given)
     baseline = Baseline(given.baseline) if given.baseline else None
     with reporting.progress() as progress:
-        inputs = reporting.read([*given.paths, *given.filenames], progress, given.exclude)
+        inputs = reporting.read(given.paths, progress, given.exclude)
         progress.begin("Checking", len(inputs))
-        settings = Settings(given.kube_version)
-        report = linter.lint(inputs, settings, enabled=enabled, errors_only=given.errors_only, advance=progress.advance)
+        report = linter.lint(
+            inputs, given.kube_version, enabled=enabled, errors_only=given.errors_only, advance=progress.advance
+        )
     if baseline:
         total = len(report.findings)
         report.findings = [finding for finding in report.findings if not baseline.suppresses(finding)]

@@ -21,7 +21,7 @@ from crdkit.remote.kubeconfig import default_paths, load_context
 @click.argument("names", nargs=-1, metavar="[CRD...]")
 @click.option(
     "--kubeconfig",
-    type=click.Path(dir_okay=False, path_type=Path),
+    type=options.FILE,
     help="Path to the kubeconfig [default: $KUBECONFIG or ~/.kube/config].",
 )
 @click.option("--context", help="The kubeconfig context to use.")

@@ -18,7 +18,7 @@ from crdkit.storage.etcd.settings import EtcdSettings
 
 
 @click.command(epilog=options.examples("restore backup.db --data-dir ./data"))
-@click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
+@click.argument("file", type=options.INPUT_FILE)
 @options.data_dir
 @etcd_options
 @options.kube_version

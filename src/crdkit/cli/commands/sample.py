@@ -12,7 +12,7 @@ from crdkit.gocompat import yaml
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
-from crdkit.offline.manifests.documents import Document, DocumentError, Input
+from crdkit.offline.manifests.documents import Document, Input, parsed
 from crdkit.offline.manifests.identity import defined_kind
 from crdkit.offline.samples import sampler
 
@@ -26,10 +26,10 @@ from crdkit.offline.samples import sampler
     "-o", "--output", type=click.Choice(("yaml", "json")), default="yaml", show_default=True, help="Output format."
 )
 @options.kube_version
+@reporting.input_errors()
 def sample(
     *,
     paths: tuple[str, ...],
-    filenames: tuple[str, ...],
     full: bool,
     kind: str | None,
     version: str | None,
@@ -46,7 +46,7 @@ def sample(
     """
     objects, warnings, errors = [], list[str](), []
     with reporting.progress() as progress:
-        crds = _select_crds(reporting.read([*paths, *filenames], progress), kind)
+        crds = _select_crds(reporting.read(paths, progress), kind)
         progress.begin("Generating", len(crds))
         for document in crds:
             try:
@@ -66,12 +66,9 @@ def sample(
 
 
 def _select_crds(inputs: list[Input], kind: str | None) -> list[Document]:
-    crds = []
-    for file, document in inputs:
-        if isinstance(document, DocumentError):
-            reporting.fail(f"{file}:{document.line}: {document}")
-        if is_crd(document.value) and (kind is None or defined_kind(document.value).kind.lower() == kind.lower()):
-            crds.append(document)
+    crds = [document for document in parsed(inputs) if is_crd(document.value)]
+    if kind is not None:
+        crds = [document for document in crds if defined_kind(document.value).kind.lower() == kind.lower()]
     if not crds:
         reporting.fail(f"no CRD of kind {kind} found" if kind else "no CRDs found")
     return crds

@@ -28,14 +28,11 @@ if TYPE_CHECKING:
     from crdkit.server.run import Address
     from crdkit.server.settings import Settings
 
-_INPUT_FILE: Final = click.Path(exists=True, dir_okay=False, path_type=Path)
-_OUTPUT_FILE: Final = click.Path(dir_okay=False, path_type=Path)
-_EXAMPLES: Final = """\b
-Examples:
-  crdkit serve
-  crdkit serve --memory --port 0 --ready-file server.json
-  crdkit serve --tls-cert-file tls.crt --tls-private-key-file tls.key
-"""
+_EXAMPLES: Final = options.examples(
+    "serve",
+    "serve --memory --port 0 --ready-file server.json",
+    "serve --tls-cert-file tls.crt --tls-private-key-file tls.key",
+)
 
 
 @click.command(epilog=_EXAMPLES)
@@ -46,10 +43,12 @@ Examples:
 @click.option("--http", is_flag=True, help="Serve without TLS. kubectl and client-go send no token over plain HTTP.")
 @click.option(
     "--tls-cert-file",
-    type=_INPUT_FILE,
+    type=options.INPUT_FILE,
     help="PEM serving certificate, followed by its CA certificates.  [default: generated in the data directory]",
 )
-@click.option("--tls-private-key-file", type=_INPUT_FILE, help="Unencrypted PEM private key for --tls-cert-file.")
+@click.option(
+    "--tls-private-key-file", type=options.INPUT_FILE, help="Unencrypted PEM private key for --tls-cert-file."
+)
 @options.data_dir
 @click.option("--memory", is_flag=True, help="Store objects in memory only; they are lost on exit.")
 @click.option(
@@ -64,10 +63,12 @@ Examples:
     metavar="DURATION",
     help="How long to keep an Event after its last write, such as 30m; 0 keeps Events forever.",
 )
-@click.option("--token-file", type=_INPUT_FILE, help='CSV file of additional users: token,user,uid,"group1,group2".')
+@click.option(
+    "--token-file", type=options.INPUT_FILE, help='CSV file of additional users: token,user,uid,"group1,group2".'
+)
 @click.option(
     "--client-ca-file",
-    type=_INPUT_FILE,
+    type=options.INPUT_FILE,
     help="CA bundle for verifying client certificates. CN is the user name and O lists the groups.",
 )
 @click.option(
@@ -113,14 +114,14 @@ Examples:
 @click.option("--ui", is_flag=True, help="Also serve the web console. It listens on loopback only, whatever --host is.")
 @click.option("--ui-port", type=click.IntRange(0, 65535), help="Port of the web console.  [default: a free one]")
 @click.option("--access-log", is_flag=True, help="Log each request to standard error.")
-@click.option("--audit-log-path", type=_OUTPUT_FILE, help="Write an audit log, which `crdkit versions` can read.")
+@click.option("--audit-log-path", type=options.FILE, help="Write an audit log, which `crdkit versions` can read.")
 @click.option(
     "--runtime-config",
     multiple=True,
     metavar="GROUP/VERSION=BOOL",
     help="Enable or disable an optional built-in API, such as storagemigration.k8s.io/v1beta1.",
 )
-@click.option("--ready-file", type=_OUTPUT_FILE, help="Write the --json output to this file when the server is ready.")
+@click.option("--ready-file", type=options.FILE, help="Write the --json output to this file when the server is ready.")
 @click.option("--json", "as_json", is_flag=True, help="Print the URL, token and kubeconfig path as one line of JSON.")
 def serve(*, ready_file: Path | None, as_json: bool, **values: Any) -> None:
     """Run a Kubernetes API server for CRDs and custom resources."""

@@ -28,6 +28,7 @@ from crdkit.offline.report import formats
 @options.kube_version
 @options.output("json", "junit", "github")
 @config.option
+@reporting.input_errors()
 def test(
     *, paths: Sequence[str], min_coverage: int, exclude: Sequence[str], kube_version: KubeVersion, output: str
 ) -> None:

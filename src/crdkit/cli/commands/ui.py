@@ -12,7 +12,7 @@ import click
 from crdkit.cli import options, reporting, shell, web_console
 from crdkit.console.run import Console
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.manifests.documents import Input, NoInput
+from crdkit.offline.manifests.documents import Input
 from crdkit.offline.report import formats
 from crdkit.server import process
 from crdkit.server.directories import CERTIFICATES
@@ -29,6 +29,7 @@ from crdkit.server.settings import LOOPBACK, Settings
 @click.option("--no-browser", is_flag=True, help="Print the console's link without opening it.")
 @click.option("--simulate", is_flag=True, help="Give workloads pods and make them ready, without running containers.")
 @options.kube_version
+@reporting.input_errors()
 def ui(
     *,
     paths: tuple[str, ...],
@@ -69,11 +70,8 @@ def ui(
 
 
 def _read(paths: tuple[str, ...], kube: KubeVersion, exclude: tuple[str, ...], *, render: bool) -> list[Input]:
-    try:
-        with reporting.progress() as progress:
-            inputs, unused = reporting.read_rendered(paths, progress, kube, exclude, render=render)
-    except NoInput as error:
-        reporting.fail(str(error))
+    with reporting.progress() as progress:
+        inputs, unused = reporting.read_rendered(paths, progress, kube, exclude, render=render)
     for file in unused:
         click.echo(f"{file}: warning: not applied: no kustomization uses this file", err=True)
     if paths and not inputs:

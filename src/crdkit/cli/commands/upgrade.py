@@ -22,10 +22,10 @@ from crdkit.offline.upgrade.manifests import Upgraded
 )
 @click.option("--prune", is_flag=True, help="Prune the unknown fields that v1beta1 preserved.")
 @options.kube_version
+@reporting.input_errors()
 def upgrade(
     *,
     paths: tuple[str, ...],
-    filenames: tuple[str, ...],
     in_place: bool,
     check_only: bool,
     prune: bool,
@@ -39,11 +39,11 @@ def upgrade(
     Exits with 0 on success, 1 if a CRD is still invalid or a document is malformed (or, with --check, a CRD needs
     upgrading), and 2 if a file could not be read, rewritten or written.
     """
-    if not (paths or filenames):
+    if not paths:
         reporting.fail("no files given")
     failed, is_first = False, True
     try:
-        for file in documents.expand_paths([*paths, *filenames]):
+        for file in documents.expand_paths(paths):
             data = documents.read_bytes(file)
             result = manifests.upgrade(data, kube=kube_version, prune=prune)
             failed = _report_syntax_errors(file, result) or failed
@@ -57,8 +57,6 @@ def upgrade(
                 is_first = False
             elif result.rewritten:
                 Path(file).write_bytes(result.data)
-    except documents.NoInput as error:
-        reporting.fail(str(error))
     except manifests.NotUpgradable as error:
         reporting.fail(f"{file}: {error}")
     except OSError as error:

@@ -19,7 +19,6 @@ from crdkit.offline.validate.library import CRDLibrary
 @record(kw_only=True)
 class _Options:
     paths: tuple[str, ...]
-    filenames: tuple[str, ...]
     crds: tuple[str, ...]
     against: tuple[str, ...]
     exclude: tuple[str, ...]
@@ -77,6 +76,7 @@ class _Options:
 @options.kube_versions
 @options.output("json", "junit", "github", "sarif")
 @config.option
+@reporting.input_errors()
 def validate(*, fail_on: str, output: str, **values: Any) -> None:
     """Validate built-in objects, CRDs and custom resources as the API server would.
 
@@ -85,11 +85,8 @@ def validate(*, fail_on: str, output: str, **values: Any) -> None:
 
     Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if nothing could be checked.
     """
-    try:
-        with reporting.progress() as progress:
-            report = _run(_Options(**values), progress)
-    except NoInput as error:
-        reporting.fail(str(error))
+    with reporting.progress() as progress:
+        report = _run(_Options(**values), progress)
     hint = "the input contains no objects"
     if report.skipped:
         hint = "everything was skipped; pass missing CRDs with --crds PATH, --crds URL or --crds cluster:"
@@ -97,10 +94,10 @@ def validate(*, fail_on: str, output: str, **values: Any) -> None:
 
 
 def _run(given: _Options, progress: reporting.Progress) -> Report:
-    if not (given.paths or given.filenames):
+    if not given.paths:
         raise NoInput("no files given")
-    paths, oldest = [*given.paths, *given.filenames], min(given.kube_versions)
-    inputs, unused = reporting.read_rendered(paths, progress, oldest, given.exclude, render=given.render)
+    oldest = min(given.kube_versions)
+    inputs, unused = reporting.read_rendered(given.paths, progress, oldest, given.exclude, render=given.render)
     against, _ = reporting.read_rendered(given.against, progress, oldest, render=given.render)
     library = CRDLibrary.read(given.crds)
     validation = FieldValidation[given.field_validation.upper()]

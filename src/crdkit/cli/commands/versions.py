@@ -10,6 +10,7 @@ import click
 
 from crdkit.cli import options, reporting
 from crdkit.gocompat import json
+from crdkit.offline.report.formats import counted
 from crdkit.server.observability.version_usage import VersionUsage, read_audit_log, summarize_usage
 
 _HEADER: Final = ("VERSION", "REQUESTS", "LAST", "USER", "AGENT")
@@ -21,7 +22,7 @@ _HEADER: Final = ("VERSION", "REQUESTS", "LAST", "USER", "AGENT")
     "--audit-log-path",
     "log",
     required=True,
-    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+    type=options.INPUT_FILE,
     help="Audit log written by `crdkit serve --audit-log-path`.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print a list of JSON objects.")
@@ -38,7 +39,7 @@ def versions(*, name: str, log: Path, as_json: bool) -> None:
     if not events:
         reporting.fail(f"{log} contains no audit events")
     if unreadable:
-        click.echo(f"{log}: {unreadable} {'line' if unreadable == 1 else 'lines'} could not be read.", err=True)
+        click.echo(f"{log}: {counted(unreadable, 'line')} could not be read.", err=True)
     if as_json:
         click.echo(json.encode([asdict(usage) for usage in usages]).decode())
     elif usages:

@@ -7,12 +7,12 @@ from dataclasses import dataclass, field
 
 from crdkit.conversion.losses import find_losses
 from crdkit.meta.types import JsonObject
-from crdkit.offline.diff.revisions import Revision, compared_names, parsed
+from crdkit.offline.diff.revisions import Revision, compared_names
 from crdkit.offline.dry_run.crd import CRD
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.manifests import sources
-from crdkit.offline.manifests.documents import Document, NoInput, parse
+from crdkit.offline.manifests.documents import Document, NoInput, parse, parsed
 
 
 @dataclass(frozen=True)

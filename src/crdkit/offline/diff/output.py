@@ -16,6 +16,7 @@ from crdkit.gocompat import yaml
 from crdkit.meta.types import JsonObject
 from crdkit.offline.diff.changes import Change, Proof, Verdict
 from crdkit.offline.diff.objects import AffectedObject, ObjectReport
+from crdkit.offline.report.formats import counted
 
 _MAX_EXAMPLE_LENGTH: Final = 1500
 _MARKDOWN_SYNTAX: Final = re.compile(r"[\\`*_\[\]|~$]")
@@ -58,7 +59,7 @@ class DiffReport:
     def _summary(self) -> str:
         counts = Counter(change.verdict for change in self.changes)
         totals = ", ".join(f"{counts[verdict]} {verdict}" for verdict in Verdict) if counts else "no changes"
-        summary = f"{self.crd_count} CRD{'' if self.crd_count == 1 else 's'} compared: {totals}"
+        summary = f"{counted(self.crd_count, 'CRD')} compared: {totals}"
         if objects := self.objects:
             summary += f"; {len(objects.affected)} of {objects.checked} objects affected"
             if objects.skipped:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from crdkit.meta.values import deep_equal
@@ -11,7 +10,7 @@ from crdkit.offline.diff.changes import Change, Verdict
 from crdkit.offline.diff.crds import diff_crds
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
 from crdkit.offline.manifests import git, sources
-from crdkit.offline.manifests.documents import STDIN, Document, DocumentError, Input, NoInput, relative_path
+from crdkit.offline.manifests.documents import STDIN, Document, Input, NoInput, parsed, relative_path
 
 
 class Revision:
@@ -53,14 +52,6 @@ class Revision:
             except InvalidCRD as error:
                 raise NoInput(f"{document.file}:{document.line()}: {error}") from error
         return self._loaded[name]
-
-
-def parsed(inputs: Iterable[Input]) -> Iterator[Document]:
-    """Yield the parsed manifests in ``inputs``. Raises `NoInput` on reaching one that could not be parsed."""
-    for file, document in inputs:
-        if isinstance(document, DocumentError):
-            raise NoInput(f"{file}:{document.line}: {document}")
-        yield document
 
 
 def _read(source: str, other: str) -> list[Input]:

@@ -15,6 +15,7 @@ from crdkit.conversion.converter import Converter
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.conversion.none import NoneConverter
 from crdkit.gocompat import json
+from crdkit.managedfields import last_applied
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
@@ -29,6 +30,7 @@ from crdkit.registry.encoding.codec import ObjectDecodeError
 from crdkit.registry.encoding.patch_types import APPLY_PATCH
 from crdkit.registry.request import Query, Request, Response
 from crdkit.registry.resource import Resource
+from crdkit.resources.bootstrap.objects import new_namespace
 from crdkit.resources.bootstrap.seeding import seed
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import NAMESPACE
@@ -39,7 +41,6 @@ from crdkit.storage.types import ABSENT, Entry
 _ADMIN: Final = User("admin", (MASTERS, AUTHENTICATED))
 _OPTIONS: Final = ClusterOptions(service_cluster_ip_range=(ip_network("0.0.0.0/0"), ip_network("::/0")))
 """Service networks differ between clusters, so every address of both families is allowed."""
-_LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
 _UNKNOWN_FIELD: Final = 'unknown field "'
 
 
@@ -127,7 +128,9 @@ class Cluster:
         entry = self._stored(resource, manifest)
         await self._registry.cache.put(key, data, expected=entry.revision if entry else ABSENT)
         with suppress(json.JsonError):  # Objects that kubectl did not create lack the annotation.
-            if isinstance(applied := json.decode(string_at(meta, "annotations", _LAST_APPLIED).encode()), dict):
+            if isinstance(
+                applied := json.decode(string_at(meta, "annotations", last_applied.ANNOTATION).encode()), dict
+            ):
                 self._last_applied[key] = applied
 
     def _stored(self, resource: Resource, manifest: JsonObject) -> Entry | None:
@@ -166,14 +169,9 @@ class Cluster:
     async def _ensure_namespace(self, name: str) -> None:
         if names.dns1123_label(name) or self._registry.cache.get(NAMESPACE.prefix + name):
             return
-        namespace = {
-            "kind": "Namespace",
-            "apiVersion": "v1",
-            "metadata": {"name": name, "labels": {"kubernetes.io/metadata.name": name}},
-            "spec": {"finalizers": ["kubernetes"]},
-            "status": {"phase": "Active"},
-        }
-        await seed(self._registry.cache, self._registry.builtin(), [namespace])
+        await seed(
+            self._registry.cache, self._registry.builtin(), [without_metadata(new_namespace(name), "managedFields")]
+        )
 
 
 def without_metadata(obj: JsonObject, *fields: str) -> JsonObject:

@@ -15,7 +15,7 @@ from crdkit.crd import decoding, model, status
 from crdkit.meta import time
 from crdkit.meta.offload import run_sync
 from crdkit.meta.types import JsonObject
-from crdkit.meta.values import deep_copy
+from crdkit.meta.values import deep_copy, string_at
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline.dry_run import conversion
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult
@@ -50,14 +50,15 @@ def load(source: str | Path | Mapping[str, Any], kube_version: str | KubeVersion
     the file does not contain exactly one CRD, and `OSError` if it cannot be read.
     """
     kube = DEFAULT if kube_version is None else KubeVersion.parse(str(kube_version))
-    raw = dict(source) if isinstance(source, Mapping) else _read_single_crd(Path(source))
+    raw = dict(source) if isinstance(source, Mapping) else read_single_crd(Path(source))
     return CRD.from_manifest(raw, kube)
 
 
-def _read_single_crd(path: Path) -> JsonObject:
+def read_single_crd(path: Path) -> JsonObject:
+    """Return the manifest of the only CRD in a file. Raises `OSError`, or `ValueError` unless there is exactly one."""
     crds = [document.value for document in documents.read_file(path) if is_crd(document.value)]
     if len(crds) != 1:
-        names = ", ".join(str(metadata_of(crd).get("name")) for crd in crds)
+        names = ", ".join(string_at(crd, "metadata", "name") for crd in crds)
         msg = f"{path} contains {len(crds)} CRDs ({names}), expected one" if crds else f"{path} contains no CRD"
         raise ValueError(msg)
     return crds[0]
@@ -71,7 +72,7 @@ def is_crd(value: JsonObject) -> bool:
 class CRD:
     """Validates, prunes, defaults and converts the custom resources of one CRD without a server.
 
-    Get one from `load`. Only ``admit_in_place`` modifies its arguments. Where ``version`` is optional, it selects
+    Get one from `load`. No method modifies its arguments. Where ``version`` is optional, it selects
     the CRD version to use, such as ``v1``, and defaults to the one in the object's apiVersion.
     """
 
@@ -157,33 +158,13 @@ class CRD:
         Raises `NeedsWebhook` if ``old`` would have to be converted by a webhook, and `ValueError` for an unknown
         subresource.
         """
-        return self.admit_in_place(
-            deep_copy(obj),
-            None if old is None else deep_copy(old),
-            version=version,
-            subresource=subresource,
-            field_validation=FieldValidation(field_validation),
-        )
-
-    def admit_in_place(
-        self,
-        obj: JsonObject,
-        old: JsonObject | None = None,
-        *,
-        version: str | None = None,
-        subresource: str = "",
-        field_validation: FieldValidation = FieldValidation.WARN,
-    ) -> ValidationResult:
-        """Return the server's response to creating ``obj``, or to updating ``old`` to it.
-
-        Unlike `admit`, this does not copy the two objects first, so it may modify them.
-        """
+        obj, old, validation = deep_copy(obj), deep_copy(old), FieldValidation(field_validation)
         name = self._version_of(obj) if version is None else version
         resource = self._resource(name)
         if resource is None:
             return self._not_served(obj, name)
         warnings = [resource.served.deprecation_warning] if resource.served.deprecation_warning is not None else []
-        write = DryRunWrite(self._endpoint(resource, subresource), obj, field_validation, warnings)
+        write = DryRunWrite(self._endpoint(resource, subresource), obj, validation, warnings)
         result = write.create() if old is None else write.update(self._as_stored(old, resource))
         if result.object is not None:
             self._round_trip_storage(result.object, resource)
@@ -287,10 +268,9 @@ class CRD:
         return old
 
 
-def validate_crd(raw: JsonObject, kube: KubeVersion, *, old: JsonObject | None = None) -> ValidationResult:
-    """Return the server's response to creating a CRD, or to updating the stored CRD ``old`` to it."""
-    write = DryRunWrite(CRDResource(kube).main, deep_copy(raw))
-    result = write.create() if old is None else write.update(deep_copy(old))
+def validate_crd(raw: JsonObject, kube: KubeVersion) -> ValidationResult:
+    """Return the server's response to creating a CRD."""
+    result = DryRunWrite(CRDResource(kube).main, deep_copy(raw)).create()
     return result if result.object is None else replace(result, object=decoding.normalize(result.object, kube=kube))
 
 

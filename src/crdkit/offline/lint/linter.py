@@ -6,13 +6,13 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Final, TypeVar
 
 from crdkit.crd.model import CRD
+from crdkit.meta.version import KubeVersion
 from crdkit.offline.lint import cel_rules, crd_rules, node_rules, value_rules, version_rules
 from crdkit.offline.lint.crd_rules import CRDWithPeers
 from crdkit.offline.lint.rules import Rule, root
 from crdkit.offline.manifests.documents import Input
 from crdkit.offline.report.findings import Finding, Report, Severity
 from crdkit.offline.validate.crds import ValidCRD, check_crds
-from crdkit.offline.validate.validator import Settings
 
 _NODE_RULES: Final = (*cel_rules.RULES, *value_rules.RULES, *node_rules.RULES)
 RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.PEER_RULES, *version_rules.RULES, *_NODE_RULES)
@@ -23,7 +23,7 @@ _Target = TypeVar("_Target")
 
 def lint(
     inputs: Iterable[Input],
-    settings: Settings,
+    kube: KubeVersion,
     *,
     enabled: frozenset[str] = DEFAULT_RULES,
     errors_only: bool = False,
@@ -34,7 +34,7 @@ def lint(
     ``enabled`` has the IDs of the rules to run, and ``errors_only`` disables all warnings. ``advance`` is called
     after each document, to show progress.
     """
-    report, valid_crds = check_crds(inputs, settings.kube, advance)
+    report, valid_crds = check_crds(inputs, kube, advance)
     if errors_only:
         report.findings = [finding for finding in report.findings if finding.severity is Severity.ERROR]
     else:

@@ -31,7 +31,7 @@ _GLOB_CHARACTER: Final = re.compile(r"[*?\[]")
 
 
 class NoInput(Exception):
-    """A source of manifests is missing, unreadable or empty."""
+    """A source of manifests is missing, unreadable, empty or too malformed for the command to continue."""
 
 
 class DocumentError(ValueError):
@@ -154,16 +154,11 @@ def _is_hidden(file: Path, directory: Path) -> bool:
 
 def read_file(path: str | Path) -> Iterator[Document]:
     """Yield the objects in a file. Raises `OSError`, or `DocumentError` with the file and line in its message."""
-    for document in scan(str(path)):
+    for document in scan_bytes(read_bytes(str(path)), str(path)):
         if isinstance(document, DocumentError):
             msg = f"{path}:{document.line}: {document}"
             raise DocumentError(msg, document.line)
         yield document
-
-
-def scan(path: str) -> Iterator[ScanResult]:
-    """Yield each object in a file, with a `DocumentError` in place of each malformed one. Raises `OSError`."""
-    yield from scan_bytes(read_bytes(path), "<stdin>" if path == STDIN else path)
 
 
 def read_bytes(path: str) -> bytes:
@@ -174,6 +169,14 @@ def read_bytes(path: str) -> bytes:
 def parse(data: bytes, file: str) -> list[Input]:
     """Return the documents and parse errors in the content of a file."""
     return [Input(file, document) for document in scan_bytes(data, file)]
+
+
+def parsed(inputs: Iterable[Input]) -> Iterator[Document]:
+    """Yield the parsed manifests in ``inputs``. Raises `NoInput` on reaching one that could not be parsed."""
+    for file, document in inputs:
+        if isinstance(document, DocumentError):
+            raise NoInput(f"{file}:{document.line}: {document}")
+        yield document
 
 
 def to_utf8(data: bytes) -> bytes:
@@ -208,7 +211,12 @@ def _json_documents(data: bytes, file: str) -> Iterator[Document]:
             msg = f"json parse error: {error}"
             raise DocumentSyntaxError(msg, first_line) from error
         source = Source(part, first_line)
-        yield from _objects(file, value, source, [DuplicateKey(message, 0) for message in errors])
+        yield from _objects(file, value, source, [_json_duplicate(message, source) for message in errors])
+
+
+def _json_duplicate(message: str, source: Source) -> DuplicateKey:
+    """Add a line number to an error such as ``duplicate field "spec.a"``, by finding the field in ``source``."""
+    return DuplicateKey(message, source.first_line + lines.find(source.node, message.split('"')[1]))
 
 
 def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
@@ -276,7 +284,7 @@ def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateK
     if value.get("kind") == "List" and value.get("items", ()) is None:
         return
     if type(items) is not list:
-        yield Document(file, value, source, "", _with_lines(duplicates, source))
+        yield Document(file, value, source, "", tuple(duplicates))
         return
     kind = value.get("kind")
     item_kind = kind.removesuffix("List") if isinstance(kind, str) and kind != "List" else ""
@@ -286,16 +294,4 @@ def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateK
             raise DocumentError(msg, source.first_line + lines.find(source.node, f"items[{index}]"))
         if item_kind and not item.get("kind"):
             item = {"apiVersion": value.get("apiVersion"), "kind": item_kind, **item}  # noqa: PLW2901 (items may omit their type)
-        yield Document(file, item, source, f"items[{index}]", _with_lines(duplicates, source) if index == 0 else ())
-
-
-def _with_lines(duplicates: list[DuplicateKey], source: Source) -> tuple[DuplicateKey, ...]:
-    """Add line numbers to errors such as ``duplicate field "spec.a"``, by finding the field in ``source``."""
-    return tuple(
-        duplicate
-        if duplicate.line
-        else DuplicateKey(
-            duplicate.message, source.first_line + lines.find(source.node, duplicate.message.split('"')[1])
-        )
-        for duplicate in duplicates
-    )
+        yield Document(file, item, source, f"items[{index}]", tuple(duplicates) if index == 0 else ())

@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import enum
 import os
-from collections import Counter
+import re
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import Final
-from xml.sax.saxutils import escape, quoteattr
+from xml.etree import ElementTree as ET
 
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.offline.report import sarif
 from crdkit.offline.report.findings import Finding, Report, Severity, Subject
+
+_ILLEGAL_IN_XML: Final = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
 
 
 class Output(enum.StrEnum):
@@ -123,47 +125,30 @@ def _junit(report: Report) -> str:
     by_subject: dict[Subject, list[Finding]] = {subject: [] for subject in (*report.checked, *report.skip_reasons)}
     for finding in report.ordered():
         by_subject.setdefault(finding.subject, []).append(finding)
-    suites: dict[str, list[str]] = {}
-    failures: dict[str, int] = {}
+    root = ET.Element("testsuites")
+    files = dict.fromkeys(subject.file for subject in by_subject)
+    suites = {file: ET.SubElement(root, "testsuite", name=file) for file in files}
     for subject, findings in by_subject.items():
-        errors = [finding for finding in findings if finding.severity is Severity.ERROR]
-        suites.setdefault(subject.file, []).append(_case(subject, findings, report.skip_reasons.get(subject)))
-        failures[subject.file] = failures.get(subject.file, 0) + bool(errors)
-    lines = [
-        '<?xml version="1.0" encoding="UTF-8"?>',
-        f'<testsuites tests="{len(by_subject)}" failures="{sum(failures.values())}">',
-    ]
-    skipped = Counter(subject.file for subject in report.skip_reasons)
-    for file, cases in suites.items():
-        counts = f'tests="{len(cases)}" failures="{failures[file]}" skipped="{skipped[file]}"'
-        lines.append(f"  <testsuite name={_attribute(file)} {counts}>")
-        lines += [*cases, "  </testsuite>"]
-    return "\n".join([*lines, "</testsuites>"])
+        suites[subject.file].append(_case(subject, findings, report.skip_reasons.get(subject)))
+    for element in (root, *root):
+        element.set("tests", str(len(element.findall(".//testcase"))))
+        element.set("failures", str(len(element.findall(".//testcase[failure]"))))
+    for suite in root:
+        suite.set("skipped", str(len(suite.findall("testcase[skipped]"))))
+    ET.indent(root)
+    return '<?xml version="1.0" encoding="UTF-8"?>\n' + _ILLEGAL_IN_XML.sub("\ufffd", ET.tostring(root, "unicode"))
 
 
-def _case(subject: Subject, findings: Iterable[Finding], skip_reason: str | None) -> str:
-    head = f"    <testcase classname={_attribute(subject.file)} name={_attribute(subject.name or 'file')}"
-    children = [_failure(finding) if finding.severity is Severity.ERROR else _note(finding) for finding in findings]
+def _case(subject: Subject, findings: Iterable[Finding], skip_reason: str | None) -> ET.Element:
+    case = ET.Element("testcase", classname=subject.file, name=subject.name or "file")
     if skip_reason:
-        children.insert(0, f"      <skipped message={_attribute(skip_reason)}/>")
-    return "\n".join([f"{head}>", *children, "    </testcase>"]) if children else f"{head}/>"
-
-
-def _failure(finding: Finding) -> str:
-    return f"      <failure message={_attribute(finding.text)}>{escape(_printable(_format_finding(finding)))}</failure>"
-
-
-def _note(finding: Finding) -> str:
-    return f"      <system-out>{escape(_printable(_format_finding(finding)))}</system-out>"
-
-
-def _attribute(text: str) -> str:
-    return quoteattr(_printable(text))
-
-
-def _printable(text: str) -> str:
-    """Make text safe for an XML report by replacing forbidden control characters, such as NUL, with U+FFFD."""
-    return "".join(char if char >= " " or char in "\t\n\r" else "\ufffd" for char in text)
+        ET.SubElement(case, "skipped", message=skip_reason)
+    for finding in findings:
+        if finding.severity is Severity.ERROR:
+            ET.SubElement(case, "failure", message=finding.text).text = _format_finding(finding)
+        else:
+            ET.SubElement(case, "system-out").text = _format_finding(finding)
+    return case
 
 
 _RENDERERS: Final[dict[Output, Callable[[Report], str]]] = {

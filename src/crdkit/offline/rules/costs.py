@@ -10,6 +10,7 @@ from typing import Final
 from crdkit.cel.limits import PER_CALL_LIMIT
 from crdkit.crd import decoding
 from crdkit.crd.decoding import DecodeError
+from crdkit.crd.schemas import version_schema
 from crdkit.gocompat import json
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.records import record
@@ -89,7 +90,7 @@ def _estimate_crd(file: str, document: Document, kube: KubeVersion) -> Iterator[
         yield VersionCosts(file, name, "", error=str(error))
         return
     for index, version in enumerate(crd["spec"].get("versions") or ()):
-        schema = (version.get("schema") or {}).get("openAPIV3Schema")
+        schema = version_schema(version)
         if schema is None:
             yield VersionCosts(file, name, version["name"])
             continue

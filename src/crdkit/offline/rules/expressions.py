@@ -13,6 +13,7 @@ from crdkit.cel.openapi.adapters import value_adapter
 from crdkit.cel.time_values import format_seconds, format_timestamp
 from crdkit.cel.types import DYN, optional_of
 from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Optional, Timestamp, Uint, Value
+from crdkit.crd.schemas import version_schema
 from crdkit.gocompat import fmt
 from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
@@ -58,7 +59,7 @@ def find_field(crd: JsonObject, path: str, version: str | None = None) -> Schema
     for candidate in spec.get("versions") or ():
         if candidate.get("name") == version if version else candidate.get("storage"):
             try:
-                return _resolve_path((candidate.get("schema") or {}).get("openAPIV3Schema") or {}, path.lstrip("."))
+                return _resolve_path(version_schema(candidate) or {}, path.lstrip("."))
             except NotStructural as error:
                 raise FieldPathError(str(error)) from error
     msg = f"the CRD has no version {version}" if version else "the CRD has no storage version"

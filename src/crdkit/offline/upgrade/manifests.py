@@ -61,19 +61,15 @@ def upgrade(data: bytes, *, kube: KubeVersion = DEFAULT, prune: bool = False) ->
     With ``prune``, the new CRDs drop unknown fields even if the old ones preserved them.
     """
     data, result = documents.to_utf8(data), Upgraded(b"")
-    parts, start, line = [], 0, 1
-    for match in [*documents.SEPARATOR.finditer(data), None]:
-        end = len(data) if match is None else match.start()
-        document = data[start:end]
+    parts = []
+    separators = [*documents.SEPARATOR.findall(data), b""]
+    for (document, line), separator in zip(documents.split(data), separators, strict=True):
         malformed = [error for error in documents.scan_bytes(document, "") if isinstance(error, DocumentSyntaxError)]
         result.malformed += [DocumentSyntaxError(str(error), line + error.line - 1) for error in malformed]
         parts.append(
             document if malformed else _upgrade_document(document, line, result.rewritten, kube=kube, prune=prune)
         )
-        if match is not None:
-            parts.append(match.group())
-            line += data.count(b"\n", start, match.end())
-            start = match.end()
+        parts.append(separator)
     result.data = b"".join(parts)
     return result
 

@@ -59,13 +59,12 @@ def validate(
     other as a create. ``library`` supplies missing CRDs. ``advance`` is called after each manifest, to show
     progress. This function runs its own event loop, so asynchronous code must call it in a thread.
     """
+    plan = Plan(inputs, against, library or CRDLibrary(), settings.kube)
     reports: list[Report] = []  # Not the result of the task, whose repr the runner computes on exit.
 
     async def run() -> None:
         async with start_cluster(settings.kube, server_side=settings.server_side) as cluster:
-            reports.append(
-                await validate_in(cluster, inputs, settings, against=against, library=library, advance=advance)
-            )
+            reports.append(await apply_plan(cluster, plan, settings, advance))
 
     # With a factory, the runner leaves the thread's current event loop alone.
     with asyncio.Runner(loop_factory=asyncio.new_event_loop) as runner:
@@ -73,17 +72,10 @@ def validate(
     return reports[0]
 
 
-async def validate_in(
-    cluster: Cluster,
-    inputs: Sequence[Input],
-    settings: Settings,
-    *,
-    against: Sequence[Input] = (),
-    library: CRDLibrary | None = None,
-    advance: Callable[[], None] = lambda: None,
+async def apply_plan(
+    cluster: Cluster, plan: Plan, settings: Settings, advance: Callable[[], None] = lambda: None
 ) -> Report:
-    """Do the work of `validate` in a given cluster."""
-    plan = Plan(inputs, against, library or CRDLibrary(), settings.kube)
+    """Apply a plan's manifests to a cluster and return the findings. ``advance`` is called after each manifest."""
     report = Report(plan.parse_errors)
     validator = _Validator(cluster, plan, settings, report)
     for step in plan.steps:

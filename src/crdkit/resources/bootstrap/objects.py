@@ -40,7 +40,7 @@ def bootstrap_objects(kinds: Sequence[BuiltinKind], options: ClusterOptions) -> 
 
     ``kinds`` are the served built-in kinds, whose API versions get APIServices. The caller may modify the objects.
     """
-    yield from map(_namespace, SYSTEM_NAMESPACES)
+    yield from map(new_namespace, SYSTEM_NAMESPACES)
     with Path(__file__).with_name("recorded.jsonl").open("rb") as lines:
         yield from map(json.decode, lines)
     yield from _api_services(kinds)
@@ -48,7 +48,8 @@ def bootstrap_objects(kinds: Sequence[BuiltinKind], options: ClusterOptions) -> 
     yield _kubernetes_service(options)
 
 
-def _namespace(name: str) -> JsonObject:
+def new_namespace(name: str) -> JsonObject:
+    """Return an active Namespace as the API server itself would create it."""
     label = "kubernetes.io/metadata.name"
     managed_fields = {
         "manager": APISERVER_MANAGER,
