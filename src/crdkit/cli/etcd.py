@@ -53,7 +53,7 @@ def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
                 certificate=etcd_certfile,
                 key=etcd_keyfile,
                 username=etcd_username,
-                password=etcd_password_file.read_text(encoding="utf-8").rstrip("\r\n") if etcd_password_file else "",
+                password=_password(etcd_password_file) if etcd_password_file else "",
             )
         if (etcd_certfile is None) != (etcd_keyfile is None):
             raise click.UsageError("--etcd-certfile and --etcd-keyfile must be used together")
@@ -76,3 +76,10 @@ def _endpoints(value: str) -> tuple[Endpoint, ...]:
 
 def _root(value: str) -> str:
     return "/" + value.strip("/") if value.strip("/") else ""
+
+
+def _password(file: Path) -> str:
+    try:
+        return file.read_text(encoding="utf-8").rstrip("\r\n")
+    except UnicodeDecodeError:
+        raise click.BadParameter(f"{file} is not UTF-8 text", param_hint="--etcd-password-file") from None

@@ -9,7 +9,7 @@ import os
 import socket
 from collections.abc import Iterator
 from collections.abc import Set as AbstractSet
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any, Final
 from unittest.mock import patch
@@ -18,6 +18,7 @@ from urllib.parse import urlsplit
 from crdkit.gocompat import yaml
 
 DEFAULT_KUBECONFIG: Final = "~/.kube/config"
+_MALFORMED: Final = (AttributeError, LookupError, TypeError, ValueError)
 
 
 class WrongCluster(RuntimeError):
@@ -36,11 +37,11 @@ def configured_clusters() -> set[tuple[str, str]]:
     if host := os.environ.get("KUBERNETES_SERVICE_HOST"):
         addresses.add((host, os.environ.get("KUBERNETES_SERVICE_PORT", "443")))
     for path in (*os.environ.get("KUBECONFIG", "").split(os.pathsep), DEFAULT_KUBECONFIG):
-        try:
-            clusters = yaml.read(Path(path).expanduser().read_bytes()).value["clusters"]
-            addresses.update(address_of(entry["cluster"].get("server", "")) for entry in clusters)
-        except (OSError, RuntimeError, yaml.YamlError, AttributeError, LookupError, TypeError, ValueError):
-            continue  # Clients cannot use a missing or malformed kubeconfig either.
+        # Clients cannot use a missing or malformed kubeconfig either, but one bad entry leaves the others usable.
+        with suppress(OSError, RuntimeError, yaml.YamlError, *_MALFORMED):
+            for entry in yaml.read(Path(path).expanduser().read_bytes()).value["clusters"]:
+                with suppress(*_MALFORMED):
+                    addresses.add(address_of(entry["cluster"]["server"]))
     return addresses
 
 

@@ -90,3 +90,9 @@ def test_github_annotations_are_escaped(report: Report) -> None:
 def test_text_is_empty_without_findings() -> None:
     assert formats.render(Report(checked=[GOOD]), Output.TEXT) == ""
     assert formats.summary(Report(checked=[GOOD])) == "1 object checked, 0 errors, 0 warnings"
+
+
+@pytest.mark.parametrize("character", ["\x00", "\udcff", "\ufffe", "\uffff"], ids=ascii)
+def test_junit_replaces_characters_that_xml_forbids(character: str) -> None:
+    xml = formats.render(Report(checked=[Subject(f"a{character}.yaml", 0)]), Output.JUNIT)
+    assert ET.fromstring(xml.encode())[0].attrib["name"] == "a\ufffd.yaml"

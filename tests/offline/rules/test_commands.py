@@ -118,6 +118,10 @@ class TestCel:
     def test_prints_value_type_and_cost(self) -> None:
         assert crdkit("cel", "[1, 2].map(x, x * 2)").stdout == "value: [2, 4]\ntype:  list(int)\ncost:  29\n"
 
+    def test_prints_bytes_as_an_equal_literal(self) -> None:
+        literal = json.loads(crdkit("cel", r"b'a\n\x80\xff'", "-o", "json").stdout)["value"]
+        assert literal == r'b"a\n\x80\xff"'
+
     def test_self_comes_from_a_file(self, tmp_path: Path) -> None:
         file = write(tmp_path / "self.json", {"a": ["x"]})
         assert crdkit("cel", "self.a[0] == 'x'", "--self", file).stdout.startswith("value: true\n")

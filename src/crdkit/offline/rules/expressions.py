@@ -198,7 +198,8 @@ def format_value(value: Value) -> str:
         text = fmt.format_float(value)
         return f"{text}.0" if text.lstrip("-").isdigit() else text
     if isinstance(value, bytes):
-        return "b" + fmt.quote(value.decode("latin-1"))
+        escaped = (fmt.quote(chr(byte))[1:-1] if byte < 0x80 else f"\\x{byte:02x}" for byte in value)
+        return f'b"{"".join(escaped)}"'
     if isinstance(value, LISTS):
         return "[" + ", ".join(_format_elements(value)) + "]"
     if isinstance(value, MAPS):
