@@ -7,7 +7,7 @@ from time import perf_counter
 
 from crdkit.storage.subscription import Watchers
 from crdkit.storage.types import Event, EventKind, Revision
-from crdkit.storage.wake_scheduler import MAX_PAUSE, WakeScheduler
+from crdkit.storage.wake_scheduler import WakeScheduler
 from tests.support.waiting import eventually
 
 
@@ -36,7 +36,7 @@ async def test_idle_scheduler_wakes_immediately() -> None:
         scheduler.wake(waiter)
         await run_pending_callbacks()
         assert len(waiter.woken) == count
-        await asyncio.sleep(MAX_PAUSE)  # outlast the pause that follows a wake-up
+        await eventually(lambda: perf_counter() > scheduler._not_before)  # outlast the pause that follows a wake-up
 
 
 async def test_slow_round_delays_the_next() -> None:

@@ -8,7 +8,6 @@ import signal
 import socket
 import subprocess
 import tempfile
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -17,6 +16,7 @@ from typing import Final
 import pytest
 
 from crdkit.storage.etcd.settings import Endpoint, EtcdSettings
+from tests.support.waiting import wait_until
 
 PROGRAM: Final = shutil.which("etcd")
 
@@ -81,18 +81,13 @@ class Etcd:
             stderr=log,
         )
         log.close()
-        self._wait()
+        wait_until(self._is_listening)
 
-    def _wait(self) -> None:
-        deadline = time.monotonic() + 20
-        while time.monotonic() < deadline:
-            with socket.socket() as probe:
-                if probe.connect_ex(("127.0.0.1", self._client)) == 0:
-                    return
-            assert self._process is not None
-            assert self._process.poll() is None, (self.directory / "log").read_text()
-            time.sleep(0.01)
-        raise TimeoutError(self.endpoint)
+    def _is_listening(self) -> bool:
+        assert self._process is not None
+        assert self._process.poll() is None, (self.directory / "log").read_text()
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", self._client)) == 0
 
     def kill(self) -> None:
         if self._process is not None:

@@ -86,8 +86,9 @@ async def test_watch_ends_shortly_after_its_crd_spec_changes(
     await api.create_crd()
     watching = await start_watch(api, registry)
     await api.request("create", body=kiln())
+    resource = registry.find(GROUP, "v1", "kilns")
     await api.request("patch", f"kilns.{GROUP}", {"metadata": {"labels": {"x": "y"}}}, type=MERGE, of=CRDS)
-    await asyncio.sleep(0.2)  # outlast the grace period
+    assert not resource.retired  # so no grace period has begun
     assert not watching.done()
     await api.request("patch", f"kilns.{GROUP}", {"spec": {"names": {"shortNames": ["kn"]}}}, type=MERGE, of=CRDS)
     await api.request("create", body=kiln("b"))
