@@ -43,7 +43,7 @@ class Analysis:
 
         With ``strict``, they make the CRD invalid. Otherwise they are only warnings.
         """
-        # These are the only errors that the server reports for a CRD that it can store.
+        # If the CRD was accepted, any error that is not from a lint rule is about an unknown field.
         unknown = [each for each in self.findings if self.crd and each.severity is Severity.ERROR and not each.rule]
         if strict:
             return replace(self, crd=None) if unknown else self

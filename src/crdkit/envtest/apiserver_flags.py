@@ -33,7 +33,7 @@ _IGNORED: Final = """
 """
 """Flags for logging, performance and deployment, which are dropped without a warning."""
 _BUILT_IN: Final = {"anonymous-auth": "true", "enable-garbage-collector": "true", "insecure-port": "0"}
-"""The flag values that describe how crdkit always behaves."""
+"""Flags that are dropped without a warning if they have these values, which match what crdkit always does."""
 _LIST_VALIDATORS: Final[Mapping[str, Callable[[tuple[str]], object]]] = {
     "runtime-config": RuntimeConfig.parse,
     "enable-admission-plugins": lambda names: check_plugin_names(ClusterOptions(enable_admission_plugins=names)),

@@ -17,7 +17,7 @@ _PARSER: Final = importlib.import_module("re._parser")  # has no type stubs
 _MAX_STATES: Final = 5000
 _MAX_STEPS: Final = 200_000
 _ALPHABET: Final = tuple(dict.fromkeys(string.ascii_letters + string.printable + "é" + "".join(map(chr, range(128)))))
-"""Readable characters first. Patterns are limited to ASCII, so one character stands for all the others."""
+"""The characters of counterexamples, readable ones first. Patterns are ASCII, so ``é`` represents all non-ASCII."""
 _ALL: Final = frozenset(_ALPHABET)
 _CATEGORIES: Final = {"DIGIT": string.digits, "SPACE": "\t\n\f\r ", "WORD": string.ascii_letters + string.digits + "_"}
 _DIFFERS_IN_RE2: Final = re.compile(r"\[:\^?[a-z]{4,6}:\]|\{,|[{,]0\d|\(\?[^:P]|\\\d")

@@ -20,7 +20,7 @@ _MAX_RESIZE_ATTEMPTS: Final = 20
 _MAX_ELEMENTS: Final = 10_001
 """The size of the largest generated list or map."""
 _MAX_EDITED_ELEMENTS: Final = 300
-"""The limit while searching, when a collection is validated many times."""
+"""The size of the largest list or map to try while repairing a value. It is lower, as each try is validated."""
 _MAX_NESTED_VALUES: Final = 100_000
 """Stops nested minItems from multiplying into a huge object."""
 _MAP_KEY: Final = "key"
