@@ -43,3 +43,5 @@ class FieldPath:
 
 
 ROOT: Final = FieldPath()
+SPEC: Final = ROOT / "spec"
+STATUS: Final = ROOT / "status"

@@ -10,7 +10,7 @@ from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.registry.admission import AdmissionPlugin
 from crdkit.registry.context import Cluster, WriteContext
-from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.fields import annotations_of, string_field
 from crdkit.resources.core.volumes.common import storage_class_name
 from crdkit.resources.networking.ingress_class import CLASS_ANNOTATION, is_default_ingress_class
 from crdkit.resources.storage.classes import is_default_storage_class
@@ -44,7 +44,7 @@ class DefaultIngressClass(AdmissionPlugin):
 
     @override
     async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
-        if old is not None or CLASS_ANNOTATION in (new["metadata"].get("annotations") or {}):
+        if old is not None or CLASS_ANNOTATION in annotations_of(new):
             return
         if name := _default_class(self.cluster, "networking.k8s.io/v1", "IngressClass", is_default_ingress_class):
             new["spec"].setdefault("ingressClassName", name)

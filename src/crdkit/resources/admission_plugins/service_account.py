@@ -14,6 +14,7 @@ from crdkit.registry.admission import AdmissionPlugin
 from crdkit.registry.context import WriteContext
 from crdkit.registry.metadata import generate_name
 from crdkit.resources.admission_plugins.common import get_object, rejection
+from crdkit.resources.builtin.fields import annotations_of
 from crdkit.resources.core.pod.traversal import all_containers
 from crdkit.scheme.kinds import SERVICE_ACCOUNT
 
@@ -30,7 +31,7 @@ class ServiceAccount(AdmissionPlugin):
         if old is not None:
             return
         spec = new["spec"]
-        if "kubernetes.io/config.mirror" in (new["metadata"].get("annotations") or {}):
+        if "kubernetes.io/config.mirror" in annotations_of(new):
             if "serviceAccountName" in spec:
                 raise rejection(ctx, new, "a mirror pod may not reference service accounts")
             return

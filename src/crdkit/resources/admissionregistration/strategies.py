@@ -10,6 +10,7 @@ from typing_extensions import override
 from crdkit.meta.errors import FieldError, invalid
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import BudgetExceeded
+from crdkit.meta.paths import SPEC, STATUS
 from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
@@ -56,7 +57,8 @@ class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
-        webhooks.default_validating(obj)
+        for webhook in obj.get("webhooks") or ():
+            webhooks.default_webhook(webhook)
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
@@ -82,7 +84,9 @@ class MutatingWebhookConfigurationStrategy(ValidatingWebhookConfigurationStrateg
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
-        webhooks.default_mutating(obj)
+        super().set_defaults(obj)
+        for webhook in obj.get("webhooks") or ():
+            webhook.setdefault("reinvocationPolicy", "Never")
 
 
 class _PolicyStrategy(_ConfigurationStrategy):
@@ -91,6 +95,14 @@ class _PolicyStrategy(_ConfigurationStrategy):
     @override
     def set_defaults(self, obj: JsonObject) -> None:
         policies.default_policy(obj)
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return policies.validate_policy(obj, None, self.kube)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return policies.validate_policy(new, old, self.kube)
 
     @override
     def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
@@ -124,30 +136,14 @@ class ValidatingAdmissionPolicyStrategy(_PolicyStrategy):
     status_resets_metadata = True
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return policies.validate_validating_policy(obj, None, self.kube)
-
-    @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return policies.validate_validating_policy(new, old, self.kube)
-
-    @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return policies.validate_status(new["status"], self.kube)
+        return policies.POLICY_STATUS(new["status"], STATUS, self.scope)
 
 
 class MutatingAdmissionPolicyStrategy(_PolicyStrategy):
     """Defaults and validates MutatingAdmissionPolicies, and defines their ``kubectl get`` columns."""
 
     counted_field = "mutations"
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return policies.validate_mutating_policy(obj, None, self.kube)
-
-    @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return policies.validate_mutating_policy(new, old, self.kube)
 
 
 class _BindingStrategy(_ConfigurationStrategy):
@@ -184,7 +180,7 @@ class ValidatingAdmissionPolicyBindingStrategy(_BindingStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return bindings.validate_validating_binding(obj, self.kube)
+        return bindings.VALIDATING_SPEC(obj["spec"], SPEC, self.scope)
 
 
 class MutatingAdmissionPolicyBindingStrategy(_BindingStrategy):
@@ -194,7 +190,7 @@ class MutatingAdmissionPolicyBindingStrategy(_BindingStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return bindings.validate_mutating_binding(obj, self.kube)
+        return bindings.MUTATING_SPEC(obj["spec"], SPEC, self.scope)
 
 
 def _param_kind_cell(policy: JsonObject) -> str:

@@ -2,89 +2,57 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
-from crdkit.meta.records import record
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names, webhook_client
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.admissionregistration import matching
-from crdkit.resources.builtin.checks import enum_field
+from crdkit.resources.builtin.checks import DNS_1035_LABEL, LABEL_SELECTOR, between, one_of
+from crdkit.resources.builtin.fields import set_missing
+from crdkit.resources.builtin.rules import Required, Scope, all_of, each, each_unique, repeated, struct
 from crdkit.webhooks.documents import REVIEW_VERSIONS
 
 _NO_SIDE_EFFECTS: Final = ("None", "NoneOnDryRun")
 _SIDE_EFFECTS: Final = ("None", "NoneOnDryRun", "Some", "Unknown")
-_MAX_TIMEOUT_SECONDS: Final = 30
+_VERSIONS: Final = ", ".join(REVIEW_VERSIONS)
 _MIN_NAME_SEGMENTS: Final = 3
 
 
-def default_validating(obj: JsonObject) -> None:
-    """Apply the defaults of a ValidatingWebhookConfiguration."""
-    for webhook in obj.get("webhooks") or ():
-        _default_webhook(webhook)
-
-
-def default_mutating(obj: JsonObject) -> None:
-    """Apply the defaults of a MutatingWebhookConfiguration."""
-    for webhook in obj.get("webhooks") or ():
-        _default_webhook(webhook)
-        webhook.setdefault("reinvocationPolicy", "Never")
-
-
-def _default_webhook(webhook: JsonObject) -> None:
+def default_webhook(webhook: JsonObject) -> None:
     """Set the defaults that mutating and validating webhooks share, in place."""
     webhook["admissionReviewVersions"] = webhook["admissionReviewVersions"] or None
-    webhook.setdefault("failurePolicy", "Fail")
-    webhook.setdefault("matchPolicy", "Equivalent")
-    webhook.setdefault("namespaceSelector", {})
-    webhook.setdefault("objectSelector", {})
+    set_missing(webhook, failurePolicy="Fail", matchPolicy="Equivalent")
+    matching.set_matching_defaults(webhook)
     webhook.setdefault("timeoutSeconds", 10)
-    matching.default_rules(webhook.get("rules") or ())
     if (service := webhook["clientConfig"].get("service")) is not None:
         service.setdefault("port", 443)
 
 
-@record
-class _Options:
-    """The validation checks to skip when a webhook configuration is updated.
+class _WebhookScope(Scope):
+    """The context for validating a webhook configuration, which says what an update is allowed to keep.
 
-    For example, duplicate webhook names are allowed if the stored configuration already has duplicates.
+    For example, duplicate webhook names are allowed if the stored configuration ``old`` already has duplicates.
     """
 
-    allow_side_effects: bool = False
-    allow_unknown_versions: bool = False
-    allow_duplicate_names: bool = False
-    allow_invalid_selectors: bool = False
-    same_conditions: bool = False
-    """Whether the match conditions of all webhooks are unchanged."""
-    expressions: frozenset[str] = frozenset()
-
-    @classmethod
-    def for_update(cls, new: JsonObject, old: JsonObject, kube: KubeVersion) -> _Options:
-        webhooks = old.get("webhooks") or ()
-        conditions = _conditions(old)
-        webhook_names = [webhook["name"] for webhook in webhooks]
-        return cls(
-            allow_side_effects=any(webhook["sideEffects"] not in _NO_SIDE_EFFECTS for webhook in webhooks),
-            allow_unknown_versions=any(
-                not _has_supported_version(webhook["admissionReviewVersions"]) for webhook in webhooks
-            ),
-            allow_duplicate_names=len(set(webhook_names)) < len(webhook_names),
-            allow_invalid_selectors=any(
-                item
-                for webhook in webhooks
-                for field in ("namespaceSelector", "objectSelector")
-                for item in structured_selectors.validate(webhook[field], ROOT, kube)
-            ),
-            same_conditions=_conditions(new) == conditions,
-            expressions=frozenset(condition["expression"] for item in conditions for condition in item),
+    def __init__(self, new: JsonObject, old: JsonObject, kube: KubeVersion) -> None:
+        super().__init__(kube)
+        stored, conditions = old.get("webhooks") or (), _conditions(old)
+        self.allow_side_effects = any(webhook["sideEffects"] not in _NO_SIDE_EFFECTS for webhook in stored)
+        self.allow_unknown_versions = any(
+            not _has_supported_version(webhook["admissionReviewVersions"]) for webhook in stored
         )
+        self.allow_duplicate_names = any(repeated(webhook["name"] for webhook in stored))
+        selectors = (webhook[field] for webhook in stored for field in ("namespaceSelector", "objectSelector"))
+        self.allow_invalid_selectors = any(any(LABEL_SELECTOR(selector, ROOT, self)) for selector in selectors)
+        self.same_conditions = _conditions(new) == conditions
+        self.expressions = {condition["expression"] for item in conditions for condition in item}
 
 
 def _conditions(obj: JsonObject) -> list[list[JsonObject]]:
@@ -95,82 +63,75 @@ def _has_supported_version(versions: Sequence[str] | None) -> bool:
     return not versions or any(version in REVIEW_VERSIONS for version in versions)
 
 
-def validate_configuration(obj: JsonObject, old: JsonObject | None, kube: KubeVersion) -> Iterator[FieldError]:
+def validate_configuration(obj: JsonObject, old: JsonObject | None, kube: KubeVersion) -> Iterable[FieldError]:
     """Validate a mutating or validating webhook configuration; ``old`` is None on create."""
-    options = _Options() if old is None else _Options.for_update(obj, old, kube)
-    seen: set[str] = set()
-    for index, webhook in enumerate(obj.get("webhooks") or ()):
-        path = (ROOT / "webhooks").index(index)
-        yield from _validate_webhook(webhook, path, kube, options)
-        yield from _validate_versions(
-            webhook["admissionReviewVersions"] or [], path / "admissionReviewVersions", options
-        )
-        name = webhook["name"]
-        if name and name in seen and not options.allow_duplicate_names:
-            yield errors.duplicate(path / "name", name)
-        seen.add(name)
+    scope = _WebhookScope(obj, old or {}, kube)
+    check = each(_WEBHOOK) if scope.allow_duplicate_names else each_unique(_WEBHOOK, "name", ignore_empty=True)
+    return check(obj.get("webhooks") or (), ROOT / "webhooks", scope)
 
 
-def _validate_webhook(
-    webhook: JsonObject, path: FieldPath, kube: KubeVersion, options: _Options
-) -> Iterator[FieldError]:
-    yield from _validate_name(webhook["name"], path / "name")
-    for index, rule in enumerate(webhook.get("rules") or ()):
-        yield from matching.validate_rule(rule, (path / "rules").index(index))
-    yield from enum_field(webhook, path, "failurePolicy", matching.FAILURE_POLICIES)
-    yield from enum_field(webhook, path, "matchPolicy", matching.MATCH_POLICIES)
-    allowed = _SIDE_EFFECTS if options.allow_side_effects else _NO_SIDE_EFFECTS
+def _validate_side_effects(webhook: JsonObject, path: FieldPath, scope: _WebhookScope) -> Iterable[FieldError]:
+    allowed = _SIDE_EFFECTS if scope.allow_side_effects else _NO_SIDE_EFFECTS
     if webhook["sideEffects"] is None:
-        yield errors.required(path / "sideEffects", f"must specify one of {', '.join(allowed)}")
-    yield from enum_field(webhook, path, "sideEffects", allowed)
-    if not 1 <= webhook["timeoutSeconds"] <= _MAX_TIMEOUT_SECONDS:
-        yield errors.invalid(
-            path / "timeoutSeconds", webhook["timeoutSeconds"], "the timeout value must be between 1 and 30 seconds"
-        )
-    for field in ("namespaceSelector", "objectSelector"):
-        yield from structured_selectors.validate(
-            webhook[field], path / field, kube, allow_invalid_values=options.allow_invalid_selectors
-        )
-    yield from enum_field(webhook, path, "reinvocationPolicy", matching.REINVOCATION_POLICIES)
-    yield from _validate_client(webhook["clientConfig"], path / "clientConfig", kube)
-    conditions = webhook.get("matchConditions") or ()
-    if conditions and not options.same_conditions:
+        return [errors.required(path / "sideEffects", f"must specify one of {', '.join(allowed)}")]
+    return one_of(*allowed)(webhook["sideEffects"], path / "sideEffects", scope)
+
+
+def _validate_selector(selector: JsonObject, path: FieldPath, scope: _WebhookScope) -> Iterable[FieldError]:
+    return structured_selectors.validate(selector, path, scope.kube, allow_invalid_values=scope.allow_invalid_selectors)
+
+
+def _validate_conditions(conditions: list[JsonObject], path: FieldPath, scope: _WebhookScope) -> Iterator[FieldError]:
+    if not scope.same_conditions:
         from crdkit.admission.cel.compilation import Compiler  # noqa: PLC0415 (most webhooks have no conditions)
 
-        compiler = Compiler(kube, stored=options.expressions)
-        yield from matching.validate_conditions(conditions, path / "matchConditions", kube, compiler)
+        yield from matching.match_conditions(Compiler(scope.kube, stored=scope.expressions))(conditions, path, scope)
 
 
-def _validate_name(name: str, path: FieldPath) -> Iterator[FieldError]:
-    if not name:
-        yield errors.required(path)
-    elif messages := names.dns1123_subdomain(name):
+def _validate_name(name: str, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if messages := names.dns1123_subdomain(name):
         yield errors.invalid(path, name, ",".join(messages))
     elif name.count(".") < _MIN_NAME_SEGMENTS - 1:
         yield errors.invalid(path, name, "should be a domain with at least three segments separated by dots")
 
 
-def _validate_client(client: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+def _validate_client(client: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     url, service = client.get("url"), client.get("service")
     if (url is None) == (service is None):
         yield errors.required(path, "exactly one of url or service is required")
     elif url is not None:
         yield from webhook_client.check_url(url, path / "url")
     elif service is not None:
-        yield from webhook_client.check_service(service, path / "service", kube)
+        yield from webhook_client.check_service(service, path / "service", scope.kube)
 
 
-def _validate_versions(versions: list[str], path: FieldPath, options: _Options) -> Iterator[FieldError]:
-    supported = ", ".join(REVIEW_VERSIONS)
-    if not versions:
-        yield errors.required(path, f"must specify one of {supported}")
-        return
+def _validate_versions(versions: list[str], path: FieldPath, scope: _WebhookScope) -> Iterator[FieldError]:
     seen: set[str] = set()
     for index, version in enumerate(versions):
         if version in seen:
             yield errors.invalid(path.index(index), version, "duplicate version")
         else:
-            yield from (errors.invalid(path.index(index), version, message) for message in names.dns1035_label(version))
+            yield from DNS_1035_LABEL(version, path.index(index), scope)
         seen.add(version)
-    if not options.allow_unknown_versions and not _has_supported_version(versions):
-        yield errors.invalid(path, fmt.strings(versions), f"must include at least one of {supported}")
+    if not scope.allow_unknown_versions and not _has_supported_version(versions):
+        yield errors.invalid(path, fmt.strings(versions), f"must include at least one of {_VERSIONS}")
+
+
+_WEBHOOK: Final = all_of(
+    struct(
+        name=Required(_validate_name),
+        rules=each(matching.RULE),
+        failurePolicy=matching.FAILURE_POLICY,
+        matchPolicy=matching.MATCH_POLICY,
+    ),
+    _validate_side_effects,
+    struct(
+        timeoutSeconds=between(1, 30, "the timeout value must be between 1 and 30 seconds"),
+        namespaceSelector=_validate_selector,
+        objectSelector=_validate_selector,
+        reinvocationPolicy=matching.REINVOCATION_POLICY,
+        clientConfig=_validate_client,
+        matchConditions=_validate_conditions,
+        admissionReviewVersions=Required(_validate_versions, detail=f"must specify one of {_VERSIONS}"),
+    ),
+)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -11,16 +11,15 @@ from typing_extensions import override
 from crdkit.gocompat import fmt
 from crdkit.meta import errors, time
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.apiregistration.availability import LOCAL_CONDITION, describe_availability
-from crdkit.resources.builtin.checks import SPEC
+from crdkit.resources.builtin.checks import DNS_1035_LABEL, DNS_SUBDOMAIN, between, one_of
+from crdkit.resources.builtin.rules import Always, Required, Scope, each, struct
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
-
-_PRIORITY_LIMITS: Final = {"groupPriorityMinimum": 20000, "versionPriority": 1000}
-_CONDITION_STATUSES: Final = ("True", "False", "Unknown")
 
 
 class APIServiceStrategy(BuiltinStrategy):
@@ -50,23 +49,13 @@ class APIServiceStrategy(BuiltinStrategy):
         group, version = spec.get("group", ""), spec.get("version", "")
         if name and name != (expected := f"{version}.{group}") and not self.validate_name(name):
             yield errors.invalid("metadata.name", name, f'must be `spec.version+"."+spec.group`: {fmt.quote(expected)}')
-        if group:
-            yield from (errors.invalid(SPEC / "group", group, reason) for reason in names.dns1123_subdomain(group))
-        elif version != "v1":
+        if not group and version != "v1":
             yield errors.required(SPEC / "group", "only v1 may have an empty group and it better be legacy kube")
-        yield from (errors.invalid(SPEC / "version", version, reason) for reason in names.dns1035_label(version))
-        for field, limit in _PRIORITY_LIMITS.items():
-            if not 0 < spec[field] <= limit:
-                yield errors.invalid(SPEC / field, spec[field], f"must be positive and less than {limit}")
-        yield from _validate_remote(spec) if "service" in spec else _validate_local(spec)
+        yield from _SPEC(spec, SPEC, self.scope)
 
     @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        for index, condition in enumerate(new["status"].get("conditions", ())):
-            if condition["status"] not in _CONDITION_STATUSES:
-                yield errors.not_supported(
-                    f"status.conditions[{index}].status", condition["status"], _CONDITION_STATUSES
-                )
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return _STATUS(new["status"], STATUS, self.scope)
 
     @override
     def table(self) -> Table:
@@ -78,25 +67,28 @@ class APIServiceStrategy(BuiltinStrategy):
         )
 
 
-def _validate_local(spec: JsonObject) -> Iterator[FieldError]:
-    if "caBundle" in spec:
+def _validate_tls(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    is_local = "service" not in spec
+    if is_local and "caBundle" in spec:
         size = f"{len(base64.b64decode(spec['caBundle']))} bytes"
-        yield errors.invalid(SPEC / "caBundle", size, "local APIServices may not have a caBundle")
-    if insecure := spec.get("insecureSkipTLSVerify"):
-        yield errors.invalid(
-            SPEC / "insecureSkipTLSVerify", insecure, "local APIServices may not have insecureSkipTLSVerify"
-        )
+        yield errors.invalid(path / "caBundle", size, "local APIServices may not have a caBundle")
+    insecure, path = spec.get("insecureSkipTLSVerify"), path / "insecureSkipTLSVerify"
+    if insecure and is_local:
+        yield errors.invalid(path, insecure, "local APIServices may not have insecureSkipTLSVerify")
+    elif insecure and "caBundle" in spec:
+        yield errors.invalid(path, insecure, "may not be true if caBundle is present")
 
 
-def _validate_remote(spec: JsonObject) -> Iterator[FieldError]:
-    service, path = spec["service"], SPEC / "service"
-    yield from (errors.required(path / field) for field in ("namespace", "name") if field not in service)
-    if not 1 <= service["port"] <= 65535:
-        yield errors.invalid(
-            path / "port", service["port"], "port is not valid: must be between 1 and 65535, inclusive"
-        )
-    if (insecure := spec.get("insecureSkipTLSVerify")) and "caBundle" in spec:
-        yield errors.invalid(SPEC / "insecureSkipTLSVerify", insecure, "may not be true if caBundle is present")
+_PORT: Final = between(1, 65535, "port is not valid: must be between 1 and 65535, inclusive")
+_SPEC: Final = struct(
+    _validate_tls,
+    group=DNS_SUBDOMAIN,
+    version=Always(DNS_1035_LABEL),
+    groupPriorityMinimum=between(1, 20000, "must be positive and less than 20000"),
+    versionPriority=between(1, 1000, "must be positive and less than 1000"),
+    service=struct(namespace=Required(), name=Required(), port=_PORT),
+)
+_STATUS: Final = struct(conditions=each(struct(status=one_of("True", "False", "Unknown"))))
 
 
 def _service_cell(obj: JsonObject) -> str:

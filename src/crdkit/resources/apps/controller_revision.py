@@ -12,7 +12,7 @@ from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import immutable, non_negative
+from crdkit.resources.builtin.checks import NON_NEGATIVE
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 
 
@@ -26,7 +26,7 @@ class ControllerRevisionStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        yield from non_negative(obj, ROOT, "revision")
+        yield from NON_NEGATIVE(obj["revision"], ROOT / "revision", self.scope)
         if obj.get("data") is None:
             yield errors.required("data", "data is mandatory")
         elif not isinstance(obj["data"], dict):
@@ -34,8 +34,8 @@ class ControllerRevisionStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from non_negative(new, ROOT, "revision")
-        yield from immutable("runtime.RawExtension", new.get("data"), old.get("data"), ROOT / "data", self.kube)
+        yield from NON_NEGATIVE(new["revision"], ROOT / "revision", self.scope)
+        yield from self.validate_unchanged(new, old, "data")
 
     @override
     def table(self) -> Table:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -10,40 +10,42 @@ from typing_extensions import override
 from crdkit.gocompat import numeric
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding.codec import ObjectDecodeError
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.cells import labels_cell
-from crdkit.resources.builtin.checks import SPEC, STATUS, non_negative
-from crdkit.resources.builtin.field_types import percentages
+from crdkit.resources.builtin.checks import NON_NEGATIVE, non_negative
+from crdkit.resources.builtin.field_types.percentages import (
+    INT_OR_STRING,
+    is_zero,
+    validate_at_most_100_percent,
+    validate_count_or_percentage,
+)
 from crdkit.resources.builtin.fields import set_missing
-from crdkit.resources.core.workloads import columns, validation
+from crdkit.resources.builtin.rules import Scope, all_of, struct
+from crdkit.resources.core.workloads import columns
 from crdkit.resources.core.workloads.strategy import WorkloadStrategy
+from crdkit.resources.core.workloads.validation import (
+    MATCHING_SELECTOR,
+    long_running,
+    selector_not_empty,
+    validate_collision_count,
+    validate_pod_template,
+)
 from crdkit.scheme.equality import semantic_equal
 from crdkit.scheme.error_values import error_value
 
 _TEMPLATE_GENERATION: Final = "deprecated.daemonset.template.generation"
 """An annotation that the server maintains. It counts the changes of the pod template."""
-_STATUS_COUNTS: Final = (
-    "currentNumberScheduled",
-    "numberMisscheduled",
-    "desiredNumberScheduled",
-    "numberReady",
-    "observedGeneration",
-    "updatedNumberScheduled",
-    "numberAvailable",
-    "numberUnavailable",
-    "collisionCount",
-)
 
 
 class DaemonSetStrategy(WorkloadStrategy):
     """Defaults and validates DaemonSets, and defines their ``kubectl get`` columns."""
 
     warns_about_name = False
+    immutable_paths = ("spec.selector",)
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -72,25 +74,13 @@ class DaemonSetStrategy(WorkloadStrategy):
         _set_template_generation(new, _template_generation(old))
 
     @override
-    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
-        spec, kube = obj["spec"], self.kube
-        if validation.has_malformed_selector(spec, kube):
-            yield from validation.validate_selector(spec, kube)
-        else:
-            yield from validation.validate_selector_matches(spec, kube)
-        yield from validation.validate_selector_not_empty(spec, "daemonset", kube)
-        yield from self.validate_pod_template(obj, old)
-        yield from validation.validate_long_running(spec, "DaemonSet")
-        yield from non_negative(spec, SPEC, "minReadySeconds")
-        yield from _validate_strategy(spec["updateStrategy"], kube)
-        yield from non_negative(spec, SPEC, "revisionHistoryLimit")
-        if old:
-            yield from validation.validate_selector_unchanged(obj, old, self.kube)
+    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterable[FieldError]:
+        return _SPEC(obj["spec"], SPEC, self.spec_scope(old))
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from non_negative(new["status"], STATUS, *_STATUS_COUNTS)
-        yield from validation.validate_collision_count(new, old)
+        yield from _STATUS(new["status"], STATUS, self.scope)
+        yield from validate_collision_count(new, old)
 
     @override
     def table(self) -> Table:
@@ -103,8 +93,7 @@ class DaemonSetStrategy(WorkloadStrategy):
             columns.count_column("Available", "How many nodes have an available pod.", "status.numberAvailable"),
             column("Node Selector", "The labels that a node needs to run the pod.", _node_selector),
             AGE_COLUMN,
-            *columns.container_columns(self.pod_template),
-            columns.selector_column(self.scale_selector),
+            *self.pod_columns(),
         )
 
 
@@ -125,21 +114,43 @@ def _node_selector(obj: JsonObject) -> str:
     return labels_cell(labels)
 
 
-def _validate_strategy(strategy: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    path = SPEC / "updateStrategy"
+def _validate_strategy(strategy: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     if strategy["type"] == "RollingUpdate":
-        yield from _validate_rolling_update(strategy["rollingUpdate"], path / "rollingUpdate", kube)
+        yield from _ROLLING_UPDATE(strategy["rollingUpdate"], path / "rollingUpdate", scope)
     elif strategy["type"] != "OnDelete":
-        value = error_value("apps.v1.DaemonSetUpdateStrategy", strategy, kube)
+        value = error_value("apps.v1.DaemonSetUpdateStrategy", strategy, scope.kube)
         yield errors.not_supported(path, value, ["RollingUpdate", "OnDelete"])
 
 
-def _validate_rolling_update(limits: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    for check in (percentages.validate, percentages.validate_at_most_100):
-        for name in ("maxUnavailable", "maxSurge"):
-            yield from check(limits, path, name, kube)
-    zeros = [percentages.is_zero(value) for value in limits.values()]
+def _validate_one_limit(limits: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    zeros = [is_zero(value) for value in limits.values()]
     if all(zeros):
         yield errors.required(path / "maxUnavailable", "cannot be 0 when maxSurge is 0")
     elif not any(zeros):
-        yield percentages.invalid(limits, path, "maxSurge", "may not be set when maxUnavailable is non-zero", kube)
+        value = error_value(INT_OR_STRING, limits["maxSurge"], scope.kube)
+        yield errors.invalid(path / "maxSurge", value, "may not be set when maxUnavailable is non-zero")
+
+
+_ROLLING_UPDATE: Final = all_of(
+    struct(maxUnavailable=validate_count_or_percentage, maxSurge=validate_count_or_percentage),
+    struct(maxUnavailable=validate_at_most_100_percent, maxSurge=validate_at_most_100_percent),
+    _validate_one_limit,
+)
+_SPEC: Final = all_of(
+    MATCHING_SELECTOR,
+    struct(selector=selector_not_empty("daemonset")),
+    validate_pod_template,
+    long_running("DaemonSet"),
+    struct(minReadySeconds=NON_NEGATIVE, updateStrategy=_validate_strategy, revisionHistoryLimit=NON_NEGATIVE),
+)
+_STATUS: Final = non_negative(
+    "currentNumberScheduled",
+    "numberMisscheduled",
+    "desiredNumberScheduled",
+    "numberReady",
+    "observedGeneration",
+    "updatedNumberScheduled",
+    "numberAvailable",
+    "numberUnavailable",
+    "collisionCount",
+)

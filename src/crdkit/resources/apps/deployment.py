@@ -2,31 +2,38 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from typing_extensions import override
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table
 from crdkit.registry.tables.table import Table
-from crdkit.resources.apps.replica_set import validate_selector_and_template
-from crdkit.resources.builtin.checks import SPEC, STATUS, non_negative
-from crdkit.resources.builtin.field_types import percentages
+from crdkit.resources.apps.replica_set import SELECTOR_AND_TEMPLATE
+from crdkit.resources.builtin.checks import non_negative
+from crdkit.resources.builtin.field_types.percentages import (
+    INT_OR_STRING,
+    is_zero,
+    validate_at_most_100_percent,
+    validate_count_or_percentage,
+)
 from crdkit.resources.builtin.fields import set_missing
+from crdkit.resources.builtin.rules import Scope, all_of, struct
 from crdkit.resources.builtin.strategy import StatusStrategy
-from crdkit.resources.core.workloads import columns, validation
+from crdkit.resources.core.workloads import columns
 from crdkit.resources.core.workloads.strategy import WorkloadStrategy
+from crdkit.resources.core.workloads.validation import replica_counts, validate_collision_count
 from crdkit.scheme.error_values import error_value
-
-_ROLLING_UPDATE: Final = SPEC / "strategy" / "rollingUpdate"
 
 
 class DeploymentStrategy(WorkloadStrategy):
     """Defaults and validates Deployments, and defines their ``kubectl get`` columns."""
+
+    immutable_paths = ("spec.selector",)
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -43,16 +50,8 @@ class DeploymentStrategy(WorkloadStrategy):
         return annotated or super().changes_generation(new, old)
 
     @override
-    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
-        spec = obj["spec"]
-        yield from non_negative(spec, SPEC, "replicas")
-        yield from validate_selector_and_template(self, obj, old)
-        yield from _validate_strategy(spec["strategy"], self.kube)
-        yield from non_negative(spec, SPEC, "minReadySeconds", "revisionHistoryLimit", "progressDeadlineSeconds")
-        if (deadline := spec["progressDeadlineSeconds"]) <= spec.get("minReadySeconds", 0):
-            yield errors.invalid(SPEC / "progressDeadlineSeconds", deadline, "must be greater than minReadySeconds")
-        if old:
-            yield from validation.validate_selector_unchanged(obj, old, self.kube)
+    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterable[FieldError]:
+        return _SPEC(obj["spec"], SPEC, self.spec_scope(old))
 
     @override
     def subresource_strategies(self) -> dict[str, StatusStrategy]:
@@ -62,11 +61,8 @@ class DeploymentStrategy(WorkloadStrategy):
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        status, subsets = new["status"], ("updatedReplicas", "readyReplicas", "availableReplicas")
-        yield from non_negative(status, STATUS, "observedGeneration", "replicas", *subsets)
-        yield from non_negative(status, STATUS, "unavailableReplicas", "terminatingReplicas", "collisionCount")
-        yield from validation.validate_replica_counts(status, subsets)
-        yield from validation.validate_collision_count(new, old)
+        yield from _STATUS(new["status"], STATUS, self.scope)
+        yield from validate_collision_count(new, old)
 
     @override
     def table(self) -> Table:
@@ -76,24 +72,45 @@ class DeploymentStrategy(WorkloadStrategy):
             columns.count_column("Up-to-date", "The number of updated pods.", "status.updatedReplicas", "string"),
             columns.count_column("Available", "The number of available pods.", "status.availableReplicas", "string"),
             AGE_COLUMN,
-            *columns.container_columns(self.pod_template),
-            columns.selector_column(self.scale_selector),
+            *self.pod_columns(),
         )
 
 
-def _validate_strategy(strategy: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
+def _validate_strategy(strategy: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     if strategy["type"] == "RollingUpdate":
-        yield from _validate_rolling_update(strategy["rollingUpdate"], kube)
+        yield from _ROLLING_UPDATE(strategy["rollingUpdate"], path / "rollingUpdate", scope)
     elif strategy["type"] != "Recreate":
-        value = error_value("apps.v1.DeploymentStrategy", strategy, kube)
-        yield errors.not_supported(SPEC / "strategy", value, ["Recreate", "RollingUpdate"])
+        value = error_value("apps.v1.DeploymentStrategy", strategy, scope.kube)
+        yield errors.not_supported(path, value, ["Recreate", "RollingUpdate"])
     elif "rollingUpdate" in strategy:
-        yield errors.forbidden(_ROLLING_UPDATE, "may not be specified when strategy `type` is 'Recreate'")
+        yield errors.forbidden(path / "rollingUpdate", "may not be specified when strategy `type` is 'Recreate'")
 
 
-def _validate_rolling_update(limits: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    for name in ("maxUnavailable", "maxSurge"):
-        yield from percentages.validate(limits, _ROLLING_UPDATE, name, kube)
-    if all(map(percentages.is_zero, limits.values())):
-        yield percentages.invalid(limits, _ROLLING_UPDATE, "maxUnavailable", "may not be 0 when `maxSurge` is 0", kube)
-    yield from percentages.validate_at_most_100(limits, _ROLLING_UPDATE, "maxUnavailable", kube)
+def _validate_max_unavailable(limits: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    if all(map(is_zero, limits.values())):
+        value = error_value(INT_OR_STRING, limits["maxUnavailable"], scope.kube)
+        yield errors.invalid(path / "maxUnavailable", value, "may not be 0 when `maxSurge` is 0")
+    yield from validate_at_most_100_percent(limits["maxUnavailable"], path / "maxUnavailable", scope)
+
+
+def _validate_deadline(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if (deadline := spec["progressDeadlineSeconds"]) <= spec.get("minReadySeconds", 0):
+        yield errors.invalid(path / "progressDeadlineSeconds", deadline, "must be greater than minReadySeconds")
+
+
+_ROLLING_UPDATE: Final = struct(
+    _validate_max_unavailable, maxUnavailable=validate_count_or_percentage, maxSurge=validate_count_or_percentage
+)
+_SPEC: Final = all_of(
+    non_negative("replicas"),
+    SELECTOR_AND_TEMPLATE,
+    struct(strategy=_validate_strategy),
+    non_negative("minReadySeconds", "revisionHistoryLimit", "progressDeadlineSeconds"),
+    _validate_deadline,
+)
+_SUBSETS: Final = ("updatedReplicas", "readyReplicas", "availableReplicas")
+_STATUS: Final = all_of(
+    non_negative("observedGeneration", "replicas", *_SUBSETS),
+    non_negative("unavailableReplicas", "terminatingReplicas", "collisionCount"),
+    replica_counts(*_SUBSETS),
+)

@@ -2,21 +2,32 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable
+from typing import Final
 
 from typing_extensions import override
 
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import SPEC, STATUS
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, non_negative
-from crdkit.resources.core.workloads import columns, validation
+from crdkit.resources.builtin.checks import non_negative
+from crdkit.resources.builtin.rules import all_of
+from crdkit.resources.core.workloads import columns
 from crdkit.resources.core.workloads.strategy import WorkloadStrategy
+from crdkit.resources.core.workloads.validation import (
+    REPLICA_SET_STATUS,
+    long_running,
+    required_selector,
+    validate_pod_template,
+)
 
 
 class ReplicaSetStrategy(WorkloadStrategy):
     """Defaults and validates ReplicaSets, and defines their ``kubectl get`` columns."""
+
+    immutable_paths = ("spec.selector",)
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -24,37 +35,20 @@ class ReplicaSetStrategy(WorkloadStrategy):
         obj["spec"].setdefault("replicas", 1)
 
     @override
-    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
-        yield from non_negative(obj["spec"], SPEC, "replicas", "minReadySeconds")
-        yield from validate_selector_and_template(self, obj, old)
-        if old:
-            yield from validation.validate_selector_unchanged(obj, old, self.kube)
+    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterable[FieldError]:
+        return _SPEC(obj["spec"], SPEC, self.spec_scope(old))
 
     @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        return validation.validate_replica_set_status(new["status"])
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return REPLICA_SET_STATUS(new["status"], STATUS, self.scope)
 
     @override
     def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            *columns.REPLICA_COLUMNS,
-            AGE_COLUMN,
-            *columns.container_columns(self.pod_template),
-            columns.selector_column(self.scale_selector),
-        )
+        return build_table(NAME_COLUMN, *columns.REPLICA_COLUMNS, AGE_COLUMN, *self.pod_columns())
 
 
-def validate_selector_and_template(
-    strategy: WorkloadStrategy, obj: JsonObject, old: JsonObject | None
-) -> Iterator[FieldError]:
-    """Validate the selector and pod template of a ReplicaSet or Deployment, and that they match each other."""
-    spec, kube = obj["spec"], strategy.kube
-    yield from validation.validate_selector(spec, kube)
-    yield from validation.validate_selector_not_empty(spec, "deployment", kube)
-    if validation.has_malformed_selector(spec, kube):
-        yield validation.invalid_selector(spec, "invalid label selector", kube)
-        return
-    yield from validation.validate_selector_matches(spec, kube)
-    yield from strategy.validate_pod_template(obj, old)
-    yield from validation.validate_long_running(spec, "ReplicaSet")
+SELECTOR_AND_TEMPLATE: Final = required_selector(
+    "deployment", validate_pod_template, long_running("ReplicaSet"), malformed="invalid label selector"
+)
+"""The rules that ReplicaSets share with Deployments. kube-apiserver uses the same messages for both."""
+_SPEC: Final = all_of(non_negative("replicas", "minReadySeconds"), SELECTOR_AND_TEMPLATE)

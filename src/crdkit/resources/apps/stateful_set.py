@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from typing import Final
 
 from typing_extensions import override
@@ -10,32 +11,43 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.meta.validation import names, objectmeta
-from crdkit.meta.version import KubeVersion
+from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, STATUS, enum_field, immutable, non_negative
-from crdkit.resources.builtin.field_types import percentages
-from crdkit.resources.builtin.field_types.claim_spec import (
-    claim_spec_warnings,
-    set_claim_spec_defaults,
-    validate_claim_spec,
+from crdkit.resources.builtin.checks import (
+    ANNOTATIONS,
+    DNS_LABEL,
+    LABELS,
+    NON_NEGATIVE,
+    invalid_if,
+    non_negative,
+    one_of,
 )
-from crdkit.resources.builtin.fields import set_missing
-from crdkit.resources.core.workloads import columns, validation
-from crdkit.resources.core.workloads.strategy import TEMPLATE, WorkloadStrategy
+from crdkit.resources.builtin.field_types.claim_spec import CLAIM_SPEC, claim_spec_warnings, set_claim_spec_defaults
+from crdkit.resources.builtin.field_types.percentages import (
+    INT_OR_STRING,
+    is_zero,
+    validate_at_most_100_percent,
+    validate_count_or_percentage,
+)
+from crdkit.resources.builtin.fields import items, set_missing
+from crdkit.resources.builtin.rules import Check, Scope, all_of, each, since, struct, unless_empty
+from crdkit.resources.core.workloads import columns
+from crdkit.resources.core.workloads.strategy import WorkloadStrategy
+from crdkit.resources.core.workloads.validation import (
+    WorkloadScope,
+    long_running,
+    replica_counts,
+    required_selector,
+    validate_collision_count,
+    validate_pod_template,
+)
 from crdkit.scheme.error_values import error_value
 
-_CLAIMS: Final = SPEC / "volumeClaimTemplates"
 _RETENTION: Final = "persistentVolumeClaimRetentionPolicy"
-_IMMUTABLE_FIELDS: Final = {
-    "selector": "*meta.v1.LabelSelector",
-    "volumeClaimTemplates": "[]core.v1.PersistentVolumeClaim",
-    "serviceName": "string",
-    "podManagementPolicy": "string",
-}
+_IMMUTABLE: Final = ("spec.selector", "spec.volumeClaimTemplates", "spec.serviceName", "spec.podManagementPolicy")
 
 
 class StatefulSetStrategy(WorkloadStrategy):
@@ -53,7 +65,7 @@ class StatefulSetStrategy(WorkloadStrategy):
             strategy["rollingUpdate"].setdefault("partition", 0)
             if self.kube.has(Feature.STATEFUL_SET_MAX_UNAVAILABLE):
                 strategy["rollingUpdate"].setdefault("maxUnavailable", 1)
-        for claim in _claims(obj):
+        for claim in spec.get("volumeClaimTemplates", ()):
             claim.update(apiVersion="v1", kind="PersistentVolumeClaim")
             claim["status"].setdefault("phase", "Pending")
             set_claim_spec_defaults(claim["spec"])
@@ -70,42 +82,13 @@ class StatefulSetStrategy(WorkloadStrategy):
         return names.dns1123_label(name)
 
     @override
-    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
-        spec, kube = obj["spec"], self.kube
-        yield from _validate_policies(spec, kube)
-        if old is None and kube.has(Feature.STATEFUL_SET_VALIDATES_TEMPLATES):
-            for position, claim in enumerate(_claims(obj)):
-                yield from validate_claim_spec(claim["spec"], _CLAIMS.index(position) / "spec", kube)
-        yield from non_negative(spec, SPEC, "replicas", "minReadySeconds")
-        yield from non_negative(spec.get("ordinals", {}), SPEC / "ordinals", "start")
-        if old is None and (service := spec["serviceName"]):
-            yield from (
-                errors.invalid(SPEC / "serviceName", service, detail) for detail in names.dns1123_label(service)
-            )
-        yield from validation.validate_selector(spec, kube)
-        yield from validation.validate_selector_not_empty(spec, "statefulset", kube)
-        if validation.has_malformed_selector(spec, kube):
-            yield validation.invalid_selector(spec, "", kube)
-        else:
-            yield from validation.validate_selector_matches(spec, kube)
-            yield from self.validate_pod_template(obj, old)
-        yield from validation.validate_long_running(spec, "StatefulSet")
-
-    @override
-    def validate_pod_template(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
-        if self.kube.has(Feature.STATEFUL_SET_VALIDATES_TEMPLATES):
-            yield from super().validate_pod_template(_as_deployed(obj), old and _as_deployed(old))
-        metadata = self.pod_template(obj)["metadata"]
-        yield from objectmeta.check_labels(metadata.get("labels", {}), TEMPLATE / "labels", self.kube)
-        yield from objectmeta.check_annotations(metadata.get("annotations", {}), TEMPLATE / "annotations", self.kube)
+    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterable[FieldError]:
+        return _SPEC(obj["spec"], SPEC, self.spec_scope(old))
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_spec(new, old)
-        if any(
-            any(immutable(expression, new["spec"].get(name), old["spec"].get(name), SPEC / name, self.kube))
-            for name, expression in _IMMUTABLE_FIELDS.items()
-        ):
+        if any(self.validate_unchanged(new, old, *_IMMUTABLE)):
             yield errors.forbidden(
                 SPEC,
                 "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', "
@@ -114,16 +97,13 @@ class StatefulSetStrategy(WorkloadStrategy):
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        subsets = ("readyReplicas", "currentReplicas", "updatedReplicas", "availableReplicas")
-        yield from non_negative(new["status"], STATUS, "replicas", *subsets, "observedGeneration", "collisionCount")
-        yield from validation.validate_replica_counts(new["status"], subsets, "status.readyReplicas")
-        yield from validation.validate_collision_count(new, old)
+        yield from _STATUS(new["status"], STATUS, self.scope)
+        yield from validate_collision_count(new, old)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         yield from super().warnings(new, old)
-        for position, claim in enumerate(_claims(new)):
-            path = _CLAIMS.index(position)
+        for claim, path in items(new["spec"], "volumeClaimTemplates", SPEC):
             yield from claim_spec_warnings(claim["spec"], path / "Spec" if old else path)
         if new["spec"]["revisionHistoryLimit"] < 0:
             yield (
@@ -136,45 +116,66 @@ class StatefulSetStrategy(WorkloadStrategy):
         return build_table(NAME_COLUMN, columns.READY_COLUMN, AGE_COLUMN, *columns.container_columns(self.pod_template))
 
 
-def _claims(obj: JsonObject) -> list[JsonObject]:
-    return obj["spec"].get("volumeClaimTemplates") or []
-
-
-def _as_deployed(obj: JsonObject) -> JsonObject:
-    """Return a copy of a StatefulSet whose pod template is adjusted for validation.
+def _as_deployed(spec: JsonObject) -> JsonObject:
+    """Return a copy of a StatefulSet's spec whose pod template is adjusted for validation.
 
     A volume is added for each volumeClaimTemplate, so that containers can mount it. ``hostname`` and ``subdomain``
     are removed, because the controller overwrites them.
     """
-    template: JsonObject = obj["spec"]["template"]
-    spec = {name: value for name, value in template["spec"].items() if name not in ("hostname", "subdomain")}
-    claims = dict.fromkeys(claim["metadata"].get("name", "") for claim in _claims(obj))
-    spec["volumes"] = [
+    template: JsonObject = spec["template"]
+    pod_spec = {name: value for name, value in template["spec"].items() if name not in ("hostname", "subdomain")}
+    claims = dict.fromkeys(claim["metadata"].get("name", "") for claim in spec.get("volumeClaimTemplates", ()))
+    pod_spec["volumes"] = [
         *({"name": name, "persistentVolumeClaim": {"claimName": name}} for name in claims),
-        *(volume for volume in spec.get("volumes", ()) if volume["name"] not in claims),
+        *(volume for volume in pod_spec.get("volumes", ()) if volume["name"] not in claims),
     ]
-    return obj | {"spec": obj["spec"] | {"template": template | {"spec": spec}}}
+    return spec | {"template": template | {"spec": pod_spec}}
 
 
-def _validate_policies(spec: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    if (policy := spec["podManagementPolicy"]) not in ("OrderedReady", "Parallel"):
-        yield errors.invalid(SPEC / "podManagementPolicy", policy, "must be 'OrderedReady' or 'Parallel'")
-    strategy, path = spec["updateStrategy"], SPEC / "updateStrategy"
+def _validate_template(spec: JsonObject, path: FieldPath, scope: WorkloadScope) -> Iterator[FieldError]:
+    if scope.kube.has(Feature.STATEFUL_SET_VALIDATES_TEMPLATES):
+        old_spec = scope.old_spec and _as_deployed(scope.old_spec)
+        yield from validate_pod_template(_as_deployed(spec), path, replace(scope, old_spec=old_spec))
+    yield from _TEMPLATE_METADATA(spec["template"]["metadata"], path / "template", scope)
+
+
+def _validate_strategy(strategy: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     if strategy["type"] == "RollingUpdate":
-        yield from _validate_rolling_update(strategy.get("rollingUpdate", {}), path / "rollingUpdate", kube)
+        yield from _ROLLING_UPDATE(strategy.get("rollingUpdate", {}), path / "rollingUpdate", scope)
     elif strategy["type"] != "OnDelete":
-        value = error_value("apps.v1.StatefulSetUpdateStrategy", strategy, kube)
+        value = error_value("apps.v1.StatefulSetUpdateStrategy", strategy, scope.kube)
         yield errors.invalid(path, value, "must be 'RollingUpdate' or 'OnDelete'")
     elif "rollingUpdate" in strategy:
-        value = error_value("apps.v1.RollingUpdateStatefulSetStrategy", strategy["rollingUpdate"], kube)
+        value = error_value("apps.v1.RollingUpdateStatefulSetStrategy", strategy["rollingUpdate"], scope.kube)
         yield errors.invalid(path / "rollingUpdate", value, "only allowed for updateStrategy 'RollingUpdate'")
-    for name in ("whenDeleted", "whenScaled"):
-        yield from enum_field(spec[_RETENTION], SPEC / _RETENTION, name, ["Retain", "Delete"])
 
 
-def _validate_rolling_update(limits: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    yield from non_negative(limits, path, "partition")
-    yield from percentages.validate(limits, path, "maxUnavailable", kube)
-    if percentages.is_zero(limits.get("maxUnavailable", 1)):
-        yield percentages.invalid(limits, path, "maxUnavailable", "cannot be 0", kube)
-    yield from percentages.validate_at_most_100(limits, path, "maxUnavailable", kube)
+def _on_create(check: Check) -> Check:
+    return lambda value, path, scope: () if scope.old_spec else check(value, path, scope)
+
+
+_TEMPLATE_METADATA: Final = struct(labels=LABELS, annotations=ANNOTATIONS)
+_NOT_ZERO: Final = invalid_if(is_zero, "cannot be 0", INT_OR_STRING)
+_ROLLING_UPDATE: Final = struct(
+    partition=NON_NEGATIVE, maxUnavailable=all_of(validate_count_or_percentage, _NOT_ZERO, validate_at_most_100_percent)
+)
+_RETENTION_POLICY: Final = one_of("Retain", "Delete")
+_SPEC: Final = struct(
+    required_selector("statefulset", _validate_template, malformed=""),
+    long_running("StatefulSet"),
+    podManagementPolicy=invalid_if(
+        lambda policy: policy not in ("OrderedReady", "Parallel"), "must be 'OrderedReady' or 'Parallel'"
+    ),
+    updateStrategy=_validate_strategy,
+    persistentVolumeClaimRetentionPolicy=struct(whenDeleted=_RETENTION_POLICY, whenScaled=_RETENTION_POLICY),
+    volumeClaimTemplates=_on_create(since(Feature.STATEFUL_SET_VALIDATES_TEMPLATES, each(struct(spec=CLAIM_SPEC)))),
+    replicas=NON_NEGATIVE,
+    minReadySeconds=NON_NEGATIVE,
+    ordinals=struct(start=NON_NEGATIVE),
+    serviceName=_on_create(unless_empty(DNS_LABEL)),
+)
+_SUBSETS: Final = ("readyReplicas", "currentReplicas", "updatedReplicas", "availableReplicas")
+_STATUS: Final = all_of(
+    non_negative("replicas", *_SUBSETS, "observedGeneration", "collisionCount"),
+    replica_counts(*_SUBSETS, ready_label="status.readyReplicas"),
+)

@@ -13,13 +13,12 @@ from crdkit.auth.user import User
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.fields import internal_struct
+from crdkit.resources.builtin.fields import internal_struct, items
+from crdkit.resources.builtin.rules import Scope, all_of, struct
 from crdkit.resources.builtin.strategy import ReviewStrategy
-
-_RESOURCE_ATTRIBUTES: Final = ROOT / "spec" / "resourceAttributes"
 
 
 class SelfSubjectAccessReviewStrategy(ReviewStrategy):
@@ -27,7 +26,7 @@ class SelfSubjectAccessReviewStrategy(ReviewStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        yield from _validate_attributes(obj["spec"])
+        yield from _SPEC(obj["spec"], SPEC, self.scope)
         yield from _validate_empty_metadata(obj["metadata"])
 
     @override
@@ -40,7 +39,7 @@ class SubjectAccessReviewStrategy(ReviewStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        yield from _validate_attributes(obj["spec"])
+        yield from _SPEC(obj["spec"], SPEC, self.scope)
         if not obj["spec"].get("user") and not obj["spec"].get("groups"):
             yield errors.invalid("spec.user", "", "at least one of user or group must be specified")
         yield from _validate_empty_metadata(obj["metadata"])
@@ -62,7 +61,7 @@ class LocalSubjectAccessReviewStrategy(SubjectAccessReviewStrategy):
         spec = obj["spec"]
         namespace = spec.get("resourceAttributes", {}).get("namespace", "")
         if "resourceAttributes" in spec and namespace != obj["metadata"].get("namespace", ""):
-            yield errors.invalid(_RESOURCE_ATTRIBUTES / "namespace", namespace, "must match metadata.namespace")
+            yield errors.invalid("spec.resourceAttributes.namespace", namespace, "must match metadata.namespace")
         if "nonResourceAttributes" in spec:
             yield _invalid_non_resource_attributes(spec, "disallowed on this kind of request")
 
@@ -82,20 +81,15 @@ def _request_attributes(spec: JsonObject) -> RequestAttributes:
     return RequestAttributes(*(spec["resourceAttributes"].get(field, "") for field in fields))
 
 
-def _validate_attributes(spec: JsonObject) -> Iterator[FieldError]:
-    if "resourceAttributes" not in spec:
-        if "nonResourceAttributes" not in spec:
-            message = "exactly one of nonResourceAttributes or resourceAttributes must be specified"
-            yield errors.invalid(_RESOURCE_ATTRIBUTES, fmt.Typed(None, '"null"'), message)
-        return
-    if "nonResourceAttributes" in spec:
+def _validate_one_request(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if "resourceAttributes" not in spec and "nonResourceAttributes" not in spec:
+        message = "exactly one of nonResourceAttributes or resourceAttributes must be specified"
+        yield errors.invalid(path / "resourceAttributes", fmt.Typed(None, '"null"'), message)
+    elif "resourceAttributes" in spec and "nonResourceAttributes" in spec:
         yield _invalid_non_resource_attributes(spec, "cannot be specified in combination with resourceAttributes")
-    for name in ("fieldSelector", "labelSelector"):
-        if (selector := spec["resourceAttributes"].get(name)) is not None:
-            yield from _validate_selector(selector, _RESOURCE_ATTRIBUTES / name)
 
 
-def _validate_selector(selector: JsonObject, path: FieldPath) -> Iterator[FieldError]:
+def _validate_selector(selector: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
     raw, requirements = selector.get("rawSelector", ""), selector.get("requirements", ())
     if raw and requirements:
         yield errors.invalid(path / "rawSelector", raw, "may not specified at the same time as requirements")
@@ -103,8 +97,7 @@ def _validate_selector(selector: JsonObject, path: FieldPath) -> Iterator[FieldE
         yield errors.required(
             path / "requirements", f"when {path} is specified, requirements or rawSelector is required"
         )
-    for index, requirement in enumerate(requirements):
-        item_path = (path / "requirements").index(index)
+    for requirement, item_path in items(selector, "requirements", path):
         if not requirement["key"]:
             yield errors.required(item_path / "key", "must be specified")
         yield from structured_selectors.validate_operator(requirement, item_path)
@@ -120,3 +113,9 @@ def _invalid_non_resource_attributes(spec: JsonObject, message: str) -> FieldErr
     go_names = {"path": "Path", "verb": "Verb"}
     value = internal_struct("authorization.NonResourceAttributes", spec["nonResourceAttributes"], go_names)
     return errors.invalid("spec.nonResourceAttributes", value, message)
+
+
+_SPEC: Final = all_of(
+    _validate_one_request,
+    struct(resourceAttributes=struct(fieldSelector=_validate_selector, labelSelector=_validate_selector)),
+)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -10,16 +10,17 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
+from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.tables.table import Table
 from crdkit.resources.autoscaling import metrics
-from crdkit.resources.autoscaling.behavior import set_behavior_defaults, validate_behavior
+from crdkit.resources.autoscaling.behavior import BEHAVIOR, set_behavior_defaults
 from crdkit.resources.autoscaling.columns import autoscaler_table
 from crdkit.resources.autoscaling.conversion import without_conversion_annotations
-from crdkit.resources.builtin.checks import SPEC, STATUS, non_negative
+from crdkit.resources.builtin.checks import non_negative
 from crdkit.resources.builtin.fields import set_missing
+from crdkit.resources.builtin.rules import Scope, SpecScope, all_of, each, struct
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.scheme.kinds import BuiltinKind
 
@@ -54,47 +55,54 @@ class HorizontalPodAutoscalerStrategy(BuiltinStrategy):
             self.prepare_for_create(new)
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        return _validate_spec(obj["spec"], {}, self.kube)
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _SPEC(obj["spec"], SPEC, SpecScope(self.kube, {}))
 
     @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        return _validate_spec(new["spec"], old["spec"], self.kube)
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return _SPEC(new["spec"], SPEC, SpecScope(self.kube, old["spec"]))
 
     @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        return non_negative(new["status"], STATUS, "currentReplicas", "desiredReplicas")
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return _STATUS(new["status"], STATUS, self.scope)
 
     @override
     def table(self) -> Table:
         return autoscaler_table(self.to_storage)
 
 
-def _validate_spec(spec: JsonObject, old_spec: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    yield from _validate_bounds(spec, old_spec, kube)
-    target, path = spec["scaleTargetRef"], SPEC / "scaleTargetRef"
-    yield from metrics.validate_reference(target, path)
-    if any(target.get(name) != old_spec.get("scaleTargetRef", {}).get(name) for name in ("apiVersion", "kind")):
+def _validate_target(target: JsonObject, path: FieldPath, scope: SpecScope) -> Iterator[FieldError]:
+    yield from metrics.REFERENCE(target, path, scope)
+    old_target = scope.old_spec.get("scaleTargetRef", {})
+    if any(target.get(name) != old_target.get(name) for name in ("apiVersion", "kind")):
         needs_group = target["kind"] != "ReplicationController"
-        yield from metrics.validate_api_version(target, path, kube, needs_group=needs_group)
-    for position, metric in enumerate(spec["metrics"]):
-        yield from metrics.validate_metric(metric, (SPEC / "metrics").index(position), kube)
+        yield from metrics.validate_api_version(target, path, scope, needs_group=needs_group)
+
+
+def _validate_scale_to_zero(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
     if spec["minReplicas"] == 0 and not any(metric["type"] in ("Object", "External") for metric in spec["metrics"]):
         detail = "must specify at least one Object or External metric to support scaling to zero replicas"
-        yield errors.forbidden(SPEC / "metrics", detail)
-    if "behavior" in spec:
-        yield from validate_behavior(spec["behavior"])
+        yield errors.forbidden(path / "metrics", detail)
 
 
-def _validate_bounds(spec: JsonObject, old_spec: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
+def _validate_bounds(spec: JsonObject, path: FieldPath, scope: SpecScope) -> Iterator[FieldError]:
     minimum, maximum = spec["minReplicas"], spec["maxReplicas"]
-    lowest = 0 if kube.has(Feature.HPA_SCALE_TO_ZERO) or old_spec.get("minReplicas") == 0 else 1
+    lowest = 0 if scope.kube.has(Feature.HPA_SCALE_TO_ZERO) or scope.old_spec.get("minReplicas") == 0 else 1
     if minimum < lowest:
-        yield errors.invalid(SPEC / "minReplicas", minimum, f"must be greater than or equal to {lowest}")
-    if maximum == 0 and kube.has(Feature.HPA_MAX_REPLICAS_REQUIRED):
-        yield errors.required(SPEC / "maxReplicas", "must be set and greater than 0")
+        yield errors.invalid(path / "minReplicas", minimum, f"must be greater than or equal to {lowest}")
+    if maximum == 0 and scope.kube.has(Feature.HPA_MAX_REPLICAS_REQUIRED):
+        yield errors.required(path / "maxReplicas", "must be set and greater than 0")
     elif maximum <= 0:
-        bound = "or equal to 1" if kube.has(Feature.HPA_MAX_REPLICAS_REQUIRED) else "0"
-        yield errors.invalid(SPEC / "maxReplicas", maximum, f"must be greater than {bound}")
+        bound = "or equal to 1" if scope.kube.has(Feature.HPA_MAX_REPLICAS_REQUIRED) else "0"
+        yield errors.invalid(path / "maxReplicas", maximum, f"must be greater than {bound}")
     if maximum < minimum:
-        yield errors.invalid(SPEC / "maxReplicas", maximum, "must be greater than or equal to `minReplicas`")
+        yield errors.invalid(path / "maxReplicas", maximum, "must be greater than or equal to `minReplicas`")
+
+
+_SPEC: Final = all_of(
+    _validate_bounds,
+    struct(scaleTargetRef=_validate_target, metrics=each(metrics.validate_metric)),
+    _validate_scale_to_zero,
+    struct(behavior=BEHAVIOR),
+)
+_STATUS: Final = non_negative("currentReplicas", "desiredReplicas")

@@ -2,30 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from typing import Final
 
 from typing_extensions import override
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.durations import elapsed
 from crdkit.registry.tables.table import Table
 from crdkit.resources.batch.job_spec import (
+    JOB_SPEC,
     drop_disabled_job_fields,
     job_spec_warnings,
     set_failure_policy_defaults,
-    validate_job_spec,
 )
 from crdkit.resources.batch.schedule import validate_schedule, validate_time_zone
-from crdkit.resources.builtin.checks import SPEC, enum_field, non_negative
+from crdkit.resources.builtin.checks import NON_NEGATIVE, one_of
 from crdkit.resources.builtin.fields import set_missing, string_field
-from crdkit.resources.core.workloads import columns, validation
+from crdkit.resources.builtin.rules import Required, struct
 from crdkit.resources.core.workloads.strategy import WorkloadStrategy
+from crdkit.resources.core.workloads.validation import WorkloadScope, invalid_selector
 
-_JOB_SPEC: Final = SPEC / "jobTemplate" / "spec"
+_JOB_PATH: Final = SPEC / "jobTemplate" / "spec"
 _MAX_NAME_LENGTH: Final = 52
 """Leaves room in a label value for the timestamp that is appended to name a Job."""
 
@@ -36,7 +39,7 @@ class CronJobStrategy(WorkloadStrategy):
     The pod template is defaulted as usual, but Job defaults such as ``backoffLimit`` are not set in ``jobTemplate``.
     """
 
-    template_path = _JOB_SPEC / "template"
+    template_path = _JOB_PATH / "template"
 
     @override
     def pod_template(self, obj: JsonObject) -> JsonObject:
@@ -58,25 +61,13 @@ class CronJobStrategy(WorkloadStrategy):
 
     @override
     def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
-        spec, job_spec = obj["spec"], obj["spec"]["jobTemplate"]["spec"]
-        yield from validate_schedule(spec["schedule"], SPEC / "schedule")
-        yield from non_negative(spec, SPEC, "startingDeadlineSeconds")
-        if spec.get("timeZone") not in (None, old and old["spec"].get("timeZone")):
-            yield from validate_time_zone(spec["timeZone"], SPEC / "timeZone")
-        yield from enum_field(spec, SPEC, "concurrencyPolicy", ["Allow", "Forbid", "Replace"])
-        yield from validate_job_spec(job_spec, _JOB_SPEC, self.kube)
-        yield from self.validate_pod_template(obj, old)
-        if "selector" in job_spec:
-            yield validation.invalid_selector(job_spec, "`selector` will be auto-generated", self.kube, _JOB_SPEC)
-        if manual := job_spec.get("manualSelector"):
-            yield errors.not_supported(_JOB_SPEC / "manualSelector", manual, ["nil", "false"])
-        yield from non_negative(spec, SPEC, "successfulJobsHistoryLimit", "failedJobsHistoryLimit")
+        yield from _SPEC(obj["spec"], SPEC, self.spec_scope(old))
         if old is None and len(name := obj["metadata"].get("name", "")) > _MAX_NAME_LENGTH:
             yield errors.invalid("metadata.name", name, f"must be no more than {_MAX_NAME_LENGTH} characters")
 
     @override
     def spec_warnings(self, obj: JsonObject) -> Iterator[str]:
-        return job_spec_warnings(obj["spec"]["jobTemplate"]["spec"], _JOB_SPEC, self.kube)
+        return job_spec_warnings(obj["spec"]["jobTemplate"]["spec"], _JOB_PATH, self.kube)
 
     @override
     def table(self) -> Table:
@@ -98,11 +89,33 @@ class CronJobStrategy(WorkloadStrategy):
             ),
             column("Last Schedule", "The time since a Job was last created.", _last_schedule),
             AGE_COLUMN,
-            *columns.container_columns(self.pod_template),
-            columns.selector_column(self.scale_selector),
+            *self.pod_columns(),
         )
 
 
 def _last_schedule(obj: JsonObject) -> str:
     timestamp = obj["status"].get("lastScheduleTime")
     return elapsed(timestamp) if timestamp else "<none>"
+
+
+def _validate_changed_time_zone(name: str, path: FieldPath, scope: WorkloadScope) -> Iterable[FieldError]:
+    return () if name == scope.old_spec.get("timeZone") else validate_time_zone(name, path, scope)
+
+
+def _validate_job_spec(spec: JsonObject, path: FieldPath, scope: WorkloadScope) -> Iterator[FieldError]:
+    yield from JOB_SPEC(spec, path, replace(scope, old_spec=scope.old_spec and scope.old_spec["jobTemplate"]["spec"]))
+    if "selector" in spec:
+        yield invalid_selector(spec, path, scope, "`selector` will be auto-generated")
+    if manual := spec.get("manualSelector"):
+        yield errors.not_supported(path / "manualSelector", manual, ["nil", "false"])
+
+
+_SPEC: Final = struct(
+    schedule=Required(validate_schedule),
+    startingDeadlineSeconds=NON_NEGATIVE,
+    timeZone=_validate_changed_time_zone,
+    concurrencyPolicy=one_of("Allow", "Forbid", "Replace"),
+    jobTemplate=struct(spec=_validate_job_spec),
+    successfulJobsHistoryLimit=NON_NEGATIVE,
+    failedJobsHistoryLimit=NON_NEGATIVE,
+)

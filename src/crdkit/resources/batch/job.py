@@ -11,31 +11,32 @@ from typing_extensions import override
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import SPEC
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.meta.version import KubeVersion
 from crdkit.registry.delete_options import ORPHAN, DeleteOptions
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.durations import elapsed, human_duration
 from crdkit.registry.tables.table import Table
 from crdkit.resources.batch.job_spec import (
+    JOB_SPEC,
     drop_disabled_job_fields,
     job_spec_warnings,
     set_failure_policy_defaults,
-    validate_job_spec,
 )
 from crdkit.resources.batch.job_status import JobStatusUpdate, conditions_with
 from crdkit.resources.batch.job_update import validate_job_changes
-from crdkit.resources.builtin.checks import SPEC
+from crdkit.resources.builtin.checks import MAX_INT32
 from crdkit.resources.builtin.fields import set_missing
+from crdkit.resources.builtin.rules import Scope, all_of, must_set
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES
-from crdkit.resources.core.pod.validation.common import MAX_INT32
-from crdkit.resources.core.workloads import columns, validation
 from crdkit.resources.core.workloads.strategy import TEMPLATE, WorkloadStrategy
+from crdkit.resources.core.workloads.validation import MATCHING_SELECTOR, has_malformed_selector, invalid_selector
 from crdkit.scheme.error_values import error_value
 
+_SPEC: Final = all_of(JOB_SPEC, must_set("selector"), MATCHING_SELECTOR)
 _UID_LABEL: Final = "batch.kubernetes.io/controller-uid"
 _STATES: Final = ("Complete", "Failed", "Terminating", "Suspended", "FailureTarget", "SuccessCriteriaMet")
 """The values of the Status column besides Running, in order of precedence."""
@@ -89,21 +90,15 @@ class JobStrategy(WorkloadStrategy):
 
     @override
     def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
-        spec, kube = obj["spec"], self.kube
-        spec_errors = [
-            *validate_job_spec(spec, SPEC, kube),
-            *self.validate_pod_template(obj, old),
-            *validation.validate_selector(spec, kube),
-        ]
-        if not validation.has_malformed_selector(spec, kube):
-            spec_errors += validation.validate_selector_matches(spec, kube)
+        spec = obj["spec"]
+        spec_errors = list(_SPEC(spec, SPEC, self.spec_scope(old)))
         if "selector" in spec and not spec["manualSelector"]:
-            yield from _validate_generated_selector(obj, old, kube)
+            yield from _validate_generated_selector(obj, old, self.scope)
         yield from spec_errors
         yield from _validate_hostnames(obj)
         if old:
             yield from spec_errors  # kube-apiserver lists these causes twice.
-            yield from validate_job_changes(obj, old, kube)
+            yield from validate_job_changes(obj, old, self.kube)
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
@@ -137,8 +132,7 @@ class JobStrategy(WorkloadStrategy):
             column("Completions", "The number of pods that have succeeded and that must succeed.", _completions),
             column("Duration", "How long the Job has run.", _duration),
             AGE_COLUMN,
-            *columns.container_columns(self.pod_template),
-            columns.selector_column(self.scale_selector),
+            *self.pod_columns(),
         )
 
 
@@ -157,7 +151,7 @@ def _generated_labels(job: JsonObject) -> dict[str, str]:
     return {"controller-uid": uid, "job-name": name, _UID_LABEL: uid, "batch.kubernetes.io/job-name": name}
 
 
-def _validate_generated_selector(job: JsonObject, old: JsonObject | None, kube: KubeVersion) -> Iterator[FieldError]:
+def _validate_generated_selector(job: JsonObject, old: JsonObject | None, scope: Scope) -> Iterator[FieldError]:
     spec, generated = job["spec"], _generated_labels(job)
     labels = spec["template"]["metadata"].get("labels", {})
     if old and _UID_LABEL not in old["spec"]["template"]["metadata"].get("labels", {}):
@@ -168,9 +162,9 @@ def _validate_generated_selector(job: JsonObject, old: JsonObject | None, kube: 
         if key not in labels:
             yield errors.required(path, detail)
         elif labels[key] != value:
-            yield errors.invalid(path, error_value("map[string]string", labels, kube), detail)
-    if not (validation.has_malformed_selector(spec, kube) or structured_selectors.matches(spec["selector"], generated)):
-        yield validation.invalid_selector(spec, "`selector` not auto-generated", kube)
+            yield errors.invalid(path, error_value("map[string]string", labels, scope.kube), detail)
+    if not (has_malformed_selector(spec, scope) or structured_selectors.matches(spec["selector"], generated)):
+        yield invalid_selector(spec, SPEC, scope, "`selector` not auto-generated")
 
 
 def _validate_hostnames(job: JsonObject) -> Iterator[FieldError]:

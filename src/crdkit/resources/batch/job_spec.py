@@ -2,22 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.meta.validation.domain_paths import validate_domain_prefixed_path
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.batch.job_policies import validate_failure_policy, validate_success_policy
-from crdkit.resources.builtin.checks import enum_field, non_negative
-from crdkit.resources.core.pod.template import template_warnings
+from crdkit.resources.batch.job_policies import validate_policies
+from crdkit.resources.builtin.checks import DOMAIN_PREFIXED_PATH, max_characters, non_negative, one_of
+from crdkit.resources.builtin.rules import Scope, all_of, struct
+from crdkit.resources.builtin.updates import drop_unless_stored
+from crdkit.resources.core.pod.warnings import pod_warnings
+from crdkit.resources.core.workloads.validation import validate_pod_template
 
 _COUNTS: Final = ("parallelism", "completions", "activeDeadlineSeconds", "backoffLimit", "ttlSecondsAfterFinished")
 _PER_INDEX_COUNTS: Final = ("backoffLimitPerIndex", "maxFailedIndexes")
-_MAX_MANAGED_BY_LENGTH: Final = 63
 # These two limits keep the lists of indexes in the status small.
 _INDEXED_LIMIT: Final = 100_000
 _LARGE_JOB_LIMIT: Final = 10_000
@@ -32,30 +33,7 @@ def set_failure_policy_defaults(spec: JsonObject) -> None:
 
 def drop_disabled_job_fields(spec: JsonObject, old: JsonObject) -> None:
     """Remove the feature-gated ``scheduling`` field from a JobSpec, unless the stored spec ``old`` already has it."""
-    if "scheduling" not in old:
-        spec.pop("scheduling", None)
-
-
-def validate_job_spec(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate the JobSpec of a Job or CronJob. Defaults such as ``backoffLimit`` need not be set.
-
-    The caller must validate the selector and the pod template, of which only ``restartPolicy`` is checked here.
-    """
-    yield from non_negative(spec, path, *_COUNTS, *_PER_INDEX_COUNTS)
-    if "maxFailedIndexes" in spec and "backoffLimitPerIndex" not in spec:
-        yield errors.required(path / "backoffLimitPerIndex", "when maxFailedIndexes is specified")
-    if "managedBy" in spec:
-        yield from validate_domain_prefixed_path(spec["managedBy"], path / "managedBy")
-        if len(spec["managedBy"]) > _MAX_MANAGED_BY_LENGTH:
-            yield errors.too_long(path / "managedBy", _MAX_MANAGED_BY_LENGTH, kube)
-    yield from _validate_completion_mode(spec, path)
-    if "podFailurePolicy" in spec:
-        yield from validate_failure_policy(spec, path, kube)
-    if "successPolicy" in spec:
-        yield from validate_success_policy(spec, path, kube)
-    replacement_policies = ["Failed"] if "podFailurePolicy" in spec else ["Failed", "TerminatingOrFailed"]
-    yield from enum_field(spec, path, "podReplacementPolicy", replacement_policies)
-    yield from _validate_restart_policy(spec, path / "template" / "spec" / "restartPolicy")
+    drop_unless_stored(spec, old, "scheduling")
 
 
 def job_spec_warnings(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[str]:
@@ -65,15 +43,14 @@ def job_spec_warnings(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> I
             f"{path}: In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than "
             "10^4, Kubernetes might not be able to track completedIndexes when a big number of indexes fail"
         )
-    yield from template_warnings(spec["template"], path / "template", kube)
+    yield from pod_warnings(spec["template"], path / "template", kube)
 
 
 def _is_large(spec: JsonObject) -> bool:
     return bool(spec.get("completions", 0) > _INDEXED_LIMIT)
 
 
-def _validate_completion_mode(spec: JsonObject, path: FieldPath) -> Iterator[FieldError]:
-    yield from enum_field(spec, path, "completionMode", ["NonIndexed", "Indexed"])
+def _validate_completion_mode(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
     mode = spec.get("completionMode", "NonIndexed")
     if mode == "Indexed":
         yield from _validate_indexed(spec, path)
@@ -101,11 +78,34 @@ def _validate_indexed(spec: JsonObject, path: FieldPath) -> Iterator[FieldError]
             yield errors.invalid(path / name, spec[name], f"must be less than or equal to {wording.format(limit)}")
 
 
-def _validate_restart_policy(spec: JsonObject, path: FieldPath) -> Iterator[FieldError]:
-    policy = spec["template"]["spec"]["restartPolicy"]
+def _validate_restart_policy(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    policy, path = spec["template"]["spec"]["restartPolicy"], path / "template" / "spec" / "restartPolicy"
     if policy == "Always":  # This is the default for pod templates, so the client probably omitted the field.
         yield errors.required(path, 'valid values: "OnFailure", "Never"')
     elif policy not in ("OnFailure", "Never"):
         yield errors.not_supported(path, policy, ["OnFailure", "Never"])
     elif policy == "OnFailure" and "podFailurePolicy" in spec:
         yield errors.invalid(path, policy, 'only "Never" is supported when podFailurePolicy is specified')
+
+
+def _validate_max_failed_indexes(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if "maxFailedIndexes" in spec and "backoffLimitPerIndex" not in spec:
+        yield errors.required(path / "backoffLimitPerIndex", "when maxFailedIndexes is specified")
+
+
+def _validate_replacement_policy(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterable[FieldError]:
+    supported = one_of("Failed") if "podFailurePolicy" in spec else one_of("Failed", "TerminatingOrFailed")
+    return struct(podReplacementPolicy=supported)(spec, path, scope)
+
+
+JOB_SPEC: Final = all_of(
+    non_negative(*_COUNTS, *_PER_INDEX_COUNTS),
+    _validate_max_failed_indexes,
+    struct(managedBy=all_of(DOMAIN_PREFIXED_PATH, max_characters(63)), completionMode=one_of("NonIndexed", "Indexed")),
+    _validate_completion_mode,
+    validate_policies,
+    _validate_replacement_policy,
+    _validate_restart_policy,
+    validate_pod_template,
+)
+"""The check of a JobSpec apart from its selector. Defaults such as ``backoffLimit`` need not be set."""

@@ -3,16 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Final
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
+from crdkit.meta.paths import STATUS
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.batch.indexes import IndexesError, first_overlap, parse_indexes
-from crdkit.resources.builtin.checks import STATUS, non_negative
+from crdkit.resources.builtin.checks import non_negative
+from crdkit.resources.builtin.rules import Scope
 from crdkit.scheme.error_values import error_value
 from crdkit.scheme.types import json_fields
+
+_COUNTS: Final = non_negative("active", "succeeded", "failed", "ready", "terminating")
 
 
 def conditions_with(status: JsonObject, state: str = "True") -> set[str]:
@@ -32,7 +37,7 @@ class JobStatusUpdate:
     def validate(self) -> Iterator[FieldError]:
         """Yield an error for each inconsistency in the Job's new status, and each forbidden change from the old one."""
         status = self._status
-        yield from non_negative(status, STATUS, "active", "succeeded", "failed", "ready", "terminating")
+        yield from _COUNTS(status, STATUS, Scope(self._kube))
         yield from self._validate_uncounted_pods()
         yield from self._validate_no_failure("Complete")
         yield from self._validate_completion_time()

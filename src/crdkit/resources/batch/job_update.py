@@ -8,23 +8,18 @@ from typing import Final
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
+from crdkit.meta.paths import SPEC
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.batch.job_status import conditions_with
-from crdkit.resources.builtin.checks import SPEC, immutable
+from crdkit.resources.builtin.updates import immutable, immutable_fields
 from crdkit.resources.core.workloads.strategy import TEMPLATE
-from crdkit.resources.core.workloads.validation import validate_selector_unchanged
 from crdkit.scheme.equality import semantic_equal
 from crdkit.scheme.error_values import error_value
 
 _TEMPLATE_TYPE: Final = "core.v1.PodTemplateSpec"
-_IMMUTABLE_FIELDS: Final = {
-    "completionMode": "*string",
-    "podFailurePolicy": "*batch.v1.PodFailurePolicy",
-    "backoffLimitPerIndex": "*int32",
-    "managedBy": "*string",
-    "successPolicy": "*batch.v1.SuccessPolicy",
-}
+_JOB_TYPE: Final = "batch.v1.Job"
+_IMMUTABLE: Final = ("completionMode", "podFailurePolicy", "backoffLimitPerIndex", "managedBy", "successPolicy")
 
 
 def validate_job_changes(new: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
@@ -35,10 +30,9 @@ def validate_job_changes(new: JsonObject, old: JsonObject, kube: KubeVersion) ->
         yield from immutable("*int32", completions, old_spec.get("completions"), path, kube)
     elif completions not in (None, old_spec.get("completions"), spec["parallelism"]):
         yield errors.invalid(path, completions, "can only be modified in tandem with spec.parallelism")
-    yield from validate_selector_unchanged(new, old, kube)
+    yield from immutable_fields(_JOB_TYPE, new, old, kube, "spec.selector")
     yield from _validate_template_changes(spec["template"], old, kube)
-    for name, expression in _IMMUTABLE_FIELDS.items():
-        yield from immutable(expression, spec.get(name), old_spec.get(name), SPEC / name, kube)
+    yield from immutable_fields(_JOB_TYPE, new, old, kube, *(f"spec.{name}" for name in _IMMUTABLE))
 
 
 def _validate_template_changes(template: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:

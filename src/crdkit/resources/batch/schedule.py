@@ -17,6 +17,7 @@ from crdkit.gocompat import duration, fmt, numeric
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
+from crdkit.resources.builtin.rules import Scope
 
 
 class _Field(NamedTuple):
@@ -40,11 +41,8 @@ class _ScheduleError(ValueError):
     """A schedule is malformed. The message is kube-apiserver's."""
 
 
-def validate_schedule(schedule: str, path: FieldPath) -> Iterator[FieldError]:
+def validate_schedule(schedule: str, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
     """Validate a CronJob's schedule, such as ``*/5 * * * *`` or ``@daily``."""
-    if not schedule:
-        yield errors.required(path)
-        return
     try:
         _check_schedule(_strip_zone(schedule))
     except _ScheduleError as error:
@@ -53,7 +51,7 @@ def validate_schedule(schedule: str, path: FieldPath) -> Iterator[FieldError]:
         yield errors.invalid(path, schedule, "cannot use TZ or CRON_TZ in schedule, use timeZone field instead")
 
 
-def validate_time_zone(name: str, path: FieldPath) -> Iterator[FieldError]:
+def validate_time_zone(name: str, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
     """Validate the name of an IANA time zone."""
     if not name:
         yield errors.invalid(path, name, "timeZone must be nil or non-empty string")

@@ -128,8 +128,7 @@ class BuiltinCodec(Codec):
             raise ObjectDecodeError(str(error)) from error
         obj = {"kind": self.kind, "apiVersion": self.api_version, **decoded.value}
         if (value.get("metadata") or {}).get("managedFields") == []:
-            obj["metadata"][
-                "managedFields"
-            ] = []  # ``managedFields: []`` requests a reset, so the empty list must survive decoding.
+            # An empty list requests a reset, so it must survive decoding.
+            obj["metadata"]["managedFields"] = []
         self._set_defaults(obj)
         return obj, decoded

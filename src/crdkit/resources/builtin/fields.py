@@ -1,11 +1,12 @@
-"""Helpers for defaulting the fields of built-in objects and showing them in selectors, tables and errors."""
+"""Helpers for reading and defaulting the fields of built-in objects and showing them in tables and errors."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 
 from crdkit.gocompat import fmt
-from crdkit.meta.types import JsonObject
+from crdkit.meta.paths import FieldPath
+from crdkit.meta.types import Json, JsonObject
 from crdkit.registry.strategy import FieldGetter
 
 
@@ -35,3 +36,16 @@ def internal_struct(go_type: str, value: JsonObject, go_names: Mapping[str, str]
     fields = {go_name: value.get(name, "") for name, go_name in go_names.items()}
     literal = ", ".join(f"{go_name}:{fmt.quote(string)}" for go_name, string in fields.items())
     return fmt.Typed(fmt.Ordered(fields), f"{go_type}{{{literal}}}")
+
+
+def items(parent: JsonObject, name: str, path: FieldPath) -> list[tuple[Json, FieldPath]]:
+    """Pair each item of the list ``parent[name]`` with its field path, ``<path>.<name>[<index>]``."""
+    if not (values := parent.get(name)):
+        return []
+    path /= name
+    return [(value, path.index(index)) for index, value in enumerate(values)]
+
+
+def annotations_of(obj: JsonObject) -> Mapping[str, str]:
+    """Return an object's annotations, which are empty if it has none."""
+    return obj["metadata"].get("annotations") or {}

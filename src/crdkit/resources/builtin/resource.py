@@ -17,9 +17,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
 from crdkit.registry.encoding.codec import Codec
-from crdkit.registry.encoding.patch_types import (
-    BUILTIN_PATCH_TYPES,
-)
+from crdkit.registry.encoding.patch_types import BUILTIN_PATCH_TYPES
 from crdkit.registry.encoding.serialization import Encoded
 from crdkit.registry.handlers.action import ActionEndpoint
 from crdkit.registry.handlers.virtual import VirtualEndpoint

@@ -4,23 +4,25 @@ A check is a function that takes a value, its field path and a `Scope`, and retu
 
     PORT = struct(name=Required(DNS_LABEL), protocol=one_of("TCP", "UDP"))
     SPEC = struct(_validate_across_fields, ports=all_of(each(PORT), unique("name")))
+
+Rules for single fields are declared like this. A rule that relates several fields is an ordinary function with the
+signature of a check. Clients see the errors in the order in which the checks run.
+
+This module combines checks for objects and lists. The checks of single values are in `checks`.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
-from typing import Any, Final, TypeAlias
+from typing import Any, TypeAlias
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
-from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.validation import names, objectmeta
 from crdkit.meta.version import KubeVersion
-from crdkit.scheme.error_values import error_value
 
 
 @dataclass
@@ -31,6 +33,14 @@ class Scope:
     """
 
     kube: KubeVersion
+
+
+@dataclass
+class SpecScope(Scope):
+    """The context of checks that are more lenient about values which the stored object already has."""
+
+    old_spec: JsonObject
+    """The stored spec, or empty on create."""
 
 
 Check: TypeAlias = Callable[[Json, FieldPath, Any], Iterable[FieldError]]
@@ -116,6 +126,25 @@ def each(*checks: Check, indexed: bool = True) -> Check:
     return validate
 
 
+def each_unique(check: Check, key: str = "", *, ignore_empty: bool = False) -> Check:
+    """Return a check that runs ``check`` on every item of a list, and rejects an item that repeats an earlier one.
+
+    Objects are compared by their field ``key``. With ``ignore_empty``, empty values may repeat. Unlike `unique`, this
+    reports a duplicate directly after the other errors of the same item.
+    """
+
+    def validate(values: list[Json], path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+        seen = set()
+        for index, value in enumerate(values):
+            item_path, identity = path.index(index), value[key] if key else value
+            yield from check(value, item_path, scope)
+            if identity in seen and (identity or not ignore_empty):
+                yield errors.duplicate(item_path / key if key else item_path, identity)
+            seen.add(identity)
+
+    return validate
+
+
 def reported_as(name: str, *checks: Check) -> Check:
     """Return a check that runs ``checks`` with the last element of the field path replaced by ``name``.
 
@@ -156,54 +185,14 @@ def unique(name: str, *, at_item: bool = False) -> Check:
     ]
 
 
-def max_items(limit: int) -> Check:
-    """Return a check that a list has at most ``limit`` items."""
-    return lambda values, path, scope: (
-        (errors.too_many(path, len(values), limit, scope.kube),) if len(values) > limit else ()
-    )
-
-
-def max_bytes(limit: int) -> Check:
-    """Return a check that a string is at most ``limit`` bytes long in UTF-8."""
-    return lambda value, path, scope: (errors.too_long(path, limit, scope.kube),) if len(value.encode()) > limit else ()
-
-
-def one_of(*supported: str) -> Check:
-    """Return a check that a value is one of ``supported``. The error lists them in the given order."""
-    return lambda value, path, _: () if value in supported else (errors.not_supported(path, value, supported),)
-
-
-def invalid_if(predicate: Callable[[Json], object], detail: str, go_type: str = "") -> Check:
-    """Return a check that reports "Invalid value" with the message ``detail`` if ``predicate(value)`` is true.
-
-    If the value is a list or object, set ``go_type``, because older releases print it with its type:
-    ``[]string{"a"}``.
-    """
-
-    def validate(value: Json, path: FieldPath, scope: Scope) -> Iterable[FieldError]:
-        if not predicate(value):
-            return ()
-        return (errors.invalid(path, error_value(go_type, value, scope.kube) if go_type else value, detail),)
-
-    return validate
-
-
-def between(low: int, high: int, detail: str = "") -> Check:
-    """Return a check that an integer is from ``low`` to ``high``, inclusive. ``detail`` overrides the message."""
-    return invalid_if(lambda value: not low <= value <= high, detail or f"must be between {low} and {high}, inclusive")
-
-
-def string_format(describe: Callable[[str], Iterable[str]]) -> Check:
-    """Return a check of a string's format, which reports an "Invalid value" error for each problem.
-
-    ``describe`` is a function, such as `names.dns1123_label`, that returns a message for each problem with a string.
-    """
-    return lambda value, path, _: [errors.invalid(path, value, message) for message in describe(value)]
-
-
 def forbid(*fields: str, detail: str) -> Check:
     """Return a check that reports "Forbidden" with ``detail`` for each of ``fields`` that an object sets."""
     return lambda obj, path, _: [errors.forbidden(path / name, detail) for name in fields if name in obj]
+
+
+def must_set(*fields: str, detail: str = "") -> Check:
+    """Return a check that an object sets all of ``fields``. Unlike `Required`, it accepts values such as ``{}``."""
+    return lambda obj, path, _: [errors.required(path / name, detail) for name in fields if obj.get(name) is None]
 
 
 def with_version(validate: Callable[[Json, FieldPath, KubeVersion], Iterable[FieldError]]) -> Check:
@@ -218,15 +207,3 @@ def since(feature: Feature, check: Check, before: Check | None = None) -> Check:
     """
     fallback = before or all_of()
     return lambda value, path, scope: (check if scope.kube.has(feature) else fallback)(value, path, scope)
-
-
-DNS_LABEL: Final = string_format(names.dns1123_label)
-DNS_SUBDOMAIN: Final = string_format(names.dns1123_subdomain)
-QUALIFIED_NAME: Final = with_version(
-    lambda name, path, kube: [errors.invalid(path, name, message) for message in names.label_key(name, kube)]
-)
-NON_NEGATIVE: Final = invalid_if(lambda value: value < 0, "must be greater than or equal to 0")
-POSITIVE: Final = invalid_if(lambda value: value <= 0, "must be greater than zero")
-LABELS: Final = with_version(objectmeta.check_labels)
-ANNOTATIONS: Final = with_version(objectmeta.check_annotations)
-LABEL_SELECTOR: Final = with_version(structured_selectors.validate)

@@ -2,16 +2,22 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 from typing_extensions import override
 
+from crdkit.meta.paths import SPEC
 from crdkit.meta.status import GroupResource, invalid
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.registry.encoding.codec import Codec
 from crdkit.registry.resource import Resource
 from crdkit.registry.scale import ScaleEndpoint
-from crdkit.resources.builtin.checks import SPEC, non_negative
+from crdkit.resources.builtin.checks import NON_NEGATIVE
+from crdkit.resources.builtin.rules import struct
 from crdkit.resources.builtin.strategy import BuiltinStrategy
+
+_SPEC: Final = struct(replicas=NON_NEGATIVE)
 
 
 class BuiltinScaleEndpoint(ScaleEndpoint):
@@ -28,7 +34,7 @@ class BuiltinScaleEndpoint(ScaleEndpoint):
 
     @override
     def merge_view(self, view: JsonObject, old: JsonObject) -> JsonObject:
-        if errors := [*self.strategy.validate_metadata(view), *non_negative(view["spec"], SPEC, "replicas")]:
+        if errors := [*self.strategy.validate_metadata(view), *_SPEC(view["spec"], SPEC, self.strategy.scope)]:
             raise invalid(GroupResource("autoscaling", "Scale"), old["metadata"]["name"], errors, self.strategy.kube)
         return super().merge_view(view, old)
 

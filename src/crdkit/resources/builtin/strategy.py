@@ -29,6 +29,8 @@ from crdkit.registry.metadata import METADATA_PATH, reset_metadata
 from crdkit.registry.resource import Resource
 from crdkit.registry.store import Store
 from crdkit.registry.strategy import Strategy, copy_field
+from crdkit.resources.builtin.rules import Scope
+from crdkit.resources.builtin.updates import immutable_fields
 from crdkit.scheme.decoding import decode, normalize
 from crdkit.scheme.equality import semantic_equal
 from crdkit.scheme.kinds import BuiltinKind
@@ -71,6 +73,7 @@ class BuiltinStrategy(Strategy):
     def __init__(self, info: ResourceInfo, kind: BuiltinKind) -> None:
         super().__init__(info)
         self.kind = kind
+        self.scope = Scope(self.kube)
         self.options = info.cluster_options
         self.has_status = any(subresource.name == "status" for subresource in kind.subresources)
 
@@ -205,6 +208,10 @@ class BuiltinStrategy(Strategy):
         if self.metadata_rules.update_checks:
             yield from objectmeta.check_update(new["metadata"], old["metadata"], METADATA_PATH, kube=self.kube)
             yield from self._validate_finalizers(new)
+
+    def validate_unchanged(self, new: JsonObject, old: JsonObject, *paths: str) -> Iterator[FieldError]:
+        """Reject an update that changes the fields at the dotted ``paths``, such as ``spec.selector``."""
+        return immutable_fields(self.kind.type_name, new, old, self.kube, *paths)
 
     def _validate_finalizers(self, obj: JsonObject) -> Iterator[FieldError]:
         if self.metadata_rules.standard_finalizers and (finalizers := obj["metadata"].get("finalizers")):

@@ -11,6 +11,7 @@ from typing_extensions import override
 
 from crdkit.meta import time
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import SPEC
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.context import WriteContext
@@ -41,7 +42,7 @@ class CertificateSigningRequestStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return validation.validate_spec(obj["spec"], self.kube)
+        return validation.CSR_SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from functools import partial
 from typing import Final
 
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import STATUS, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.checks import SPEC, STATUS
-from crdkit.resources.builtin.rules import repeated
+from crdkit.resources.builtin.checks import MAX_INT32, between, invalid_if, max_characters, one_of, string_format
+from crdkit.resources.builtin.rules import Required, Scope, all_of, distinct, each, struct
 from crdkit.resources.certificates.pem_fields import certificate_error, request_organizations
 from crdkit.scheme.error_values import error_value
 
@@ -24,10 +25,6 @@ _USAGES: Final = (
     "ipsec user", "key agreement", "key encipherment", "microsoft sgc", "netscape sgc", "ocsp signing", "s/mime",
     "server auth", "signing", "timestamping",
 )  # fmt: skip
-_MIN_SECONDS: Final = 600
-_MAX_DOMAIN_LENGTH: Final = 253
-_MAX_SIGNER_LENGTH: Final = 571
-_SIGNER: Final = SPEC / "signerName"
 _CONDITIONS: Final = STATUS / "conditions"
 
 
@@ -36,57 +33,30 @@ def conditions_of(csr: JsonObject, condition_type: str) -> list[JsonObject]:
     return [condition for condition in csr["status"].get("conditions", ()) if condition["type"] == condition_type]
 
 
-def validate_spec(spec: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate the spec of a new CertificateSigningRequest."""
+def _validate_request(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     try:
         request_organizations(spec["request"])
     except ValueError as error:
-        yield errors.invalid(SPEC / "request", error_value("[]byte", spec["request"], kube), str(error))
-    yield from _validate_usages(spec.get("usages", []))
-    signer = spec["signerName"]
-    if not signer:
-        yield errors.required(_SIGNER)
-    elif signer == "kubernetes.io/legacy-unknown":
-        yield errors.invalid(_SIGNER, signer, "the legacy signerName is not allowed via this API version")
+        yield errors.invalid(path / "request", error_value("[]byte", spec["request"], scope.kube), str(error))
+
+
+def _validate_signer(signer: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    if signer == "kubernetes.io/legacy-unknown":
+        yield errors.invalid(path, signer, "the legacy signerName is not allowed via this API version")
     elif signer.count("/") != 1:
-        yield errors.invalid(
-            _SIGNER, signer, "must be a fully qualified domain and path of the form 'example.com/signer-name'"
-        )
+        detail = "must be a fully qualified domain and path of the form 'example.com/signer-name'"
+        yield errors.invalid(path, signer, detail)
     else:
-        yield from _validate_signer_parts(signer, kube)
-    if (seconds := spec.get("expirationSeconds", _MIN_SECONDS)) < _MIN_SECONDS:
-        yield errors.invalid(
-            SPEC / "expirationSeconds", seconds, "may not specify a duration less than 600 seconds (10 minutes)"
-        )
+        domain, name = signer.split("/")
+        yield from _SIGNER_DOMAIN(domain, path, scope)
+        yield from _SIGNER_PATH(name, path, scope)
+        yield from max_characters(571)(signer, path, scope)
 
 
-def _validate_usages(usages: list[str]) -> Iterator[FieldError]:
-    path = SPEC / "usages"
-    if not usages:
-        yield errors.required(path)
-    for index, usage in enumerate(usages):
-        if usage not in _USAGES:
-            yield errors.not_supported(path.index(index), usage, _USAGES)
-    for index, usage in repeated(usages):
-        yield errors.duplicate(path.index(index), usage)
-
-
-def _validate_signer_parts(signer: str, kube: KubeVersion) -> Iterator[FieldError]:
-    domain, path = signer.split("/")
-    if len(domain) > _MAX_DOMAIN_LENGTH:
-        yield errors.too_long(_SIGNER, _MAX_DOMAIN_LENGTH, kube)
-    yield from _first_invalid_label(domain, names.dns1123_label)
-    if "." not in domain:
-        yield errors.invalid(_SIGNER, domain, "should be a domain with at least two segments separated by dots")
-    yield from _first_invalid_label(path, names.dns1123_subdomain)
-    if len(signer) > _MAX_SIGNER_LENGTH:
-        yield errors.too_long(_SIGNER, _MAX_SIGNER_LENGTH, kube)
-
-
-def _first_invalid_label(part: str, check: Callable[[str], list[str]]) -> list[FieldError]:
+def _first_invalid_label(describe: Callable[[str], list[str]], part: str) -> list[str]:
     for label in part.split("."):
-        if reasons := check(label):
-            return [errors.invalid(_SIGNER, part, f"validating label {fmt.quote(label)}: {each}") for each in reasons]
+        if reasons := describe(label):
+            return [f"validating label {fmt.quote(label)}: {reason}" for reason in reasons]
     return []
 
 
@@ -124,3 +94,20 @@ def _validate_conditions(conditions: list[JsonObject]) -> Iterator[FieldError]:
         if name in seen:
             yield errors.duplicate(path / "type", name)
         seen.add(name)
+
+
+_SIGNER_DOMAIN: Final = all_of(
+    max_characters(253),
+    string_format(partial(_first_invalid_label, names.dns1123_label)),
+    invalid_if(lambda domain: "." not in domain, "should be a domain with at least two segments separated by dots"),
+)
+_SIGNER_PATH: Final = string_format(partial(_first_invalid_label, names.dns1123_subdomain))
+_LIFETIME: Final = between(600, MAX_INT32, "may not specify a duration less than 600 seconds (10 minutes)")
+CSR_SPEC: Final = all_of(
+    _validate_request,
+    struct(
+        usages=Required(each(one_of(*_USAGES)), distinct),
+        signerName=Required(_validate_signer),
+        expirationSeconds=_LIFETIME,
+    ),
+)

@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable
 from typing import Final
 
 from typing_extensions import override
 
-from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import SPEC
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.checks import GREATER_THAN_0, NON_NEGATIVE
 from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.rules import struct
 from crdkit.resources.builtin.strategy import BuiltinStrategy
 
+_SPEC: Final = struct(leaseDurationSeconds=GREATER_THAN_0, leaseTransitions=NON_NEGATIVE)
 _HOLDER_DESCRIPTION: Final = (
     "holderIdentity contains the identity of the holder of a current lease. If Coordinated Leader Election is used, "
     "the holder identity must be equal to the elected LeaseCandidate.metadata.name field."
@@ -37,11 +40,8 @@ class LeaseStrategy(BuiltinStrategy):
         self.prepare_for_create(new)
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        if (seconds := obj["spec"].get("leaseDurationSeconds", 1)) <= 0:
-            yield errors.invalid("spec.leaseDurationSeconds", seconds, "must be greater than 0")
-        if (transitions := obj["spec"].get("leaseTransitions", 0)) < 0:
-            yield errors.invalid("spec.leaseTransitions", transitions, "must be greater than or equal to 0")
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def table(self) -> Table:

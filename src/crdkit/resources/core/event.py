@@ -13,12 +13,14 @@ from typing_extensions import override
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import ROOT
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import build_table, column, object_name
 from crdkit.registry.tables.durations import elapsed
 from crdkit.registry.tables.table import NAME, Table
+from crdkit.resources.builtin.checks import QUALIFIED_NAME
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.strategy import BuiltinStrategy
 
@@ -61,8 +63,7 @@ class EventStrategy(BuiltinStrategy):
         controller = obj["reportingComponent"]
         if not controller:
             yield errors.required(self.controller_field)
-        for message in names.label_key(controller, self.kube):
-            yield errors.invalid(self.controller_field, controller, message)
+        yield from QUALIFIED_NAME(controller, ROOT / self.controller_field, self.scope)
         for field, limit in _MAX_BYTES.items():
             if not obj.get(field) and field != "message":
                 yield errors.required(field)

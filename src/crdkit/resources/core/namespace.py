@@ -2,23 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
 from typing_extensions import override
 
 from crdkit.meta import errors, time
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.paths import SPEC
 from crdkit.meta.status import forbidden
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names, objectmeta
-from crdkit.meta.version import KubeVersion
 from crdkit.registry.delete_options import DeleteOptions
 from crdkit.registry.strategy import FieldGetter, copy_field
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.checks import QUALIFIED_NAME, invalid_if
 from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.rules import all_of, each, struct
 from crdkit.resources.builtin.strategy import (
     CORE_METADATA_RULES,
     BuiltinStrategy,
@@ -32,7 +33,6 @@ ACTIVE: Final = "Active"
 TERMINATING: Final = "Terminating"
 
 _PROTECTED: Final = ("default", "kube-system", "kube-public")
-_FINALIZERS: Final = ROOT / "spec" / "finalizers"
 
 
 class NamespaceStrategy(BuiltinStrategy):
@@ -64,9 +64,8 @@ class NamespaceStrategy(BuiltinStrategy):
         return names.dns1123_label(name)
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        for finalizer in obj["spec"].get("finalizers", ()):
-            yield from _validate_finalizer(finalizer, _FINALIZERS, self.kube)
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
@@ -120,12 +119,13 @@ class _FinalizeStrategy(SubresourceStrategy):
     """The /finalize subresource, which is the only way to change a Namespace's ``spec.finalizers``."""
 
     @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        for index, finalizer in enumerate(new["spec"].get("finalizers", ())):
-            yield from _validate_finalizer(finalizer, _FINALIZERS.index(index), self.kube)
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return _FINALIZED_SPEC(new["spec"], SPEC, self.parent.scope)
 
 
-def _validate_finalizer(finalizer: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    yield from (errors.invalid(path, finalizer, message) for message in names.label_key(finalizer, kube))
-    if not objectmeta.is_standard_finalizer(finalizer):
-        yield errors.invalid(path, finalizer, objectmeta.NO_STANDARD_FINALIZER)
+_FINALIZER: Final = all_of(
+    QUALIFIED_NAME,
+    invalid_if(lambda name: not objectmeta.is_standard_finalizer(name), objectmeta.NO_STANDARD_FINALIZER),
+)
+_SPEC: Final = struct(finalizers=each(_FINALIZER, indexed=False))
+_FINALIZED_SPEC: Final = struct(finalizers=each(_FINALIZER))

@@ -13,21 +13,20 @@ from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import SPEC, STATUS
 from crdkit.meta.types import JsonObject
-from crdkit.meta.validation import names
-from crdkit.meta.version import KubeVersion
 from crdkit.registry.metadata import METADATA_PATH
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin import rules
-from crdkit.resources.builtin.checks import SPEC, STATUS
+from crdkit.resources.builtin.checks import POSITIVE, QUALIFIED_NAME
 from crdkit.resources.builtin.field_types.cidrs import cidr_warnings, parse_cidr, validate_cidr
 from crdkit.resources.builtin.field_types.resource_lists import round_up, validate_resource_quantity
 from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.rules import Required, Scope, each, repeated, struct
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
-from crdkit.resources.core.pod.validation.scheduling import TAINT_EFFECT
+from crdkit.resources.builtin.updates import drop_unless_stored
+from crdkit.resources.core.pod.validation.scheduling import TAINT_EFFECT, validate_taint_value
 from crdkit.scheme.error_values import error_value
 
 _ROLE_PREFIX: Final = "node-role.kubernetes.io/"
@@ -58,12 +57,10 @@ class NodeStrategy(BuiltinStrategy):
 
     @override
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
-        disabled = [("spec", "configSource"), ("status", "config")]
+        drop_unless_stored(new["spec"], old["spec"], "configSource")
+        drop_unless_stored(new["status"], old["status"], "config")
         if not self.kube.has(Feature.NODE_DECLARED_FEATURES):
-            disabled.append(("status", "declaredFeatures"))
-        for section, name in disabled:
-            if name not in old[section]:
-                new[section].pop(name, None)
+            drop_unless_stored(new["status"], old["status"], "declaredFeatures")
 
     @override
     def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
@@ -71,11 +68,10 @@ class NodeStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        yield from _validate_taints(obj["spec"].get("taints", []), self.kube)
+        yield from _validate_taints(obj["spec"].get("taints", []), self.scope)
         yield from _validate_resources(obj["status"])
-        if (swap := obj["status"]["nodeInfo"].get("swap", {}).get("capacity", 1)) <= 0:
-            yield errors.invalid("metadata.nodeSwapStatus.capacity", swap, "must be greater than zero")
-        yield from _validate_pod_cidrs(obj["spec"].get("podCIDRs", []), self.kube)
+        yield from _SWAP(obj["status"]["nodeInfo"].get("swap", {}), METADATA_PATH / "nodeSwapStatus", self.scope)
+        yield from _validate_pod_cidrs(obj["spec"].get("podCIDRs", []), self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
@@ -86,7 +82,7 @@ class NodeStrategy(BuiltinStrategy):
             if name in old_spec and spec.get(name) != old_spec[name]:
                 detail = f'node updates may not change {name.removesuffix("s")} except from "" to valid'
                 yield errors.forbidden(SPEC / name, detail)
-        yield from _validate_taints(spec.get("taints", []), self.kube)  # kube-apiserver reports these twice.
+        yield from _validate_taints(spec.get("taints", []), self.scope)  # kube-apiserver reports these twice.
         if spec.get("externalID") != old_spec.get("externalID"):
             yield errors.forbidden(SPEC / "externalID", "may not be updated")
 
@@ -94,7 +90,7 @@ class NodeStrategy(BuiltinStrategy):
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from _validate_resources(new["status"])
         addresses = new["status"].get("addresses", [])
-        for index, _ in rules.repeated((address["type"], address["address"]) for address in addresses):
+        for index, _ in repeated((address["type"], address["address"]) for address in addresses):
             value = error_value("core.v1.NodeAddress", addresses[index], self.kube)
             yield errors.duplicate((STATUS / "addresses").index(index), value)
 
@@ -125,21 +121,17 @@ class NodeStrategy(BuiltinStrategy):
         )
 
 
-def _validate_taint_value(value: str, path: FieldPath, scope: rules.Scope) -> Iterator[FieldError]:
-    if messages := names.label_value(value, scope.kube):
-        yield errors.invalid(path, value, ";".join(messages))
+_SWAP: Final = struct(capacity=POSITIVE)
+_TAINT: Final = struct(key=QUALIFIED_NAME, value=validate_taint_value, effect=Required(TAINT_EFFECT))
 
 
-_TAINT: Final = rules.struct(key=rules.QUALIFIED_NAME, value=_validate_taint_value, effect=rules.Required(TAINT_EFFECT))
-
-
-def _validate_taints(taints: list[JsonObject], kube: KubeVersion) -> Iterator[FieldError]:
-    duplicates = dict(rules.repeated((taint["key"], taint["effect"]) for taint in taints))
+def _validate_taints(taints: list[JsonObject], scope: Scope) -> Iterator[FieldError]:
+    duplicates = dict(repeated((taint["key"], taint["effect"]) for taint in taints))
     for index, taint in enumerate(taints):
         path = (METADATA_PATH / "taints").index(index)
-        yield from _TAINT(taint, path, rules.Scope(kube))
+        yield from _TAINT(taint, path, scope)
         if index in duplicates:
-            error = errors.duplicate(path, error_value("core.v1.Taint", taint, kube))
+            error = errors.duplicate(path, error_value("core.v1.Taint", taint, scope.kube))
             yield replace(error, detail="taints must be unique by key and effect pair")
 
 
@@ -149,10 +141,9 @@ def _validate_resources(status: JsonObject) -> Iterator[FieldError]:
             yield from validate_resource_quantity(name, value, STATUS / section / name)
 
 
-def _validate_pod_cidrs(cidrs: list[str], kube: KubeVersion) -> Iterator[FieldError]:
+def _validate_pod_cidrs(cidrs: list[str], scope: Scope) -> Iterator[FieldError]:
     path = SPEC / "podCIDRs"
-    for index, cidr in enumerate(cidrs):
-        yield from validate_cidr(cidr, path.index(index), kube)
+    yield from each(validate_cidr)(cidrs, path, scope)
     families = {parsed.version for cidr in cidrs if (parsed := parse_cidr(cidr))}
     if len(cidrs) > max(len(families), 1):
         yield errors.invalid(path, fmt.strings(cidrs), "may specify no more than one CIDR for each IP family")

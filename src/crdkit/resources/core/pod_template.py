@@ -15,12 +15,9 @@ from crdkit.registry.tables.builder import NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.cells import labels_cell
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
-from crdkit.resources.core.pod.template import (
-    drop_disabled_template_fields,
-    set_template_defaults,
-    template_warnings,
-    validate_template,
-)
+from crdkit.resources.core.pod.defaults import set_spec_defaults
+from crdkit.resources.core.pod.template import drop_disabled_template_fields, validate_template
+from crdkit.resources.core.pod.warnings import pod_warnings
 
 _TEMPLATE: Final = ROOT / "template"
 
@@ -34,7 +31,7 @@ class PodTemplateStrategy(BuiltinStrategy):
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
-        set_template_defaults(obj["template"])
+        set_spec_defaults(obj["template"]["spec"])
 
     @override
     def prepare_for_create(self, obj: JsonObject) -> None:
@@ -57,7 +54,7 @@ class PodTemplateStrategy(BuiltinStrategy):
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterable[str]:
         changed = old is None or self.changes_generation(new, old)
-        return template_warnings(new["template"], _TEMPLATE, self.kube) if changed else ()
+        return pod_warnings(new["template"], _TEMPLATE, self.kube) if changed else ()
 
     @override
     def table(self) -> Table:

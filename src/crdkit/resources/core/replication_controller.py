@@ -2,22 +2,31 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Mapping
+from typing import Final
 
 from typing_extensions import override
 
-from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.registry.delete_options import ORPHAN
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, non_negative, twice
+from crdkit.resources.builtin.checks import NON_NEGATIVE
+from crdkit.resources.builtin.rules import Required, Scope, all_of, first_failure, must_set, struct
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES
-from crdkit.resources.core.workloads import columns, validation
-from crdkit.resources.core.workloads.strategy import TEMPLATE, WorkloadStrategy
+from crdkit.resources.builtin.updates import twice
+from crdkit.resources.core.workloads import columns
+from crdkit.resources.core.workloads.strategy import WorkloadStrategy
+from crdkit.resources.core.workloads.validation import (
+    REPLICA_SET_STATUS,
+    long_running,
+    validate_pod_template,
+    validate_selector_matches,
+)
 
 
 class ReplicationControllerStrategy(WorkloadStrategy):
@@ -39,30 +48,20 @@ class ReplicationControllerStrategy(WorkloadStrategy):
             obj["metadata"].setdefault("labels", dict(labels))
 
     @override
-    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
-        spec = obj["spec"]
-        yield from non_negative(spec, SPEC, "minReadySeconds")
-        if "selector" not in spec:
-            yield errors.required(SPEC / "selector")
-        yield from non_negative(spec, SPEC, "replicas")
-        if "template" not in spec:
-            yield errors.required(TEMPLATE)
-            return
-        yield from validation.validate_selector_matches(spec | {"selector": _label_selector(obj)}, self.kube)
-        yield from self.validate_pod_template(obj, old)
-        yield from validation.validate_long_running(spec, "ReplicationController")
+    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterable[FieldError]:
+        return _SPEC(obj["spec"], SPEC, self.spec_scope(old))
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
         return twice(self.validate_spec(new, old))
 
     @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        return validation.validate_replica_set_status(new["status"])
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return REPLICA_SET_STATUS(new["status"], STATUS, self.scope)
 
     @override
     def scale_selector(self, obj: JsonObject) -> str:
-        return structured_selectors.to_string(_label_selector(obj))
+        return structured_selectors.to_string({"matchLabels": obj["spec"].get("selector")})
 
     @override
     def selectable_fields(self) -> Mapping[str, FieldGetter]:
@@ -70,14 +69,15 @@ class ReplicationControllerStrategy(WorkloadStrategy):
 
     @override
     def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            *columns.REPLICA_COLUMNS,
-            AGE_COLUMN,
-            *columns.container_columns(self.pod_template),
-            columns.selector_column(self.scale_selector),
-        )
+        return build_table(NAME_COLUMN, *columns.REPLICA_COLUMNS, AGE_COLUMN, *self.pod_columns())
 
 
-def _label_selector(obj: JsonObject) -> JsonObject:
-    return {"matchLabels": obj["spec"].get("selector")}
+def _validate_selector_matches(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterable[FieldError]:
+    return validate_selector_matches(spec | {"selector": {"matchLabels": spec.get("selector")}}, path, scope)
+
+
+_TEMPLATE: Final = all_of(_validate_selector_matches, validate_pod_template, long_running("ReplicationController"))
+_SPEC: Final = all_of(
+    struct(minReadySeconds=NON_NEGATIVE, selector=Required(), replicas=NON_NEGATIVE),
+    first_failure(must_set("template"), _TEMPLATE),
+)

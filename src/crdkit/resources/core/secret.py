@@ -14,11 +14,11 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
-from crdkit.meta.validation import names
 from crdkit.registry.encoding import bodies
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.checks import CONFIG_KEY
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 from crdkit.resources.core import key_pairs
@@ -59,15 +59,14 @@ class SecretStrategy(BuiltinStrategy):
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
         data = obj.get("data", {})
         for key in data:
-            yield from (errors.invalid(_DATA.key(key), key, message) for message in names.config_key(key))
+            yield from CONFIG_KEY(key, _DATA.key(key), self.scope)
         if decoded_size(data) > MAX_DATA_BYTES:
             yield errors.too_long(_DATA, MAX_DATA_BYTES, self.kube)
         yield from _validate_required_keys(obj["type"], data, obj["metadata"].get("annotations", {}))
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        if new["type"] != old["type"]:
-            yield errors.invalid("type", new["type"], "field is immutable")
+        yield from self.validate_unchanged(new, old, "type")
         yield from validate_immutable_data(new, old, "data")
         yield from self.validate_object(new)
 

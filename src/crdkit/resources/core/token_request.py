@@ -8,19 +8,20 @@ from crdkit.auth.service_accounts.tokens import BINDABLE_KINDS, ServiceAccountTo
 from crdkit.gocompat import fmt
 from crdkit.meta import errors, time
 from crdkit.meta.features import Feature
+from crdkit.meta.paths import SPEC
 from crdkit.meta.status import GroupResource, bad_request, conflict, internal_error, invalid, not_found
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.context import WriteContext
 from crdkit.registry.resource import Resource
 from crdkit.registry.store import Store
+from crdkit.resources.builtin.checks import TOKEN_LIFETIME
+from crdkit.resources.builtin.rules import Scope
 from crdkit.scheme.decoding import normalize
 from crdkit.scheme.kinds import SERVICE_ACCOUNT, BuiltinKind
 
 _TOKEN_REQUEST: Final = GroupResource("authentication.k8s.io", "TokenRequest")
 _DEFAULT_SECONDS: Final = 3600
-_MIN_SECONDS: Final = 600
-_MAX_SECONDS: Final = 2**32
 
 
 async def create_token(store: Store, _resource: Resource, ctx: WriteContext, obj: JsonObject) -> JsonObject:
@@ -54,11 +55,11 @@ def _complete_metadata(metadata: JsonObject, account: JsonObject, kube: KubeVers
 
 
 def _lifetime(seconds: int | None, kube: KubeVersion) -> int:
-    if seconds is None or _MIN_SECONDS <= seconds <= _MAX_SECONDS:
-        return seconds or _DEFAULT_SECONDS
-    limit = "less than 10 minutes" if seconds < _MIN_SECONDS else "larger than 2^32 seconds"
-    error = errors.invalid("spec.expirationSeconds", seconds, f"may not specify a duration {limit}")
-    raise invalid(_TOKEN_REQUEST, "", [error], kube)
+    if seconds is None:
+        return _DEFAULT_SECONDS
+    if field_errors := list(TOKEN_LIFETIME(seconds, SPEC / "expirationSeconds", Scope(kube))):
+        raise invalid(_TOKEN_REQUEST, "", field_errors, kube)
+    return seconds
 
 
 def _bound_objects(tokens: ServiceAccountTokens, reference: JsonObject, account: JsonObject) -> dict[str, JsonObject]:

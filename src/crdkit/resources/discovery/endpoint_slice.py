@@ -17,34 +17,29 @@ from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.cells import abbreviate
-from crdkit.resources.builtin.checks import immutable
+from crdkit.resources.builtin.checks import DNS_LABEL, DNS_SUBDOMAIN, LABEL_VALUE, QUALIFIED_NAME, max_items, one_of
 from crdkit.resources.builtin.field_types.addresses import (
-    IP_ADDRESS,
+    PROTOCOL,
     ip_warnings,
     parse_ip,
     validate_canonical_ip,
+    validate_ip,
 )
-from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.fields import items, string_field
 from crdkit.resources.builtin.rules import (
-    DNS_LABEL,
-    DNS_SUBDOMAIN,
-    QUALIFIED_NAME,
     Check,
     Required,
     Scope,
     all_of,
     each,
     first_failure,
-    max_items,
     not_empty,
-    one_of,
     struct,
     unique,
     unless_empty,
-    with_version,
 )
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
-from crdkit.resources.core.service.common import PROTOCOL, validate_routable_ip
+from crdkit.resources.core.service.common import validate_routable_ip
 
 
 def _validate_domain(name: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
@@ -68,24 +63,21 @@ def _hints(name: Check) -> Check:
 
 
 def _endpoints(*address_checks: Check) -> Check:
-    zone = with_version(
-        lambda name, path, kube: [errors.invalid(path, name, detail) for detail in names.label_value(name, kube)]
-    )
     endpoint = struct(
         addresses=Required(
             max_items(100), each(first_failure(*address_checks)), detail="must contain at least 1 address"
         ),
         nodeName=DNS_SUBDOMAIN,
         hostname=DNS_LABEL,
-        hints=struct(forZones=_hints(zone), forNodes=_hints(DNS_SUBDOMAIN)),
+        hints=struct(forZones=_hints(LABEL_VALUE), forNodes=_hints(DNS_SUBDOMAIN)),
     )
     return struct(endpoints=first_failure(max_items(1000), each(endpoint)))
 
 
 _ENDPOINTS: Final = {
     "FQDN": _endpoints(not_empty(_validate_domain)),
-    "IPv4": _endpoints(IP_ADDRESS, partial(_validate_family, 4)),
-    "IPv6": _endpoints(lambda string, path, _: validate_canonical_ip(string, path), partial(_validate_family, 6)),
+    "IPv4": _endpoints(validate_ip, partial(_validate_family, 4)),
+    "IPv6": _endpoints(validate_canonical_ip, partial(_validate_family, 6)),
 }
 """The rules of the endpoints, by address type."""
 _PORT: Final = struct(name=unless_empty(DNS_LABEL), protocol=PROTOCOL, appProtocol=QUALIFIED_NAME)
@@ -125,22 +117,22 @@ class EndpointSliceStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return all_of(_SLICE, _ENDPOINTS.get(obj["addressType"]) or _endpoints())(obj, ROOT, Scope(self.kube))
+        return all_of(_SLICE, _ENDPOINTS.get(obj["addressType"]) or _endpoints())(obj, ROOT, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_object(
             new | {"endpoints": None} if new.get("endpoints") == old.get("endpoints") else new
         )
-        yield from immutable("string", new["addressType"], old["addressType"], ROOT / "addressType", self.kube)
+        yield from self.validate_unchanged(new, old, "addressType")
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         if new["addressType"] == "FQDN" and old is None:
             yield "spec.addressType: FQDN endpoints are deprecated"
-        for index, endpoint in enumerate(new.get("endpoints") or ()):
-            for position, address in enumerate(endpoint["addresses"]):
-                yield from ip_warnings(address, ((ROOT / "endpoints").index(index) / "addresses").index(position))
+        for endpoint, endpoint_path in items(new, "endpoints", ROOT):
+            for address, path in items(endpoint, "addresses", endpoint_path):
+                yield from ip_warnings(address, path)
 
     @override
     def table(self) -> Table:

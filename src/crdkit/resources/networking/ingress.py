@@ -9,28 +9,16 @@ from typing_extensions import override
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.cells import abbreviate
-from crdkit.resources.builtin.checks import SPEC
-from crdkit.resources.builtin.field_types.addresses import (
-    PORT,
-)
-from crdkit.resources.builtin.rules import (
-    DNS_SUBDOMAIN,
-    Always,
-    Required,
-    Scope,
-    all_of,
-    each,
-    invalid_if,
-    one_of,
-    string_format,
-    struct,
-)
+from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, invalid_if, one_of, string_format, versioned_format
+from crdkit.resources.builtin.field_types.addresses import validate_port
+from crdkit.resources.builtin.fields import annotations_of
+from crdkit.resources.builtin.rules import Always, Required, Scope, all_of, each, struct
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 from crdkit.resources.core.service.common import (
     NOT_AN_IP,
@@ -45,14 +33,8 @@ from crdkit.scheme.error_values import error_value
 
 def _validate_service_backend(service: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     """Validate the Service name and port in an Ingress backend. ``path`` is the field path of the whole backend."""
-    name, port = service["name"], service["port"]
-    if name:
-        yield from (
-            errors.invalid(path / "service" / "name", name, detail)
-            for detail in service_name_problems(name, scope.kube)
-        )
-    else:
-        yield errors.required(path / "service" / "name")
+    yield from _SERVICE(service, path / "service", scope)
+    port = service["port"]
     if not port:
         yield errors.required(path, "port name or number is required")
     elif len(port) > 1:
@@ -84,7 +66,8 @@ def _validate_http_path(http_path: JsonObject, path: FieldPath, scope: Scope) ->
         yield errors.required(path / "pathType", "pathType must be specified")
 
 
-_BACKEND_PORT: Final = struct(name=PORT, number=PORT)
+_SERVICE: Final = struct(name=Required(versioned_format(service_name_problems)))
+_BACKEND_PORT: Final = struct(name=validate_port, number=validate_port)
 _ABSOLUTE: Final = invalid_if(lambda url_path: not url_path.startswith("/"), "must be an absolute path")
 _LITERAL_PATH: Final = struct(path=Always(_ABSOLUTE, string_format(_literal_path_problems)))
 _PATH_TYPES: Final = {"Exact": _LITERAL_PATH, "ImplementationSpecific": struct(path=_ABSOLUTE), "Prefix": _LITERAL_PATH}
@@ -109,7 +92,7 @@ class IngressStrategy(BuiltinStrategy):
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
         yield from self._validate_spec(obj["spec"])
-        annotated = (obj["metadata"].get("annotations") or {}).get(CLASS_ANNOTATION)
+        annotated = annotations_of(obj).get(CLASS_ANNOTATION)
         if annotated is not None and obj["spec"].get("ingressClassName", annotated) != annotated:
             detail = "must match `ingressClassName` when both are specified"
             yield errors.invalid(f"annotations.{CLASS_ANNOTATION}", annotated, detail)
@@ -122,15 +105,15 @@ class IngressStrategy(BuiltinStrategy):
         if "rules" not in spec and "defaultBackend" not in spec:
             value = error_value("[]networking.v1.IngressRule", None, self.kube)
             yield errors.invalid(SPEC, value, "either `defaultBackend` or `rules` must be specified")
-        yield from _SPEC(spec, SPEC, Scope(self.kube))
+        yield from _SPEC(spec, SPEC, self.scope)
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return validate_ingress_points(new, old, self.kube)
+        return validate_ingress_points(new, old, self.scope)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
-        annotated = CLASS_ANNOTATION in (new["metadata"].get("annotations") or {})
+        annotated = CLASS_ANNOTATION in annotations_of(new)
         if old is None and annotated and "ingressClassName" not in new["spec"]:
             yield f"annotation \"{CLASS_ANNOTATION}\" is deprecated, please use 'spec.ingressClassName' instead"
 

@@ -9,25 +9,20 @@ from typing_extensions import override
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.meta.validation import names
-from crdkit.meta.validation.domain_paths import validate_domain_prefixed_path
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, immutable
-from crdkit.resources.builtin.fields import string_field
-from crdkit.resources.builtin.rules import (
+from crdkit.resources.builtin.checks import (
     DNS_LABEL,
     DNS_SUBDOMAIN,
-    Required,
-    Scope,
-    all_of,
+    DOMAIN_PREFIXED_PATH,
+    PATH_SEGMENT,
     max_bytes,
     one_of,
-    string_format,
-    struct,
 )
+from crdkit.resources.builtin.fields import annotations_of, string_field
+from crdkit.resources.builtin.rules import Required, Scope, all_of, struct
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 
 CLASS_ANNOTATION: Final = "kubernetes.io/ingress.class"
@@ -36,7 +31,7 @@ CLASS_ANNOTATION: Final = "kubernetes.io/ingress.class"
 
 def is_default_ingress_class(obj: JsonObject) -> bool:
     """Return whether an IngressClass is marked as the default."""
-    return (obj["metadata"].get("annotations") or {}).get("ingressclass.kubernetes.io/is-default-class") == "true"
+    return annotations_of(obj).get("ingressclass.kubernetes.io/is-default-class") == "true"
 
 
 def _validate_namespace(parameters: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
@@ -49,10 +44,9 @@ def _validate_namespace(parameters: JsonObject, path: FieldPath, scope: Scope) -
         yield errors.forbidden(path / "namespace", detail)
 
 
-_SEGMENT: Final = Required(string_format(names.path_segment))
-OBJECT_REFERENCE: Final = struct(apiGroup=DNS_SUBDOMAIN, kind=_SEGMENT, name=_SEGMENT)
+OBJECT_REFERENCE: Final = struct(apiGroup=DNS_SUBDOMAIN, kind=Required(PATH_SEGMENT), name=Required(PATH_SEGMENT))
 _SPEC: Final = struct(
-    controller=Required(max_bytes(250), lambda name, path, _: validate_domain_prefixed_path(name, path)),
+    controller=Required(max_bytes(250), DOMAIN_PREFIXED_PATH),
     parameters=all_of(OBJECT_REFERENCE, struct(_validate_namespace, scope=one_of("Cluster", "Namespace"))),
 )
 
@@ -70,12 +64,11 @@ class IngressClassStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, Scope(self.kube))
+        return _SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        controller = string_field("spec.controller")
-        yield from immutable("string", controller(new), controller(old), SPEC / "controller", self.kube)
+        yield from self.validate_unchanged(new, old, "spec.controller")
         yield from self.validate_object(new)
 
     @override

@@ -10,27 +10,18 @@ from typing_extensions import override
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, twice
-from crdkit.resources.builtin.field_types.addresses import (
-    PORT,
-)
+from crdkit.resources.builtin.checks import LABEL_SELECTOR, invalid_if, one_of
+from crdkit.resources.builtin.field_types.addresses import validate_port
 from crdkit.resources.builtin.field_types.cidrs import cidr_warnings, parse_cidr, validate_cidr
-from crdkit.resources.builtin.rules import (
-    LABEL_SELECTOR,
-    Required,
-    Scope,
-    each,
-    first_failure,
-    invalid_if,
-    one_of,
-    struct,
-)
+from crdkit.resources.builtin.fields import items
+from crdkit.resources.builtin.rules import Required, Scope, each, first_failure, struct
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+from crdkit.resources.builtin.updates import twice
 
 _PEER_FIELDS: Final = {"ingress": "from", "egress": "to"}
 _POLICY_TYPES: Final = ("Ingress", "Egress")
@@ -44,18 +35,15 @@ class _PolicyScope(Scope):
 
 def _cidrs(spec: JsonObject) -> Iterator[tuple[str, FieldPath]]:
     for direction, name in _PEER_FIELDS.items():
-        for rule_index, rule in enumerate(spec.get(direction, ())):
-            for peer_index, peer in enumerate(rule.get(name, ())):
+        for rule, rule_path in items(spec, direction, SPEC):
+            for peer, path in items(rule, name, rule_path):
                 if block := peer.get("ipBlock"):
-                    path = ((SPEC / direction).index(rule_index) / name).index(peer_index) / "ipBlock"
-                    yield block["cidr"], path / "cidr"
-                    yield from (
-                        (cidr, (path / "except").index(index)) for index, cidr in enumerate(block.get("except", ()))
-                    )
+                    yield block["cidr"], path / "ipBlock" / "cidr"
+                    yield from items(block, "except", path / "ipBlock")
 
 
 def _validate_cidr(string: str, path: FieldPath, scope: _PolicyScope) -> Iterable[FieldError]:
-    return () if string in scope.stored_cidrs else validate_cidr(string, path, scope.kube)
+    return () if string in scope.stored_cidrs else validate_cidr(string, path, scope)
 
 
 def _validate_exceptions(block: JsonObject, path: FieldPath, scope: _PolicyScope) -> Iterator[FieldError]:
@@ -85,14 +73,14 @@ def _validate_end_port(port: JsonObject, path: FieldPath, scope: Scope) -> Itera
         return
     if last < first:
         yield errors.invalid(path, first, "must be greater than or equal to `port`")
-    yield from PORT(last, path, scope)
+    yield from validate_port(last, path, scope)
 
 
 _IP_BLOCK: Final = struct(_validate_exceptions, cidr=Required(_validate_cidr))
 _PEER: Final = struct(
     _validate_peer_kind, podSelector=LABEL_SELECTOR, namespaceSelector=LABEL_SELECTOR, ipBlock=_IP_BLOCK
 )
-_PORT: Final = struct(_validate_end_port, protocol=one_of("TCP", "UDP", "SCTP"), port=PORT)
+_PORT: Final = struct(_validate_end_port, protocol=one_of("TCP", "UDP", "SCTP"), port=validate_port)
 _RULE: Final = struct(ports=each(_PORT), **dict.fromkeys(_PEER_FIELDS.values(), each(_PEER)))
 _AT_MOST_BOTH_TYPES: Final = invalid_if(
     lambda types: len(types) > len(_POLICY_TYPES),

@@ -5,7 +5,7 @@ crdkit stores these objects but, unlike Kubernetes, does not use them to allocat
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -13,20 +13,24 @@ from typing_extensions import override
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import ROOT, SPEC
 from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
-from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, immutable
+from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, PATH_SEGMENT
 from crdkit.resources.builtin.field_types.addresses import validate_canonical_ip
 from crdkit.resources.builtin.field_types.cidrs import parse_cidr, validate_canonical_cidr
+from crdkit.resources.builtin.rules import Required, each, must_set, struct
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
+from crdkit.resources.builtin.updates import immutable
 from crdkit.scheme.error_values import error_value
 
 _CIDRS: Final = SPEC / "cidrs"
-_PARENT: Final = SPEC / "parentRef"
+_PARENT: Final = struct(
+    group=DNS_SUBDOMAIN, resource=Required(PATH_SEGMENT), name=Required(PATH_SEGMENT), namespace=PATH_SEGMENT
+)
+_ADDRESS_SPEC: Final = struct(must_set("parentRef"), parentRef=_PARENT)
 
 
 class ServiceCIDRStrategy(BuiltinStrategy):
@@ -44,8 +48,7 @@ class ServiceCIDRStrategy(BuiltinStrategy):
             spec = error_value("networking.v1.ServiceCIDRSpec", obj["spec"], self.kube)
             yield errors.invalid(_CIDRS, spec, "may only hold up to 2 values")
         else:
-            for index, cidr in enumerate(cidrs):
-                yield from validate_canonical_cidr(cidr, _CIDRS.index(index))
+            yield from each(validate_canonical_cidr)(cidrs, _CIDRS, self.scope)
             if len(cidrs) == 2 and len({cidr.version for cidr in map(parse_cidr, cidrs) if cidr}) < 2:
                 detail = "may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64"
                 yield errors.invalid(_CIDRS, fmt.strings(cidrs), detail)
@@ -74,26 +77,16 @@ class IPAddressStrategy(BuiltinStrategy):
 
     @override
     def validate_name(self, name: str) -> list[str]:
-        return [error.detail for error in validate_canonical_ip(name, FieldPath())]
+        return [error.detail for error in validate_canonical_ip(name, ROOT, self.scope)]
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        parent = obj["spec"].get("parentRef")
-        if parent is None:
-            yield errors.required(_PARENT)
-            return
-        for field in ("group", "resource", "name", "namespace"):
-            if field in parent:
-                check = names.dns1123_subdomain if field == "group" else names.path_segment
-                yield from (errors.invalid(_PARENT / field, parent[field], reason) for reason in check(parent[field]))
-            elif field in ("resource", "name"):
-                yield errors.required(_PARENT / field)
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _ADDRESS_SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        parent, old_parent = (obj["spec"].get("parentRef") for obj in (new, old))
         yield from self.validate_object(new)
-        yield from immutable("*networking.v1.ParentReference", parent, old_parent, _PARENT, self.kube)
+        yield from self.validate_unchanged(new, old, "spec.parentRef")
 
     @override
     def table(self) -> Table:

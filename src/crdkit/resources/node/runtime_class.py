@@ -14,27 +14,27 @@ from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin import rules
-from crdkit.resources.builtin.checks import immutable
+from crdkit.resources.builtin.checks import DNS_LABEL, LABELS
 from crdkit.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
 from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.rules import Scope, not_empty, repeated, reported_as, since, struct
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.resources.core.pod.validation.requirements import validate_overhead
 from crdkit.resources.core.pod.validation.scheduling import TOLERATIONS
 from crdkit.scheme.error_values import error_value
 
 
-def _validate_tolerations(tolerations: list[JsonObject], path: FieldPath, scope: rules.Scope) -> Iterator[FieldError]:
+def _validate_tolerations(tolerations: list[JsonObject], path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     yield from TOLERATIONS(tolerations, path / "tolerations", scope)  # kube-apiserver repeats the field name.
     identities = (tuple(map(item.get, ("key", "operator", "value", "effect"))) for item in tolerations)
-    for index, _ in rules.repeated(identities):
+    for index, _ in repeated(identities):
         yield errors.duplicate(path.index(index), error_value("core.v1.Toleration", tolerations[index], scope.kube))
 
 
-_FIELDS: Final = rules.struct(
-    handler=rules.since(Feature.RUNTIME_HANDLER_REQUIRED, rules.not_empty(rules.DNS_LABEL), before=rules.DNS_LABEL),
-    overhead=rules.struct(podFixed=rules.reported_as("", validate_overhead)),
-    scheduling=rules.struct(nodeSelector=rules.LABELS, tolerations=_validate_tolerations),
+_FIELDS: Final = struct(
+    handler=since(Feature.RUNTIME_HANDLER_REQUIRED, not_empty(DNS_LABEL), before=DNS_LABEL),
+    overhead=struct(podFixed=reported_as("", validate_overhead)),
+    scheduling=struct(nodeSelector=LABELS, tolerations=_validate_tolerations),
 )
 
 
@@ -47,12 +47,12 @@ class RuntimeClassStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _FIELDS(obj, ROOT, rules.Scope(self.kube))
+        return _FIELDS(obj, ROOT, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_object(new)
-        yield from immutable("string", new["handler"], old["handler"], ROOT / "handler", self.kube)
+        yield from self.validate_unchanged(new, old, "handler")
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:

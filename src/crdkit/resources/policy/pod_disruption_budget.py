@@ -2,26 +2,42 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable
 from typing import Final
 
 from typing_extensions import override
 
-from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.selectors import structured_selectors
+from crdkit.meta.paths import SPEC, STATUS
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, STATUS, enum_field, non_negative
-from crdkit.resources.builtin.field_types import percentages
+from crdkit.resources.builtin.checks import LABEL_SELECTOR, invalid_if, non_negative, one_of
 from crdkit.resources.builtin.field_types.conditions import validate_conditions
+from crdkit.resources.builtin.field_types.percentages import validate_at_most_100_percent, validate_count_or_percentage
+from crdkit.resources.builtin.rules import all_of, struct
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.resources.core.workloads.columns import count_column
-from crdkit.scheme.error_values import error_value
 
-_BOUNDS: Final = ("minAvailable", "maxUnavailable")
+_BOUND: Final = all_of(validate_count_or_percentage, validate_at_most_100_percent)
+_SPEC: Final = all_of(
+    invalid_if(
+        lambda spec: "minAvailable" in spec and "maxUnavailable" in spec,
+        "minAvailable and maxUnavailable cannot be both set",
+        "policy.v1.PodDisruptionBudgetSpec",
+    ),
+    struct(
+        minAvailable=_BOUND,
+        maxUnavailable=_BOUND,
+        selector=LABEL_SELECTOR,
+        unhealthyPodEvictionPolicy=one_of("AlwaysAllow", "IfHealthyBudget"),
+    ),
+)
+_STATUS: Final = all_of(
+    struct(conditions=validate_conditions),
+    non_negative("disruptionsAllowed", "currentHealthy", "desiredHealthy", "expectedPods"),
+)
 
 
 class PodDisruptionBudgetStrategy(BuiltinStrategy):
@@ -36,24 +52,12 @@ class PodDisruptionBudgetStrategy(BuiltinStrategy):
         return names.path_segment(name)
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        spec = obj["spec"]
-        if all(name in spec for name in _BOUNDS):
-            value = error_value("policy.v1.PodDisruptionBudgetSpec", spec, self.kube)
-            yield errors.invalid(SPEC, value, "minAvailable and maxUnavailable cannot be both set")
-        for name in _BOUNDS:
-            yield from percentages.validate(spec, SPEC, name, self.kube)
-            yield from percentages.validate_at_most_100(spec, SPEC, name, self.kube)
-        yield from structured_selectors.validate(spec.get("selector", {}), SPEC / "selector", self.kube)
-        yield from enum_field(spec, SPEC, "unhealthyPodEvictionPolicy", ["AlwaysAllow", "IfHealthyBudget"])
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _SPEC(obj["spec"], SPEC, self.scope)
 
     @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        status = new["status"]
-        yield from validate_conditions(status.get("conditions", []), STATUS / "conditions", self.kube)
-        yield from non_negative(
-            status, STATUS, "disruptionsAllowed", "currentHealthy", "desiredHealthy", "expectedPods"
-        )
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return _STATUS(new["status"], STATUS, self.scope)
 
     @override
     def table(self) -> Table:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from typing import Final
 
 from typing_extensions import override
 
@@ -12,9 +13,10 @@ from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
-from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.registry.request import Request
+from crdkit.resources.builtin.checks import LABEL_SELECTOR, invalid_if
+from crdkit.resources.builtin.rules import Required, Scope, each, struct
 from crdkit.resources.rbac.strategy import RbacStrategy
 
 
@@ -36,38 +38,37 @@ class RoleStrategy(RbacStrategy):
         await checker.check_role(request.user, attributes, self.info.group_resource, new, old)
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        for index, rule in enumerate(obj["rules"] or ()):
-            yield from self._validate_rule(rule, (ROOT / "rules").index(index))
-
-    def _validate_rule(self, rule: JsonObject, path: FieldPath) -> Iterator[FieldError]:
-        if not rule["verbs"]:
-            yield errors.required(path / "verbs", "verbs must contain at least one value")
-        if urls := rule.get("nonResourceURLs"):
-            if self.info.namespaced:
-                message = "namespaced rules cannot apply to non-resource URLs"
-                yield errors.invalid(path / "nonResourceURLs", fmt.strings(urls), message)
-            if rule.get("apiGroups") or rule.get("resources") or rule.get("resourceNames"):
-                message = "rules cannot apply to both regular resources and non-resource URLs"
-                yield errors.invalid(path / "nonResourceURLs", fmt.strings(urls), message)
-            return
-        if not rule.get("apiGroups"):
-            yield errors.required(path / "apiGroups", "resource rules must supply at least one api group")
-        if not rule.get("resources"):
-            yield errors.required(path / "resources", "resource rules must supply at least one resource")
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _ROLE(obj, ROOT, self.scope)
 
 
 class ClusterRoleStrategy(RoleStrategy):
     """Defaults and validates ClusterRoles, which may aggregate other ClusterRoles."""
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        yield from super().validate_object(obj)
-        if "aggregationRule" not in obj:
-            return
-        path = ROOT / "aggregationRule" / "clusterRoleSelectors"
-        selectors = obj["aggregationRule"].get("clusterRoleSelectors", ())
-        if not selectors:
-            yield errors.required(path, "at least one clusterRoleSelector required if aggregationRule is non-nil")
-        for index, selector in enumerate(selectors):
-            yield from structured_selectors.validate(selector, path.index(index), self.kube)
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _CLUSTER_ROLE(obj, ROOT, self.scope)
+
+
+def _validate_resources_or_urls(rule: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    if not (urls := rule.get("nonResourceURLs")):
+        yield from _RESOURCE_RULE(rule, path, scope)
+    elif rule.get("apiGroups") or rule.get("resources") or rule.get("resourceNames"):
+        message = "rules cannot apply to both regular resources and non-resource URLs"
+        yield errors.invalid(path / "nonResourceURLs", fmt.strings(urls), message)
+
+
+_RESOURCE_RULE: Final = struct(
+    apiGroups=Required(detail="resource rules must supply at least one api group"),
+    resources=Required(detail="resource rules must supply at least one resource"),
+)
+_VERBS: Final = Required(detail="verbs must contain at least one value")
+_NO_URLS: Final = invalid_if(bool, "namespaced rules cannot apply to non-resource URLs", "[]string")
+_SELECTORS: Final = Required(
+    each(LABEL_SELECTOR), detail="at least one clusterRoleSelector required if aggregationRule is non-nil"
+)
+_ROLE: Final = struct(rules=each(struct(verbs=_VERBS, nonResourceURLs=_NO_URLS), _validate_resources_or_urls))
+_CLUSTER_ROLE: Final = struct(
+    rules=each(struct(verbs=_VERBS), _validate_resources_or_urls),
+    aggregationRule=struct(clusterRoleSelectors=_SELECTORS),
+)

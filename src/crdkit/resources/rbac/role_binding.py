@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -12,21 +12,20 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.meta.validation import names
 from crdkit.registry.request import Request
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, build_table, column
 from crdkit.registry.tables.table import Table
+from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, PATH_SEGMENT, one_of
 from crdkit.resources.builtin.fields import internal_struct
+from crdkit.resources.builtin.rules import Required, Scope, each, struct
 from crdkit.resources.rbac.strategy import RbacStrategy
 
 _GROUP: Final = "rbac.authorization.k8s.io"
-_SUBJECT_KINDS: Final = ("ServiceAccount", "User", "Group")
 
 
 class RoleBindingStrategy(RbacStrategy):
     """Defaults and validates RoleBindings, and defines their ``kubectl get`` columns."""
 
-    role_kinds: tuple[str, ...] = ("Role", "ClusterRole")
     role_scope = "reference a Role in the current namespace or"
 
     @override
@@ -43,18 +42,8 @@ class RoleBindingStrategy(RbacStrategy):
         await checker.check_binding(request.user, self.info.group_resource, new, request.namespace)
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        role = obj["roleRef"]
-        if role["apiGroup"] != _GROUP:
-            yield errors.not_supported("roleRef.apiGroup", role["apiGroup"], (_GROUP,))
-        if role["kind"] not in self.role_kinds:
-            yield errors.not_supported("roleRef.kind", role["kind"], self.role_kinds)
-        if not role["name"]:
-            yield errors.required("roleRef.name")
-        for message in names.path_segment(role["name"]):
-            yield errors.invalid("roleRef.name", role["name"], message)
-        for index, subject in enumerate(obj.get("subjects", ())):
-            yield from self._validate_subject(subject, (ROOT / "subjects").index(index))
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return (_ROLE_BINDING if self.info.namespaced else _CLUSTER_ROLE_BINDING)(obj, ROOT, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
@@ -64,22 +53,6 @@ class RoleBindingStrategy(RbacStrategy):
             yield errors.invalid(
                 "roleRef", internal_struct("rbac.RoleRef", new["roleRef"], go_names), "cannot change roleRef"
             )
-
-    def _validate_subject(self, subject: JsonObject, path: FieldPath) -> Iterator[FieldError]:
-        kind, name, group = subject["kind"], subject["name"], subject.get("apiGroup", "")
-        if not name:
-            yield errors.required(path / "name")
-        if kind == "ServiceAccount":
-            if name:
-                yield from (errors.invalid(path / "name", name, message) for message in names.dns1123_subdomain(name))
-            if group:
-                yield errors.not_supported(path / "apiGroup", group, ("",))
-            if not self.info.namespaced and not subject.get("namespace"):
-                yield errors.required(path / "namespace")
-        elif kind not in _SUBJECT_KINDS:
-            yield errors.not_supported(path / "kind", kind, _SUBJECT_KINDS)
-        elif group != _GROUP:
-            yield errors.not_supported(path / "apiGroup", group, (_GROUP,))
 
     @override
     def table(self) -> Table:
@@ -95,7 +68,6 @@ class RoleBindingStrategy(RbacStrategy):
 class ClusterRoleBindingStrategy(RoleBindingStrategy):
     """Defaults and validates ClusterRoleBindings, and defines their ``kubectl get`` columns."""
 
-    role_kinds = ("ClusterRole",)
     role_scope = "only reference"
 
 
@@ -108,3 +80,28 @@ def _subjects_column(kind: str, binding_kind: str) -> TableColumn:
         )
 
     return column(f"{kind}s", f"{kind}s in the {binding_kind[0].lower()}{binding_kind[1:]}", cell, wide=True)
+
+
+def _validate_subject(subject: JsonObject, path: FieldPath, scope: Scope) -> Iterable[FieldError]:
+    return _SUBJECTS.get(subject["kind"], _UNKNOWN_SUBJECT)(subject, path, scope)
+
+
+def _validate_account_namespace(subject: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if subject["kind"] == "ServiceAccount" and not subject.get("namespace"):
+        yield errors.required(path / "namespace")
+
+
+_SUBJECTS: Final = {
+    "ServiceAccount": struct(name=Required(DNS_SUBDOMAIN), apiGroup=one_of("")),
+    "User": struct(name=Required(), apiGroup=one_of(_GROUP)),
+    "Group": struct(name=Required(), apiGroup=one_of(_GROUP)),
+}
+_UNKNOWN_SUBJECT: Final = struct(name=Required(), kind=one_of(*_SUBJECTS))
+_ROLE_BINDING: Final = struct(
+    roleRef=struct(apiGroup=one_of(_GROUP), kind=one_of("Role", "ClusterRole"), name=Required(PATH_SEGMENT)),
+    subjects=each(_validate_subject),
+)
+_CLUSTER_ROLE_BINDING: Final = struct(
+    roleRef=struct(apiGroup=one_of(_GROUP), kind=one_of("ClusterRole"), name=Required(PATH_SEGMENT)),
+    subjects=each(_validate_subject, _validate_account_namespace),
+)

@@ -15,7 +15,6 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, immutable
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 
@@ -32,7 +31,7 @@ class _ResourceStrategy(BuiltinStrategy):
 class _ImmutableSpecStrategy(_ResourceStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return immutable(f"{self.kind.type_name}Spec", new["spec"], old["spec"], SPEC, self.kube)
+        return self.validate_unchanged(new, old, "spec")
 
 
 class DeviceClassStrategy(_ResourceStrategy):

@@ -14,13 +14,14 @@ from crdkit.meta.status import forbidden
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin import rules
 from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.rules import struct
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
+from crdkit.resources.core.pod.validation.scheduling import PREEMPTION_POLICY
 
 _MAX_USER_PRIORITY: Final = 1_000_000_000
 _SYSTEM_CLASSES: Final = {"system-node-critical": 2_000_001_000, "system-cluster-critical": 2_000_000_000}
-_FIELDS: Final = rules.struct(preemptionPolicy=rules.Required(rules.one_of("PreemptLowerPriority", "Never")))
+_FIELDS: Final = struct(preemptionPolicy=PREEMPTION_POLICY)
 
 
 class PriorityClassStrategy(BuiltinStrategy):
@@ -44,14 +45,13 @@ class PriorityClassStrategy(BuiltinStrategy):
                 yield errors.forbidden("metadata.name", f"{detail}. error: {mismatch}")
         elif obj["value"] > _MAX_USER_PRIORITY:
             yield errors.forbidden("value", f"maximum allowed value of a user defined priority is {_MAX_USER_PRIORITY}")
-        yield from _FIELDS(obj, ROOT, rules.Scope(self.kube))
+        yield from _FIELDS(obj, ROOT, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         if new["value"] != old["value"]:
             yield errors.forbidden("value", "may not be changed in an update.")
-        if new["preemptionPolicy"] != old.get("preemptionPolicy"):
-            yield errors.invalid("preemptionPolicy", new["preemptionPolicy"], "field is immutable")
+        yield from self.validate_unchanged(new, old, "preemptionPolicy")
 
     @override
     def check_delete_allowed(self, name: str) -> None:

@@ -14,24 +14,22 @@ from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import NAME, Table
-from crdkit.resources.builtin.checks import immutable, twice
+from crdkit.resources.builtin.checks import QUALIFIED_NAME, max_bytes, one_of
 from crdkit.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
-from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.fields import annotations_of, string_field
 from crdkit.resources.builtin.rules import (
-    QUALIFIED_NAME,
     Required,
     Scope,
     all_of,
     distinct,
     each,
-    max_bytes,
-    one_of,
     repeated,
     struct,
     unique,
     unless_empty,
 )
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+from crdkit.resources.builtin.updates import twice
 
 _DEFAULT_ANNOTATIONS: Final = (
     "storageclass.kubernetes.io/is-default-class",
@@ -43,7 +41,7 @@ _MAX_PARAMETER_BYTES: Final = 256 * 1024
 
 def is_default_storage_class(obj: JsonObject) -> bool:
     """Return whether a StorageClass is marked as the default."""
-    return "true" in map((obj["metadata"].get("annotations") or {}).get, _DEFAULT_ANNOTATIONS)
+    return "true" in map(annotations_of(obj).get, _DEFAULT_ANNOTATIONS)
 
 
 def _validate_provisioner(name: str, path: FieldPath, scope: Scope) -> Iterable[FieldError]:
@@ -85,12 +83,7 @@ _STORAGE_CLASS: Final = struct(
     volumeBindingMode=one_of("Immediate", "WaitForFirstConsumer"),
     allowedTopologies=all_of(each(_TOPOLOGY_TERM), _validate_distinct_terms),
 )
-_IMMUTABLE: Final = {
-    "parameters": "map[string]string",
-    "provisioner": "string",
-    "reclaimPolicy": "string",
-    "volumeBindingMode": "string",
-}
+_IMMUTABLE: Final = ("parameters", "provisioner", "reclaimPolicy")
 _ATTRIBUTES_CLASS: Final = struct(
     driverName=Required(_validate_provisioner),
     parameters=Required(_validate_parameters, detail="must contain at least one key/value pair"),
@@ -110,16 +103,16 @@ class StorageClassStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _STORAGE_CLASS(obj, ROOT, Scope(self.kube))
+        return _STORAGE_CLASS(obj, ROOT, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_object(new)
-        for name, go_type in _IMMUTABLE.items():
-            if name == "volumeBindingMode" or self.kube.has(Feature.STORAGE_CLASS_IMMUTABLE_WORDING):
-                yield from immutable(go_type, new.get(name), old.get(name), ROOT / name, self.kube)
-            else:
-                yield from _forbid_updates(new, old, [name])
+        if self.kube.has(Feature.STORAGE_CLASS_IMMUTABLE_WORDING):
+            yield from self.validate_unchanged(new, old, *_IMMUTABLE)
+        else:
+            yield from _forbid_updates(new, old, _IMMUTABLE)
+        yield from self.validate_unchanged(new, old, "volumeBindingMode")
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
@@ -150,7 +143,7 @@ class VolumeAttributesClassStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _ATTRIBUTES_CLASS(obj, ROOT, Scope(self.kube))
+        return _ATTRIBUTES_CLASS(obj, ROOT, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> list[FieldError]:

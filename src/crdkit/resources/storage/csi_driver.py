@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final
 
 from typing_extensions import override
@@ -10,21 +11,14 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
+from crdkit.meta.paths import SPEC
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, immutable
-from crdkit.resources.builtin.rules import (
-    Scope,
-    all_of,
-    each,
-    invalid_if,
-    one_of,
-    struct,
-    unique,
-)
+from crdkit.resources.builtin.checks import TOKEN_LIFETIME, invalid_if, one_of
+from crdkit.resources.builtin.rules import all_of, each, struct, unique
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
-from crdkit.resources.core.pod.validation.projections import TOKEN_LIFETIME
+from crdkit.resources.builtin.updates import drop_unless_stored
 
 _DEFAULTS: Final = {
     "attachRequired": True,
@@ -63,16 +57,14 @@ class CSIDriverStrategy(BuiltinStrategy):
 
     @override
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
-        disabled = {"preventPodSchedulingIfMissing"}
+        drop_unless_stored(new["spec"], old["spec"], "preventPodSchedulingIfMissing")
         if not self.kube.has(Feature.MUTABLE_CSI_NODE_ALLOCATABLE):
-            disabled.add("nodeAllocatableUpdatePeriodSeconds")
-        for name in disabled - old["spec"].keys():
-            new["spec"].pop(name, None)
+            drop_unless_stored(new["spec"], old["spec"], "nodeAllocatableUpdatePeriodSeconds")
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
         spec = obj["spec"]
-        yield from _SPEC(spec, SPEC, Scope(self.kube))
+        yield from _SPEC(spec, SPEC, self.scope)
         if "serviceAccountTokenInSecrets" in spec and "tokenRequests" not in spec:
             detail = "serviceAccountTokenInSecrets is set but no tokenRequests are specified"
             yield errors.invalid(SPEC / "serviceAccountTokenInSecrets", spec["serviceAccountTokenInSecrets"], detail)
@@ -80,11 +72,9 @@ class CSIDriverStrategy(BuiltinStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_object(new)
-        for name, reported_name, go_type in (
-            ("attachRequired", "attachedRequired", "bool"),
-            ("volumeLifecycleModes", "volumeLifecycleModes", "[]storage.v1.VolumeLifecycleMode"),
-        ):
-            yield from immutable(go_type, new["spec"][name], old["spec"].get(name), SPEC / reported_name, self.kube)
+        for error in self.validate_unchanged(new, old, "spec.attachRequired"):
+            yield replace(error, path="spec.attachedRequired")  # kube-apiserver misspells the field.
+        yield from self.validate_unchanged(new, old, "spec.volumeLifecycleModes")
 
     @override
     def table(self) -> Table:

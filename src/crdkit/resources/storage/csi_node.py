@@ -10,19 +10,16 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, immutable, twice
+from crdkit.resources.builtin.checks import NON_NEGATIVE, QUALIFIED_NAME, invalid_if
 from crdkit.resources.builtin.rules import (
-    NON_NEGATIVE,
-    QUALIFIED_NAME,
     Required,
     Scope,
     all_of,
     each,
-    invalid_if,
     not_empty,
     repeated,
     reported_as,
@@ -30,6 +27,7 @@ from crdkit.resources.builtin.rules import (
     unique,
 )
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+from crdkit.resources.builtin.updates import immutable, twice
 from crdkit.resources.core.pod.validation.volume_sources import CSI_DRIVER_NAME
 
 
@@ -60,7 +58,7 @@ class CSINodeStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, Scope(self.kube))
+        return _SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:

@@ -10,23 +10,13 @@ from typing_extensions import override
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.checks import immutable
+from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, LABEL_SELECTOR
 from crdkit.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
-from crdkit.resources.builtin.field_types.resource_lists import quantity
-from crdkit.resources.builtin.rules import (
-    DNS_SUBDOMAIN,
-    LABEL_SELECTOR,
-    Scope,
-    invalid_if,
-    struct,
-)
+from crdkit.resources.builtin.field_types.resource_lists import NON_NEGATIVE_QUANTITY
+from crdkit.resources.builtin.rules import struct
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 
-_CAPACITY: Final = struct(
-    nodeTopology=LABEL_SELECTOR,
-    storageClassName=DNS_SUBDOMAIN,
-    capacity=invalid_if(lambda size: quantity(size).number < 0, "must be greater than or equal to 0"),
-)
+_CAPACITY: Final = struct(nodeTopology=LABEL_SELECTOR, storageClassName=DNS_SUBDOMAIN, capacity=NON_NEGATIVE_QUANTITY)
 
 
 class CSIStorageCapacityStrategy(BuiltinStrategy):
@@ -37,13 +27,12 @@ class CSIStorageCapacityStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _CAPACITY(obj, ROOT, Scope(self.kube))
+        return _CAPACITY(obj, ROOT, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_object(new)
-        for name, go_type in (("nodeTopology", "*meta.v1.LabelSelector"), ("storageClassName", "string")):
-            yield from immutable(go_type, new.get(name), old.get(name), ROOT / name, self.kube)
+        yield from self.validate_unchanged(new, old, "nodeTopology", "storageClassName")
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:

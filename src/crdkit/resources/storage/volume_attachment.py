@@ -10,27 +10,16 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Column, Table
-from crdkit.resources.builtin.checks import SPEC, STATUS, immutable, twice
+from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, MAX_INT32, between, max_bytes
 from crdkit.resources.builtin.field_types.claim_spec import ACCESS_MODES
 from crdkit.resources.builtin.fields import string_field
-from crdkit.resources.builtin.rules import (
-    DNS_SUBDOMAIN,
-    Check,
-    Required,
-    Scope,
-    all_of,
-    between,
-    first_failure,
-    forbid,
-    max_bytes,
-    not_empty,
-    struct,
-)
+from crdkit.resources.builtin.rules import Check, Required, Scope, all_of, first_failure, forbid, not_empty, struct
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+from crdkit.resources.builtin.updates import twice
 from crdkit.resources.core.pod.defaults import set_source_defaults
 from crdkit.resources.core.pod.validation.volume_sources import CSI_DRIVER_NAME
 from crdkit.resources.core.volumes.sources import validate_source
@@ -61,7 +50,7 @@ _SOURCE: Final = struct(
 )
 _SPEC: Final = struct(attacher=Required(), source=first_failure(_validate_one_source, _SOURCE), nodeName=DNS_SUBDOMAIN)
 _NEW_SPEC: Final = all_of(_SPEC, struct(attacher=CSI_DRIVER_NAME, source=struct(persistentVolumeName=DNS_SUBDOMAIN)))
-_VOLUME_ERROR: Final = struct(message=max_bytes(1024), errorCode=between(0, 2**31 - 1))
+_VOLUME_ERROR: Final = struct(message=max_bytes(1024), errorCode=between(0, MAX_INT32))
 _STATUS: Final = struct(attachError=_VOLUME_ERROR, detachError=_VOLUME_ERROR)
 
 
@@ -85,16 +74,16 @@ class VolumeAttachmentStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _NEW_SPEC(obj["spec"], SPEC, Scope(self.kube))
+        return _NEW_SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from twice(_SPEC(new["spec"], SPEC, Scope(self.kube)))
-        yield from immutable("storage.v1.VolumeAttachmentSpec", new["spec"], old["spec"], SPEC, self.kube)
+        yield from twice(_SPEC(new["spec"], SPEC, self.scope))
+        yield from self.validate_unchanged(new, old, "spec")
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return _STATUS(new["status"], STATUS, Scope(self.kube))
+        return _STATUS(new["status"], STATUS, self.scope)
 
     @override
     def table(self) -> Table:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -11,20 +11,23 @@ from typing_extensions import override
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import ROOT
+from crdkit.meta.paths import SPEC, STATUS
 from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
-from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import build_table, column, object_name
 from crdkit.registry.tables.table import NAME, Table
+from crdkit.resources.builtin.checks import DNS_1035_LABEL, DNS_SUBDOMAIN
 from crdkit.resources.builtin.field_types.conditions import validate_conditions
+from crdkit.resources.builtin.rules import Required, struct, unless_empty
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 
 RUNNING: Final = "Running"
 SUCCEEDED: Final = "Succeeded"
 FAILED: Final = "Failed"
 
-_CONDITIONS: Final = ROOT / "status" / "conditions"
+_RESOURCE_NAME: Final = Required(DNS_1035_LABEL, detail="resource is required to be set")
+_SPEC: Final = struct(resource=struct(resource=_RESOURCE_NAME, group=unless_empty(DNS_SUBDOMAIN)))
+_CONDITIONS: Final = STATUS / "conditions"
 _RESOURCE_VERSION: Final = re.compile(r"[1-9][0-9]*+")
 
 
@@ -36,16 +39,8 @@ class StorageVersionMigrationStrategy(BuiltinStrategy):
     status_resets_metadata = True
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        group, resource = obj["spec"]["resource"]["group"], obj["spec"]["resource"]["resource"]
-        if not resource:
-            yield errors.required("spec.resource.resource", "resource is required to be set")
-        else:
-            for message in names.dns1035_label(resource):
-                yield errors.invalid("spec.resource.resource", resource, message)
-        if group:
-            for message in names.dns1123_subdomain(group):
-                yield errors.invalid("spec.resource.group", group, message)
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
@@ -58,7 +53,7 @@ class StorageVersionMigrationStrategy(BuiltinStrategy):
         conditions, version = new["status"].get("conditions"), new["status"].get("resourceVersion", "")
         if version and not _RESOURCE_VERSION.fullmatch(version):
             yield errors.invalid("status.resourceVersion", version, f"resource version is not well formed: {version}")
-        yield from validate_conditions(conditions or [], _CONDITIONS, self.kube)
+        yield from validate_conditions(conditions or [], _CONDITIONS, self.scope)
         if old["status"].get("resourceVersion", "") not in ("", version):
             yield errors.invalid("status.resourceVersion", version, "field is immutable")
         for message in _contradictions(new, old):

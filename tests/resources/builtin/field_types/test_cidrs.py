@@ -7,6 +7,7 @@ import pytest
 from crdkit.meta.paths import ROOT
 from crdkit.meta.version import V1_34, V1_36
 from crdkit.resources.builtin.field_types.cidrs import cidr_warnings, parse_cidr, validate_cidr
+from crdkit.resources.builtin.rules import Scope
 
 
 @pytest.mark.parametrize(
@@ -19,9 +20,9 @@ from crdkit.resources.builtin.field_types.cidrs import cidr_warnings, parse_cidr
     ],
 )
 def test_ambiguous_cidr(cidr: str, detail: str) -> None:
-    assert not list(validate_cidr(cidr, ROOT, V1_34))
+    assert not list(validate_cidr(cidr, ROOT, Scope(V1_34)))
     assert '"10.1.0.0/16"' in next(cidr_warnings(cidr, ROOT))
-    assert [error.detail for error in validate_cidr(cidr, ROOT, V1_36)] == [detail]
+    assert [error.detail for error in validate_cidr(cidr, ROOT, Scope(V1_36))] == [detail]
 
 
 @pytest.mark.parametrize("string", ["", "10.0.0.0", "10.0.0.0/33", "10.0.0.0/255.0.0.0", "fe80::%eth0/64", "::/129"])

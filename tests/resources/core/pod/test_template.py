@@ -11,7 +11,8 @@ from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import SUPPORTED, V1_33, V1_34, V1_36, KubeVersion
 from crdkit.resources.core.pod.compute import pod_limits, pod_requests, qos_class
-from crdkit.resources.core.pod.template import drop_disabled_template_fields, template_warnings, validate_template
+from crdkit.resources.core.pod.template import drop_disabled_template_fields, validate_template
+from crdkit.resources.core.pod.warnings import pod_warnings
 from tests.resources.core.pod.helpers import pod_spec
 from tests.resources.helpers import create_errors, decoded
 
@@ -154,10 +155,10 @@ def test_huge_exponents_are_not_expanded() -> None:
     ],
 )
 def test_warns(fragment: str, expected: str) -> None:
-    (warning,) = template_warnings(template(fragment), ROOT, V1_36)
+    (warning,) = pod_warnings(template(fragment), ROOT, V1_36)
     assert expected in warning
 
 
 def test_pairwise_warnings_are_bounded() -> None:
     volume = {"name": "a", "configMap": {"name": "a", "items": [{"key": "a", "path": "a" * 5000}] * 200}}
-    assert 0 < sum(map(len, template_warnings(template({"volumes": [volume]}), ROOT, V1_36))) < 300_000
+    assert 0 < sum(map(len, pod_warnings(template({"volumes": [volume]}), ROOT, V1_36))) < 300_000

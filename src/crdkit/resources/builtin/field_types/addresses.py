@@ -15,8 +15,8 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
-from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.rules import with_version
+from crdkit.resources.builtin.checks import one_of
+from crdkit.resources.builtin.rules import Scope
 
 _LEADING_ZEROS: Final = re.compile(r"(?<![0-9a-fA-F])0+(?=[0-9a-fA-F])")
 _PORT_NAME: Final = re.compile(r"[-a-z0-9]+")
@@ -39,15 +39,15 @@ def parse_ip(string: str) -> IPv4Address | IPv6Address | None:
     return (address.ipv4_mapped or address) if isinstance(address, IPv6Address) else address
 
 
-def validate_ip(string: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate an IP address as strictly as the Kubernetes release ``kube`` does.
+def validate_ip(string: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    """Validate an IP address as strictly as the emulated Kubernetes release does.
 
     Older releases accept ``010.0.0.1`` and ``::ffff:1.2.3.4``. Those with strict IP validation (KEP-4858) do not.
     """
-    return _validate_ip(string, path, legacy=not kube.has(Feature.STRICT_IP_VALIDATION))
+    return _validate_ip(string, path, legacy=not scope.kube.has(Feature.STRICT_IP_VALIDATION))
 
 
-def validate_canonical_ip(string: str, path: FieldPath) -> list[FieldError]:
+def validate_canonical_ip(string: str, path: FieldPath, _scope: Scope) -> list[FieldError]:
     """Validate that a string is an IP address in canonical form, such as ``2001:db8::1``.
 
     Unlike `validate_ip`, this check is equally strict in all Kubernetes releases.
@@ -79,7 +79,7 @@ def ip_warnings(string: str, path: FieldPath) -> Iterator[str]:
         yield f'{path}: IPv6 address "{string}" should be in RFC 5952 canonical format ("{address}")'
 
 
-def validate_port(port: int | str, path: FieldPath) -> list[FieldError]:
+def validate_port(port: int | str, path: FieldPath, _scope: Scope) -> list[FieldError]:
     """Validate a port number or an IANA service name."""
     if isinstance(port, int):
         return [] if 0 < port <= 65535 else [errors.invalid(path, port, "must be between 1 and 65535, inclusive")]
@@ -98,5 +98,4 @@ def _port_name_problems(port: str) -> tuple[str, ...]:
     return tuple(detail for detail, applies in problems.items() if applies)
 
 
-IP_ADDRESS: Final = with_version(validate_ip)
-PORT: Final = with_version(lambda port, path, _: validate_port(port, path))
+PROTOCOL: Final = one_of("SCTP", "TCP", "UDP")

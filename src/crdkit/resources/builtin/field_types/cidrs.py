@@ -14,10 +14,8 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
-from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.field_types.addresses import (
-    parse_ip,
-)
+from crdkit.resources.builtin.field_types.addresses import parse_ip
+from crdkit.resources.builtin.rules import Scope
 
 _CIDR: Final = re.compile(r"([^/]+)/0*([0-9]{1,3})")
 _MAPPED_PREFIX_LENGTH: Final = 96
@@ -53,16 +51,16 @@ def _nonstandard_form(string: str, cidr: IPv4Interface | IPv6Interface) -> str |
     return None if strict.version == cidr.version else "must not have an IPv4-mapped IPv6 address"
 
 
-def validate_cidr(string: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate a CIDR as strictly as the Kubernetes release ``kube`` does.
+def validate_cidr(string: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    """Validate a CIDR as strictly as the emulated Kubernetes release does.
 
     Older releases accept ``010.0.0.0/8``, ``10.0.0.1/8`` and ``::ffff:1.2.3.0/120``. Those with strict IP validation
     (KEP-4858) do not.
     """
-    return _validate_cidr(string, path, legacy=not kube.has(Feature.STRICT_IP_VALIDATION))
+    return _validate_cidr(string, path, legacy=not scope.kube.has(Feature.STRICT_IP_VALIDATION))
 
 
-def validate_canonical_cidr(string: str, path: FieldPath) -> list[FieldError]:
+def validate_canonical_cidr(string: str, path: FieldPath, _scope: Scope) -> list[FieldError]:
     """Validate that a string is a CIDR in canonical form, such as ``2001:db8::/64``.
 
     Unlike `validate_cidr`, this check is equally strict in all Kubernetes releases.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 from crdkit.gocompat import fmt
@@ -10,10 +10,9 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.meta.validation import names
-from crdkit.meta.version import KubeVersion
+from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, LABEL_SELECTOR, one_of
 from crdkit.resources.builtin.field_types.resource_lists import fractional_byte_warnings, quantity, round_up
-from crdkit.resources.builtin.rules import LABEL_SELECTOR, Required, Scope, all_of, each, one_of, string_format, struct
+from crdkit.resources.builtin.rules import Required, Scope, all_of, each, struct, unless_empty
 
 _SHARED_MODES: Final = ("ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce")
 
@@ -23,11 +22,6 @@ def set_claim_spec_defaults(spec: JsonObject) -> None:
     spec.setdefault("volumeMode", "Filesystem")
     for resources in spec["resources"].values():
         round_up(resources)
-
-
-def validate_claim_spec(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterable[FieldError]:
-    """Validate a defaulted PersistentVolumeClaimSpec."""
-    return CLAIM_SPEC(spec, path, Scope(kube))
 
 
 def claim_spec_warnings(spec: JsonObject, path: FieldPath) -> Iterator[str]:
@@ -67,7 +61,8 @@ def _validate_sources_agree(spec: JsonObject, path: FieldPath, _scope: Scope) ->
 
 
 ACCESS_MODES: Final = all_of(each(one_of(*_SHARED_MODES, "ReadWriteOncePod"), indexed=False), _validate_exclusive_mode)
-_OPTIONAL_NAME: Final = string_format(lambda name: names.dns1123_subdomain(name) if name else ())
+VOLUME_MODE: Final = one_of("Block", "Filesystem")
+_OPTIONAL_NAME: Final = unless_empty(DNS_SUBDOMAIN)
 _DATA_SOURCE: Final = struct(_validate_core_kind, name=Required(), kind=Required(), apiGroup=_OPTIONAL_NAME)
 CLAIM_SPEC: Final = struct(
     _validate_sources_agree,
@@ -75,7 +70,7 @@ CLAIM_SPEC: Final = struct(
     selector=LABEL_SELECTOR,
     resources=_validate_size,
     storageClassName=_OPTIONAL_NAME,
-    volumeMode=one_of("Block", "Filesystem"),
+    volumeMode=VOLUME_MODE,
     dataSource=_DATA_SOURCE,
     dataSourceRef=_DATA_SOURCE,
     volumeAttributesClassName=_OPTIONAL_NAME,

@@ -12,6 +12,8 @@ from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
+from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, LABEL_VALUE, QUALIFIED_NAME
+from crdkit.resources.builtin.rules import Required, Scope, each, struct
 
 DEPRECATED_LABELS: Final = {
     "beta.kubernetes.io/arch": 'deprecated since v1.14; use "kubernetes.io/arch" instead',
@@ -24,41 +26,15 @@ DEPRECATED_LABELS: Final = {
 """The warning for each deprecated node label."""
 
 
-def validate_node_selector(selector: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate a NodeSelector."""
-    terms, path = selector.get("nodeSelectorTerms") or (), path / "nodeSelectorTerms"
-    if not terms:
-        yield errors.required(path, "must have at least one node selector term")
-    for index, term in enumerate(terms):
-        yield from validate_node_selector_term(term, path.index(index), kube)
+def _validate_label_requirement(requirement: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    if requirement["operator"] not in ("Gt", "Lt"):
+        yield from structured_selectors.validate_operator(requirement, path)
+    elif len(requirement.get("values", ())) != 1:
+        yield errors.required(path / "values", "must be specified single value when `operator` is 'Lt' or 'Gt'")
+    yield from QUALIFIED_NAME(requirement["key"], path / "key", scope)
 
 
-def validate_node_selector_term(
-    term: JsonObject, path: FieldPath, kube: KubeVersion, *, allow_invalid_values: bool = False
-) -> Iterator[FieldError]:
-    """Validate a NodeSelectorTerm. ``allow_invalid_values`` skips checking that its values are valid label values."""
-    for index, requirement in enumerate(term.get("matchExpressions", ())):
-        item_path, key, values = (
-            (path / "matchExpressions").index(index),
-            requirement["key"],
-            requirement.get("values", ()),
-        )
-        if requirement["operator"] not in ("Gt", "Lt"):
-            yield from structured_selectors.validate_operator(requirement, item_path)
-        elif len(values) != 1:
-            yield errors.required(
-                item_path / "values", "must be specified single value when `operator` is 'Lt' or 'Gt'"
-            )
-        for message in names.label_key(key, kube):
-            yield errors.invalid(item_path / "key", key, message)
-        for position, value in enumerate(() if allow_invalid_values else values):
-            for message in names.label_value(value, kube):
-                yield errors.invalid((item_path / "values").index(position), value, message)
-    for index, requirement in enumerate(term.get("matchFields", ())):
-        yield from _validate_field_requirement(requirement, (path / "matchFields").index(index))
-
-
-def _validate_field_requirement(requirement: JsonObject, path: FieldPath) -> Iterator[FieldError]:
+def _validate_field_requirement(requirement: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     values = requirement.get("values", ())
     if requirement["operator"] not in ("In", "NotIn"):
         yield errors.invalid(path / "operator", requirement["operator"], "not a valid selector operator")
@@ -67,10 +43,8 @@ def _validate_field_requirement(requirement: JsonObject, path: FieldPath) -> Ite
         yield errors.required(path / "values", detail)
     if requirement["key"] != "metadata.name":
         yield errors.invalid(path / "key", requirement["key"], "not a valid field selector key")
-        return
-    for index, value in enumerate(values):
-        for message in names.dns1123_subdomain(value):
-            yield errors.invalid((path / "values").index(index), value, message)
+    else:
+        yield from each(DNS_SUBDOMAIN)(values, path / "values", scope)
 
 
 def term_warnings(term: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[str]:
@@ -82,3 +56,16 @@ def term_warnings(term: JsonObject, path: FieldPath, kube: KubeVersion) -> Itera
         for position, value in enumerate(requirement.get("values", ())):
             for message in names.label_value(value, kube):
                 yield f"{item_path}.values[{position}]: {value} is invalid, {message}"
+
+
+_REQUIRED_TERM: Final = struct(
+    matchExpressions=each(_validate_label_requirement, struct(values=each(LABEL_VALUE))),
+    matchFields=each(_validate_field_requirement),
+)
+NODE_SELECTOR: Final = struct(
+    nodeSelectorTerms=Required(each(_REQUIRED_TERM), detail="must have at least one node selector term")
+)
+NODE_PREFERENCE: Final = struct(
+    matchExpressions=each(_validate_label_requirement), matchFields=each(_validate_field_requirement)
+)
+"""The check of a preferred NodeSelectorTerm, whose values need not be valid label values."""

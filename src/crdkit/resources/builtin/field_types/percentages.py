@@ -10,9 +10,8 @@ from crdkit.gocompat import numeric
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
-from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.checks import non_negative
+from crdkit.resources.builtin.checks import NON_NEGATIVE
+from crdkit.resources.builtin.rules import Scope
 from crdkit.scheme.error_values import error_value
 
 _PERCENTAGE: Final = re.compile(r"[0-9]+%")
@@ -22,24 +21,21 @@ _NOT_A_PERCENTAGE: Final = (
 )
 
 
-def invalid(struct: JsonObject, path: FieldPath, name: str, detail: str, kube: KubeVersion) -> FieldError:
-    """Return an "Invalid value" error with the message ``detail`` for the IntOrString field ``struct[name]``."""
-    return errors.invalid(path / name, error_value("intstr.IntOrString", struct[name], kube), detail)
+INT_OR_STRING: Final = "intstr.IntOrString"
 
 
-def validate(struct: JsonObject, path: FieldPath, name: str, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate that the named field, if set, is a non-negative integer or a percentage."""
-    if not isinstance(struct.get(name), str):
-        yield from non_negative(struct, path, name)
-    elif not _PERCENTAGE.fullmatch(struct[name]):
-        yield invalid(struct, path, name, _NOT_A_PERCENTAGE, kube)
+def validate_count_or_percentage(value: int | str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    """Validate that a value is a non-negative integer or a percentage."""
+    if isinstance(value, int):
+        yield from NON_NEGATIVE(value, path, scope)
+    elif not _PERCENTAGE.fullmatch(value):
+        yield errors.invalid(path, error_value(INT_OR_STRING, value, scope.kube), _NOT_A_PERCENTAGE)
 
 
-def validate_at_most_100(struct: JsonObject, path: FieldPath, name: str, kube: KubeVersion) -> Iterator[FieldError]:
-    """Validate that the named field is not a percentage above 100."""
-    value = struct.get(name)
+def validate_at_most_100_percent(value: int | str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    """Validate that a value is not a percentage above 100."""
     if isinstance(value, str) and _PERCENTAGE.fullmatch(value) and numeric.parse_decimal(value[:-1]) > 100:
-        yield invalid(struct, path, name, "must not be greater than 100%", kube)
+        yield errors.invalid(path, error_value(INT_OR_STRING, value, scope.kube), "must not be greater than 100%")
 
 
 def is_zero(value: int | str) -> bool:

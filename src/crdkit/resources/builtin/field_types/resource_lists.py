@@ -12,7 +12,9 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.quantity import Quantity, parse_quantity
 from crdkit.meta.validation import names
-from crdkit.meta.version import DEFAULT, KubeVersion
+from crdkit.meta.version import DEFAULT
+from crdkit.resources.builtin.checks import invalid_if
+from crdkit.resources.builtin.rules import Scope
 
 ResourceList = dict[str, str]
 
@@ -118,19 +120,19 @@ def name_value(name: str) -> fmt.Typed:
     return fmt.Typed(name, name)
 
 
-def validate_resource_name(name: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+def validate_resource_name(name: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     """Validate that a resource name is standard or domain-qualified."""
-    if messages := names.label_key(name, kube):
+    if messages := names.label_key(name, scope.kube):
         yield from (errors.invalid(path, name_value(name), message) for message in messages)
     elif "/" not in name and not is_standard(name):
         yield errors.invalid(path, name_value(name), "must be a standard resource type or fully qualified")
 
 
-def validate_container_resource_name(name: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+def validate_container_resource_name(name: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     """Validate a resource name in a container's requests or limits, such as ``cpu`` or ``example.com/gpu``."""
     if name in COMPUTE_RESOURCES:
         return
-    yield from validate_resource_name(name, path, kube)
+    yield from validate_resource_name(name, path, scope)
     if "/" not in name and not name.startswith(HUGE_PAGES):
         yield errors.invalid(path, name_value(name), "must be a standard resource for containers")
     elif not is_native(name) and not is_extended(name):
@@ -161,3 +163,8 @@ def fractional_byte_warnings(resources: Mapping[str, str], path: FieldPath) -> I
     for name in ("memory", "ephemeral-storage", "storage"):
         if (value := resources.get(name)) and milli_value(value) % 1000:
             yield f'{path.key(name)}: fractional byte value "{value}" is invalid, must be an integer'
+
+
+NON_NEGATIVE_QUANTITY: Final = invalid_if(
+    lambda value: quantity(value).number < 0, "must be greater than or equal to 0"
+)

@@ -10,14 +10,13 @@ from typing_extensions import override
 from crdkit.gocompat import fmt
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import ROOT
+from crdkit.meta.paths import ROOT, SPEC
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.context import WriteContext
 from crdkit.registry.handlers.action import ActionHandler
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy, SubresourceStrategy
 from crdkit.resources.core.pod.apparmor import sync_apparmor_profiles

@@ -1,4 +1,4 @@
-"""Defaults, validation and warnings for the pod templates in Deployments, Jobs and other workloads."""
+"""Feature gates and validation for the pod templates in Deployments, Jobs and other workloads."""
 
 from __future__ import annotations
 
@@ -6,16 +6,10 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.core.pod.defaults import set_spec_defaults
+from crdkit.resources.builtin.updates import without_existing
 from crdkit.resources.core.pod.gated_fields import drop_disabled_spec_fields
-from crdkit.resources.core.pod.validation.common import PodScope, without_existing
+from crdkit.resources.core.pod.validation.common import PodScope
 from crdkit.resources.core.pod.validation.spec import TEMPLATE
-from crdkit.resources.core.pod.warnings import pod_warnings
-
-
-def set_template_defaults(template: JsonObject) -> None:
-    """Set the default values of a pod template in place."""
-    set_spec_defaults(template["spec"])
 
 
 def drop_disabled_template_fields(template: JsonObject, old: JsonObject | None, kube: KubeVersion) -> None:
@@ -38,8 +32,3 @@ def validate_template(
     """
     existing = TEMPLATE(old, path, PodScope(kube, old["spec"])) if old else ()
     return without_existing(TEMPLATE(template, path, PodScope(kube, template["spec"], allow_privileged)), existing)
-
-
-def template_warnings(template: JsonObject, path: FieldPath, kube: KubeVersion) -> list[str]:
-    """Return warnings about deprecated or ineffective settings in a pod template that has passed validation."""
-    return pod_warnings(template, path, kube)

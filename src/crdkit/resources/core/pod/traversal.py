@@ -6,21 +6,14 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.meta.paths import FieldPath
-from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.types import JsonObject
+from crdkit.resources.builtin.fields import items
 
 CONTAINER_LISTS: Final = ("initContainers", "containers", "ephemeralContainers")
 PROBES: Final = ("livenessProbe", "readinessProbe", "startupProbe")
 HOOKS: Final = ("postStart", "preStop")
 REQUIRED: Final = "requiredDuringSchedulingIgnoredDuringExecution"
 PREFERRED: Final = "preferredDuringSchedulingIgnoredDuringExecution"
-
-
-def items(parent: JsonObject, name: str, path: FieldPath) -> list[tuple[Json, FieldPath]]:
-    """Pair each item of the list ``parent[name]`` with its field path, ``<path>.<name>[<index>]``."""
-    if not (values := parent.get(name)):
-        return []
-    path /= name
-    return [(value, path.index(index)) for index, value in enumerate(values)]
 
 
 def all_containers(spec: JsonObject) -> list[JsonObject]:

@@ -13,6 +13,7 @@ from crdkit.resources.builtin.field_types.addresses import ip_warnings
 from crdkit.resources.builtin.field_types.claim_spec import claim_spec_warnings
 from crdkit.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS, term_warnings
 from crdkit.resources.builtin.field_types.resource_lists import fractional_byte_warnings
+from crdkit.resources.builtin.fields import items
 from crdkit.resources.builtin.rules import repeated
 from crdkit.resources.core.pod.overlapping_files import overlapping_file_warnings
 from crdkit.resources.core.pod.traversal import (
@@ -20,7 +21,6 @@ from crdkit.resources.core.pod.traversal import (
     REQUIRED,
     all_containers,
     containers_with_paths,
-    items,
     pod_affinity_terms,
 )
 from crdkit.resources.core.pod.validation.annotations import APPARMOR_PREFIX, POD_SECCOMP, SECCOMP_PREFIX

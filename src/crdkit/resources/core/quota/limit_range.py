@@ -9,14 +9,11 @@ from typing_extensions import override
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.meta.validation import names
-from crdkit.meta.version import KubeVersion
 from crdkit.registry.tables.builder import CREATED_AT_COLUMN, NAME_COLUMN, build_table
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin import rules
-from crdkit.resources.builtin.checks import SPEC
+from crdkit.resources.builtin.checks import QUALIFIED_NAME, invalid_if
 from crdkit.resources.builtin.field_types.resource_lists import (
     can_overcommit,
     divide,
@@ -26,41 +23,21 @@ from crdkit.resources.builtin.field_types.resource_lists import (
     validate_container_resource_name,
     validate_resource_name,
 )
+from crdkit.resources.builtin.rules import Scope, first_failure, repeated
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 
 _RATIO: Final = "maxLimitRequestRatio"
 _DEFAULTS: Final = ("default", "defaultRequest")
 _SECTIONS: Final = ("max", "min", *_DEFAULTS, _RATIO)
 _ORDER: Final = (
-    ("min", "max", "min", "min", "min value {} is greater than max value {}"),
-    (
-        "min",
-        "defaultRequest",
-        "defaultRequest",
-        "defaultRequest",
-        "min value {} is greater than default request value {}",
-    ),
-    (
-        "defaultRequest",
-        "max",
-        "defaultRequest",
-        "defaultRequest",
-        "default request value {} is greater than max value {}",
-    ),
-    (
-        "defaultRequest",
-        "default",
-        "defaultRequest",
-        "defaultRequest",
-        "default request value {} is greater than default limit value {}",
-    ),
-    ("min", "default", "default", "min", "min value {} is greater than default value {}"),
-    ("default", "max", "default", "max", "default value {} is greater than max value {}"),
+    ("min", "max", "min", "min value {} is greater than max value {}"),
+    ("min", "defaultRequest", "defaultRequest", "min value {} is greater than default request value {}"),
+    ("defaultRequest", "max", "defaultRequest", "default request value {} is greater than max value {}"),
+    ("defaultRequest", "default", "defaultRequest", "default request value {} is greater than default limit value {}"),
+    ("min", "default", "min", "min value {} is greater than default value {}"),
+    ("default", "max", "max", "default value {} is greater than max value {}"),
 )
-"""Pairs of fields of which the first may not exceed the second.
-
-Each pair is followed by the field at which the error is reported, the field whose value it shows, and its message.
-"""
+"""Pairs of fields of which the first may not exceed the second, the field whose value is shown, and the message."""
 
 
 class LimitRangeStrategy(BuiltinStrategy):
@@ -82,27 +59,20 @@ class LimitRangeStrategy(BuiltinStrategy):
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
         limits = obj["spec"]["limits"] or []
-        duplicates = dict(rules.repeated(limit["type"] for limit in limits))
+        duplicates = dict(repeated(limit["type"] for limit in limits))
         for index, limit in enumerate(limits):
             path = (SPEC / "limits").index(index)
-            yield from _validate_type(limit["type"], path / "type", self.kube)
+            yield from _TYPE(limit["type"], path / "type", self.scope)
             if index in duplicates:
                 yield errors.duplicate(path / "type", limit["type"])
-            yield from _validate_limit(limit, path, self.kube)
+            yield from _validate_limit(limit, path, self.scope)
 
     @override
     def table(self) -> Table:
         return build_table(NAME_COLUMN, CREATED_AT_COLUMN)
 
 
-def _validate_type(name: str, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    if messages := names.label_key(name, kube):
-        yield from (errors.invalid(path, name, message) for message in messages)
-    elif "/" not in name and name not in ("Pod", "Container", "PersistentVolumeClaim"):
-        yield errors.invalid(path, name, "must be a standard limit type or fully qualified")
-
-
-def _validate_limit(limit: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
+def _validate_limit(limit: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     is_compute = limit["type"] in ("Pod", "Container")
     validate_name = validate_container_resource_name if is_compute else validate_resource_name
     by_resource: dict[str, dict[str, str]] = {}
@@ -111,7 +81,7 @@ def _validate_limit(limit: JsonObject, path: FieldPath, kube: KubeVersion) -> It
             yield errors.forbidden(path / section, "may not be specified when `type` is 'Pod'")
             continue
         for name, value in limit[section].items():
-            yield from validate_name(name, (path / section).key(name), kube)
+            yield from validate_name(name, (path / section).key(name), scope)
             by_resource.setdefault(name, {})[section] = value
     if limit["type"] == "PersistentVolumeClaim" and {"min", "max"}.isdisjoint(by_resource.get("storage", ())):
         detail = "either minimum or maximum storage value is required, but neither was provided"
@@ -128,8 +98,9 @@ def _contradictions(name: str, bounds: Mapping[str, str]) -> Iterator[tuple[str,
     message.
     """
     milli = {section: milli_value(value) for section, value in bounds.items()}
-    for low, high, section, shown, detail in _ORDER:
+    for low, high, shown, detail in _ORDER:
         if low in milli and high in milli and milli[low] > milli[high]:
+            section = next(field for field in ("defaultRequest", "default", "min") if field in (low, high))
             yield section, bounds[shown], detail.format(bounds[low], bounds[high])
     if ratio := bounds.get(_RATIO):
         if milli[_RATIO] < milli_value("1"):
@@ -147,3 +118,12 @@ def _contradictions(name: str, bounds: Mapping[str, str]) -> Iterator[tuple[str,
             request,
             f"default value {default} must equal to defaultRequest value {request} in {name}",
         )
+
+
+_TYPE: Final = first_failure(
+    QUALIFIED_NAME,
+    invalid_if(
+        lambda name: "/" not in name and name not in ("Pod", "Container", "PersistentVolumeClaim"),
+        "must be a standard limit type or fully qualified",
+    ),
+)

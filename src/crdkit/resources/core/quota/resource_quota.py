@@ -12,11 +12,10 @@ from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, STATUS
 from crdkit.resources.builtin.field_types.resource_lists import (
     COMPUTE_RESOURCES,
     ResourceList,
@@ -83,7 +82,7 @@ class ResourceQuotaStrategy(BuiltinStrategy):
 
     def _validate_resources(self, resources: ResourceList, path: FieldPath) -> Iterator[FieldError]:
         for name, value in resources.items():
-            yield from validate_resource_name(name, path.key(name), self.kube)
+            yield from validate_resource_name(name, path.key(name), self.scope)
             if "/" not in name and not _is_standard_for_quota(name):
                 yield errors.invalid(path.key(name), name_value(name), "must be a standard resource for quota")
             yield from validate_resource_quantity(name, value, path.key(name))

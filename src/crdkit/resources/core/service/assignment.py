@@ -13,11 +13,12 @@ from typing import Final
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import SPEC
 from crdkit.meta.status import GroupResource, StatusError, internal_error, invalid, unknown
 from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
-from crdkit.resources.builtin.checks import SPEC
 from crdkit.resources.builtin.field_types.addresses import parse_ip
+from crdkit.resources.builtin.rules import Scope
 from crdkit.resources.core.service.allocator import NODE_PORT, Allocator, Slot
 from crdkit.resources.core.service.ip_families import resolve_ip_families
 from crdkit.resources.core.service.spec import (
@@ -92,7 +93,7 @@ class Assignment:
         if self._old:
             keep_allocated_values(self._spec, self._old)
         sync_cluster_ips(self._spec, self._old)
-        if field_errors := resolve_ip_families(self._spec, self._old, list(self._networks), self._ctx.info.kube):
+        if field_errors := resolve_ip_families(self._spec, self._old, list(self._networks), Scope(self._ctx.info.kube)):
             raise self._invalid(*field_errors)
 
     def _invalid(self, *field_errors: FieldError) -> StatusError:

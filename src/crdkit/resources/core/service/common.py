@@ -2,35 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from ipaddress import ip_network
 from typing import Final
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import FieldPath
-from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.paths import STATUS, FieldPath
+from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.checks import STATUS
-from crdkit.resources.builtin.field_types.addresses import (
-    IP_ADDRESS,
-    ip_warnings,
-    parse_ip,
-)
-from crdkit.resources.builtin.rules import (
-    DNS_SUBDOMAIN,
-    Check,
-    Scope,
-    all_of,
-    each,
-    invalid_if,
-    one_of,
-    struct,
-)
+from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, invalid_if
+from crdkit.resources.builtin.field_types.addresses import ip_warnings, parse_ip, validate_ip
+from crdkit.resources.builtin.rules import Check, Scope, all_of, each, struct
+from crdkit.resources.builtin.updates import unless_stored
 
-PROTOCOL: Final = one_of("SCTP", "TCP", "UDP")
 NOT_AN_IP: Final = invalid_if(parse_ip, "must be a DNS name, not an IP address")
 INGRESS_POINTS_PATH: Final = STATUS / "loadBalancer" / "ingress"
 _LINK_LOCAL_MULTICAST: Final = (ip_network("224.0.0.0/24"), *(ip_network(f"ff{flags:x}2::/16") for flags in range(16)))
@@ -68,21 +55,11 @@ def ingress_points(obj: JsonObject) -> Sequence[JsonObject]:
     return obj.get("status", {}).get("loadBalancer", {}).get("ingress") or ()
 
 
-def validate_ingress_points(
-    new: JsonObject, old: JsonObject, kube: KubeVersion, *checks: Check
-) -> Iterable[FieldError]:
+def validate_ingress_points(new: JsonObject, old: JsonObject, scope: Scope, *checks: Check) -> Iterable[FieldError]:
     """Validate ``status.loadBalancer.ingress`` of a Service or Ingress, running any extra ``checks`` on each entry."""
     stored_ips = {point.get("ip") for point in ingress_points(old)}
-    point = struct(*checks, ip=unless_stored(stored_ips, IP_ADDRESS), hostname=all_of(DNS_SUBDOMAIN, NOT_AN_IP))
-    return each(point)(ingress_points(new), INGRESS_POINTS_PATH, Scope(kube))
-
-
-def unless_stored(stored: Collection[Json], check: Check) -> Check:
-    """Return a check that accepts the values in ``stored`` and runs ``check`` on any other.
-
-    This lets an update keep values of the stored object that an earlier, more lenient release accepted.
-    """
-    return lambda value, path, scope: () if value in stored else check(value, path, scope)
+    point = struct(*checks, ip=unless_stored(stored_ips, validate_ip), hostname=all_of(DNS_SUBDOMAIN, NOT_AN_IP))
+    return each(point)(ingress_points(new), INGRESS_POINTS_PATH, scope)
 
 
 def ingress_point_warnings(obj: JsonObject) -> Iterator[str]:

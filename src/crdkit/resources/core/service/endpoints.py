@@ -15,22 +15,12 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.cells import abbreviate
-from crdkit.resources.builtin.field_types.addresses import (
-    IP_ADDRESS,
-    PORT,
-    ip_warnings,
-)
-from crdkit.resources.builtin.rules import (
-    DNS_LABEL,
-    DNS_SUBDOMAIN,
-    QUALIFIED_NAME,
-    Scope,
-    all_of,
-    each,
-    struct,
-)
+from crdkit.resources.builtin.checks import DNS_LABEL, DNS_SUBDOMAIN, QUALIFIED_NAME
+from crdkit.resources.builtin.field_types.addresses import PROTOCOL, ip_warnings, validate_ip, validate_port
+from crdkit.resources.builtin.fields import items
+from crdkit.resources.builtin.rules import Scope, all_of, each, struct
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
-from crdkit.resources.core.service.common import PROTOCOL, require_port_names, validate_routable_ip
+from crdkit.resources.core.service.common import require_port_names, validate_routable_ip
 
 _ADDRESS_LISTS: Final = ("addresses", "notReadyAddresses")
 _PATH: Final = ROOT / "subsets"
@@ -42,10 +32,10 @@ def _require_addresses(subset: JsonObject, path: FieldPath, _scope: Scope) -> It
 
 
 _ADDRESSES: Final = each(
-    struct(ip=all_of(IP_ADDRESS, validate_routable_ip), hostname=DNS_LABEL, nodeName=DNS_SUBDOMAIN)
+    struct(ip=all_of(validate_ip, validate_routable_ip), hostname=DNS_LABEL, nodeName=DNS_SUBDOMAIN)
 )
 _PORTS: Final = all_of(
-    require_port_names, each(struct(name=DNS_LABEL, port=PORT, protocol=PROTOCOL, appProtocol=QUALIFIED_NAME))
+    require_port_names, each(struct(name=DNS_LABEL, port=validate_port, protocol=PROTOCOL, appProtocol=QUALIFIED_NAME))
 )
 _SUBSETS: Final = each(_require_addresses, struct(addresses=_ADDRESSES, notReadyAddresses=_ADDRESSES, ports=_PORTS))
 
@@ -68,7 +58,7 @@ class EndpointsStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _SUBSETS(obj.get("subsets", ()), _PATH, Scope(self.kube))
+        return _SUBSETS(obj.get("subsets", ()), _PATH, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
@@ -76,9 +66,9 @@ class EndpointsStrategy(BuiltinStrategy):
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
-        for (index, subset), name in itertools.product(enumerate(new.get("subsets", ())), _ADDRESS_LISTS):
-            for position, address in enumerate(subset.get(name, ())):
-                yield from ip_warnings(address["ip"], (_PATH.index(index) / name).index(position) / "ip")
+        for (subset, subset_path), name in itertools.product(items(new, "subsets", ROOT), _ADDRESS_LISTS):
+            for address, path in items(subset, name, subset_path):
+                yield from ip_warnings(address["ip"], path / "ip")
 
     @override
     def table(self) -> Table:

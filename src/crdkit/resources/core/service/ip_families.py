@@ -11,10 +11,12 @@ from typing import Final
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.checks import SPEC, enum_field
+from crdkit.resources.builtin.checks import one_of
 from crdkit.resources.builtin.field_types.addresses import parse_ip, validate_ip
+from crdkit.resources.builtin.rules import Scope, all_of, each_unique, struct
 from crdkit.resources.core.service.spec import HEADLESS, is_headless, uses_cluster_ip
 from crdkit.scheme.error_values import error_value
 
@@ -25,9 +27,7 @@ _IPS: Final = SPEC / "clusterIPs"
 _POLICY: Final = SPEC / "ipFamilyPolicy"
 
 
-def resolve_ip_families(
-    spec: JsonObject, old: JsonObject, configured: Sequence[str], kube: KubeVersion
-) -> list[FieldError]:
+def resolve_ip_families(spec: JsonObject, old: JsonObject, configured: Sequence[str], scope: Scope) -> list[FieldError]:
     """Fill in ipFamilyPolicy and ipFamilies, or return the errors that prevent it.
 
     ``old`` is empty on create. ``configured`` lists the cluster's families, the primary one first.
@@ -41,7 +41,7 @@ def resolve_ip_families(
         configured = list(dict.fromkeys([*configured, *_FAMILIES]))
     spec.setdefault("ipFamilyPolicy", old.get("ipFamilyPolicy", "RequireDualStack" if unmanaged else "SingleStack"))
     field_errors = (
-        [*_validate_fields(spec), *_validate_addresses(spec, old, kube)]
+        [*_FIELDS(spec, SPEC, scope), *_validate_addresses(spec, old, scope)]
         or [*_apply_policy(spec, old), *_infer_families(spec, configured)]
         or [*_validate_configured(spec, configured)]
     )
@@ -72,30 +72,24 @@ def _address_families(spec: JsonObject) -> list[str]:
     return [f"IPv{address.version}" for address in map(parse_ip, spec.get("clusterIPs", ())) if address is not None]
 
 
-def _validate_fields(spec: JsonObject) -> Iterator[FieldError]:
-    if addresses := spec.get("clusterIPs"):
-        if "clusterIP" not in spec:
-            yield errors.invalid(_IPS, fmt.strings(addresses), "must be empty when `clusterIP` is not specified")
-        elif addresses[0] != spec["clusterIP"]:
-            yield errors.invalid(_IPS, fmt.strings(addresses), "first value must match `clusterIP`")
-    seen = set()
-    for index, family in enumerate(spec.get("ipFamilies", ())):
-        if family not in _FAMILIES:
-            yield errors.not_supported((SPEC / "ipFamilies").index(index), family, _FAMILIES)
-        if family in seen:
-            yield errors.duplicate((SPEC / "ipFamilies").index(index), family)
-        seen.add(family)
-    yield from enum_field(spec, SPEC, "ipFamilyPolicy", ("PreferDualStack", "RequireDualStack", "SingleStack"))
+def _validate_primary_ip(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if (addresses := spec.get("clusterIPs")) and addresses[0] != spec.get("clusterIP"):
+        detail = (
+            "first value must match `clusterIP`"
+            if "clusterIP" in spec
+            else "must be empty when `clusterIP` is not specified"
+        )
+        yield errors.invalid(path / "clusterIPs", fmt.strings(addresses), detail)
 
 
-def _validate_addresses(spec: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterator[FieldError]:
+def _validate_addresses(spec: JsonObject, old: JsonObject, scope: Scope) -> Iterator[FieldError]:
     addresses = spec.get("clusterIPs", [])
     value, malformed = fmt.strings(addresses), []
     if addresses[:1] == [HEADLESS] != addresses:
         malformed.append(errors.invalid(_IPS, value, "'None' must be the first and only value"))
     for index, address in enumerate(addresses):
         if (index, address) != (0, HEADLESS) and address not in old.get("clusterIPs", ()):
-            malformed += validate_ip(address, _IPS.index(index), kube)
+            malformed += validate_ip(address, _IPS.index(index), scope)
     yield from malformed
     if len(addresses) > len(_FAMILIES):
         yield errors.invalid(_IPS, value, "may only hold up to 2 values")
@@ -142,3 +136,12 @@ def _validate_configured(spec: JsonObject, configured: Sequence[str]) -> Iterato
     for index, family in enumerate(spec.get("ipFamilies", ())):
         if family not in configured:
             yield errors.invalid((SPEC / "ipFamilies").index(index), family, "not configured on this cluster")
+
+
+_FIELDS: Final = all_of(
+    _validate_primary_ip,
+    struct(
+        ipFamilies=each_unique(one_of(*_FAMILIES)),
+        ipFamilyPolicy=one_of("PreferDualStack", "RequireDualStack", "SingleStack"),
+    ),
+)

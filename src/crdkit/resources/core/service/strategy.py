@@ -10,6 +10,7 @@ from typing_extensions import override
 from crdkit.auth.user import API_SERVER
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
+from crdkit.meta.paths import SPEC
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
@@ -19,12 +20,9 @@ from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.cells import labels_cell
-from crdkit.resources.builtin.checks import SPEC
-from crdkit.resources.builtin.field_types.addresses import (
-    ip_warnings,
-)
+from crdkit.resources.builtin.field_types.addresses import ip_warnings
 from crdkit.resources.builtin.field_types.cidrs import cidr_warnings
-from crdkit.resources.builtin.fields import string_field
+from crdkit.resources.builtin.fields import annotations_of, string_field
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.resources.core.service.allocator import Allocator
 from crdkit.resources.core.service.assignment import Assignment
@@ -93,20 +91,20 @@ class ServiceStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return validate_service(obj, None, self.kube)
+        return validate_service(obj, None, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return validate_service(new, old, self.kube)
+        return validate_service(new, old, self.scope)
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return validate_status(new, old, self.kube)
+        return validate_status(new, old, self.scope)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         spec = new["spec"]
-        if TOPOLOGY_HINTS in (new["metadata"].get("annotations") or {}):
+        if TOPOLOGY_HINTS in annotations_of(new):
             yield f"annotation {TOPOLOGY_HINTS} is deprecated, please use {TOPOLOGY_MODE} instead"
         if is_headless(spec) and self.kube.has(Feature.HEADLESS_SERVICE_WARNINGS):
             ignored = [name for name in ("loadBalancerIP", "externalIPs") if name in spec]

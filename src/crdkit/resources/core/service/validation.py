@@ -8,39 +8,29 @@ from typing import Final
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.checks import SPEC
-from crdkit.resources.builtin.field_types.addresses import (
-    IP_ADDRESS,
-    PORT,
-)
+from crdkit.resources.builtin.checks import DNS_LABEL, DNS_SUBDOMAIN, LABELS, QUALIFIED_NAME, between, one_of
+from crdkit.resources.builtin.field_types.addresses import PROTOCOL, validate_ip, validate_port
 from crdkit.resources.builtin.field_types.cidrs import validate_cidr
+from crdkit.resources.builtin.fields import annotations_of
 from crdkit.resources.builtin.rules import (
-    DNS_LABEL,
-    DNS_SUBDOMAIN,
-    LABELS,
-    QUALIFIED_NAME,
     Required,
     Scope,
     all_of,
-    between,
     each,
     first_failure,
     forbid,
-    one_of,
     repeated,
     since,
     struct,
     unique,
 )
+from crdkit.resources.builtin.updates import unless_stored
 from crdkit.resources.core.service.common import (
     INGRESS_POINTS_PATH,
-    PROTOCOL,
     ingress_points,
     require_port_names,
-    unless_stored,
     validate_ingress_points,
     validate_routable_ip,
 )
@@ -63,11 +53,11 @@ _ANNOTATIONS: Final = ROOT / "metadata" / "annotations"
 _LOAD_BALANCER_ONLY: Final = "may only be used when `type` is 'LoadBalancer'"
 
 
-def validate_service(new: JsonObject, old: JsonObject | None, kube: KubeVersion) -> Iterator[FieldError]:
+def validate_service(new: JsonObject, old: JsonObject | None, scope: Scope) -> Iterator[FieldError]:
     """Validate a new or updated Service."""
-    spec, old_spec, scope = new["spec"], old["spec"] if old else {}, Scope(kube)
+    spec, old_spec = new["spec"], old["spec"] if old else {}
     if old:
-        yield from validate_unchanged_addresses(spec, old_spec, kube)
+        yield from validate_unchanged_addresses(spec, old_spec, scope.kube)
         yield from _validate_unchanged_load_balancer(spec, old_spec, scope)
     annotations = new["metadata"].get("annotations") or {}
     if (mode := annotations.get(TOPOLOGY_MODE)) is not None and annotations.get(TOPOLOGY_HINTS, mode) != mode:
@@ -76,15 +66,15 @@ def validate_service(new: JsonObject, old: JsonObject | None, kube: KubeVersion)
     yield from _SPEC(spec, SPEC, scope)
     external_ips = each(unless_stored(set(old_spec.get("externalIPs", ())), _EXTERNAL_IP))
     yield from external_ips(spec.get("externalIPs", ()), SPEC / "externalIPs", scope)
-    yield from _validate_source_ranges(new, old, kube)
+    yield from _validate_source_ranges(new, old, scope)
     yield from _TRAFFIC(spec, SPEC, scope)
 
 
-def validate_status(new: JsonObject, old: JsonObject, kube: KubeVersion) -> Iterable[FieldError]:
+def validate_status(new: JsonObject, old: JsonObject, scope: Scope) -> Iterable[FieldError]:
     """Validate the load balancer addresses in an update of a Service's status."""
     if ingress_points(new) and not is_load_balancer(new["spec"]):
         return [errors.forbidden(INGRESS_POINTS_PATH, "may only be used when `spec.type` is 'LoadBalancer'")]
-    return validate_ingress_points(new, old, kube, _validate_ip_mode)
+    return validate_ingress_points(new, old, scope, _validate_ip_mode)
 
 
 def _validate_ip_mode(point: JsonObject, path: FieldPath, scope: Scope) -> Iterable[FieldError]:
@@ -138,12 +128,12 @@ def _source_ranges(obj: JsonObject) -> tuple[FieldPath | None, list[str]]:
     """
     if ranges := obj["spec"].get("loadBalancerSourceRanges"):
         return SPEC / "LoadBalancerSourceRanges", ranges
-    if (joined := (obj["metadata"].get("annotations") or {}).get(_SOURCE_RANGES)) is not None:
+    if (joined := annotations_of(obj).get(_SOURCE_RANGES)) is not None:
         return _ANNOTATIONS.key(_SOURCE_RANGES), joined.split(",") if joined.strip() else []
     return None, []
 
 
-def _validate_source_ranges(new: JsonObject, old: JsonObject | None, kube: KubeVersion) -> Iterator[FieldError]:
+def _validate_source_ranges(new: JsonObject, old: JsonObject | None, scope: Scope) -> Iterator[FieldError]:
     path, ranges = _source_ranges(new)
     if path is None:
         return
@@ -152,7 +142,7 @@ def _validate_source_ranges(new: JsonObject, old: JsonObject | None, kube: KubeV
     stored = set(_source_ranges(old)[1] if old else ())
     for index, cidr in enumerate(ranges):
         if cidr not in stored:
-            yield from validate_cidr(cidr.strip(), path.index(index) if path.parent is SPEC else path, kube)
+            yield from validate_cidr(cidr.strip(), path.index(index) if path.parent is SPEC else path, scope)
 
 
 def _validate_load_balancer_class(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterable[FieldError]:
@@ -173,14 +163,14 @@ def _validate_external_traffic(spec: JsonObject, path: FieldPath, scope: Scope) 
         detail = "may only be set for externally-accessible services"
         yield errors.invalid(path / "externalTrafficPolicy", policy, detail)
     if uses_health_check(spec):
-        yield from PORT(spec["healthCheckNodePort"], path / "healthCheckNodePort", scope)
+        yield from validate_port(spec["healthCheckNodePort"], path / "healthCheckNodePort", scope)
     elif number := spec.get("healthCheckNodePort"):
         detail = "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'"
         yield errors.invalid(path / "healthCheckNodePort", number, detail)
 
 
 _MISSING_IP_MODE: Final = struct(ipMode=Required(detail="must be specified when `ip` is set"))
-_EXTERNAL_IP: Final = first_failure(IP_ADDRESS, validate_routable_ip)
+_EXTERNAL_IP: Final = first_failure(validate_ip, validate_routable_ip)
 _EXTERNAL_NAME: Final = all_of(
     forbid("clusterIPs", "ipFamilies", "ipFamilyPolicy", detail="may not be set for ExternalName services"),
     struct(externalName=Required(DNS_SUBDOMAIN)),
@@ -188,7 +178,9 @@ _EXTERNAL_NAME: Final = all_of(
 _NO_NODE_PORTS: Final = each(forbid("nodePort", detail="may not be used when `type` is 'ClusterIP'"))
 _TIMEOUT: Final = between(1, 86400, "must be greater than 0 and less than 86400")
 _CLIENT_IP_AFFINITY: Final = struct(sessionAffinityConfig=struct(clientIP=struct(timeoutSeconds=_TIMEOUT)))
-_PORT: Final = struct(name=DNS_LABEL, port=PORT, protocol=PROTOCOL, targetPort=PORT, appProtocol=QUALIFIED_NAME)
+_PORT: Final = struct(
+    name=DNS_LABEL, port=validate_port, protocol=PROTOCOL, targetPort=validate_port, appProtocol=QUALIFIED_NAME
+)
 _SPEC: Final = all_of(
     _validate_type,
     struct(

@@ -10,32 +10,20 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.paths import ROOT, SPEC, STATUS, FieldPath
 from crdkit.meta.quantity import Quantity
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.registry.strategy import FieldGetter, copy_field
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, STATUS, immutable, twice
-from crdkit.resources.builtin.diffs import describe_changes
-from crdkit.resources.builtin.field_types.claim_spec import (
-    claim_spec_warnings,
-    set_claim_spec_defaults,
-    validate_claim_spec,
-)
+from crdkit.resources.builtin.checks import QUALIFIED_NAME, one_of
+from crdkit.resources.builtin.field_types.claim_spec import CLAIM_SPEC, claim_spec_warnings, set_claim_spec_defaults
 from crdkit.resources.builtin.field_types.resource_lists import is_native, quantity, round_up
 from crdkit.resources.builtin.fields import string_field
-from crdkit.resources.builtin.rules import (
-    QUALIFIED_NAME,
-    Scope,
-    all_of,
-    each,
-    first_failure,
-    one_of,
-    struct,
-)
+from crdkit.resources.builtin.rules import Scope, all_of, each, first_failure, struct
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+from crdkit.resources.builtin.updates import describe_changes, drop_unless_stored, immutable, twice
 from crdkit.resources.core.volumes.common import (
     CLASS_ANNOTATION,
     CLASS_COLUMNS,
@@ -149,12 +137,11 @@ class PersistentVolumeClaimStrategy(BuiltinStrategy):
     @override
     def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
         if not self.kube.has(Feature.VOLUME_ATTRIBUTES_CLASS):
-            for name in {"currentVolumeAttributesClassName", "modifyVolumeStatus"} - old["status"].keys():
-                new["status"].pop(name, None)
+            drop_unless_stored(new["status"], old["status"], "currentVolumeAttributesClassName", "modifyVolumeStatus")
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return validate_claim_spec(obj["spec"], SPEC, self.kube)
+        return CLAIM_SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
@@ -180,7 +167,7 @@ class PersistentVolumeClaimStrategy(BuiltinStrategy):
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return _STATUS(new["status"], STATUS, Scope(self.kube))
+        return _STATUS(new["status"], STATUS, self.scope)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> list[str]:

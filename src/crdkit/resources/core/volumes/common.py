@@ -13,10 +13,9 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.tables.builder import column
 from crdkit.resources.builtin.field_types.resource_lists import milli_value, quantity
-from crdkit.resources.builtin.fields import string_field
-from crdkit.resources.builtin.rules import (
-    Scope,
-)
+from crdkit.resources.builtin.fields import annotations_of, string_field
+from crdkit.resources.builtin.rules import Scope
+from crdkit.resources.builtin.updates import drop_unless_stored
 
 CLASS_ANNOTATION: Final = "volume.beta.kubernetes.io/storage-class"
 """The predecessor of storageClassName."""
@@ -30,7 +29,7 @@ _ACCESS_MODES: Final = {
 
 def annotated_class(obj: JsonObject) -> str | None:
     """Return a PV's or PVC's deprecated ``volume.beta.kubernetes.io/storage-class`` annotation, or None."""
-    return (obj["metadata"].get("annotations") or {}).get(CLASS_ANNOTATION)
+    return annotations_of(obj).get(CLASS_ANNOTATION)
 
 
 def storage_class_name(obj: JsonObject) -> str | None:
@@ -54,8 +53,8 @@ def drop_attributes_class(spec: JsonObject, old: JsonObject, kube: KubeVersion) 
 
     The field is kept if the stored spec ``old`` already has it.
     """
-    if not kube.has(Feature.VOLUME_ATTRIBUTES_CLASS) and "volumeAttributesClassName" not in old:
-        spec.pop("volumeAttributesClassName", None)
+    if not kube.has(Feature.VOLUME_ATTRIBUTES_CLASS):
+        drop_unless_stored(spec, old, "volumeAttributesClassName")
 
 
 def validate_sizes(sizes: Mapping[str, str], path: FieldPath, _scope: Scope) -> Iterator[FieldError]:

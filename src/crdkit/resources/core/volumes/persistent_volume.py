@@ -10,29 +10,21 @@ from typing_extensions import override
 
 from crdkit.meta import errors, time
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.checks import SPEC, immutable, twice
-from crdkit.resources.builtin.diffs import describe_changes
-from crdkit.resources.builtin.field_types.claim_spec import ACCESS_MODES
-from crdkit.resources.builtin.field_types.node_selectors import term_warnings, validate_node_selector
+from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, one_of
+from crdkit.resources.builtin.field_types.claim_spec import ACCESS_MODES, VOLUME_MODE
+from crdkit.resources.builtin.field_types.node_selectors import NODE_SELECTOR, term_warnings
 from crdkit.resources.builtin.field_types.resource_lists import quantity, round_up
-from crdkit.resources.builtin.fields import string_field
-from crdkit.resources.builtin.rules import (
-    DNS_SUBDOMAIN,
-    Always,
-    Required,
-    Scope,
-    not_empty,
-    one_of,
-    struct,
-    with_version,
-)
+from crdkit.resources.builtin.fields import annotations_of, string_field
+from crdkit.resources.builtin.rules import Always, Required, Scope, not_empty, struct
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+from crdkit.resources.builtin.updates import describe_changes, immutable, twice
 from crdkit.resources.core.pod.defaults import set_source_defaults
+from crdkit.resources.core.pod.validation.volume_sources import ISCSI_NAME_TOO_LONG
 from crdkit.resources.core.volumes.common import (
     CLASS_COLUMNS,
     MODE_COLUMN,
@@ -81,11 +73,7 @@ def _validate_source_constraints(obj: JsonObject) -> Iterator[FieldError]:
         yield errors.required(SPEC / "csi", "has to be specified when using volumeAttributesClassName")
     iscsi = spec.get("iscsi", {})
     if "initiatorName" in iscsi and len(f"{metadata.get('name', '')}:{iscsi['targetPortal']}") > _MAX_ISCSI_INTERFACE:
-        detail = (
-            "Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters "
-            "if iscsi.initiatorName is specified."
-        )
-        yield errors.invalid(SPEC / "iscsi" / "targetportal", iscsi["targetPortal"], detail)
+        yield errors.invalid(SPEC / "iscsi" / "targetportal", iscsi["targetPortal"], ISCSI_NAME_TOO_LONG)
 
 
 _SPEC: Final = struct(
@@ -93,11 +81,9 @@ _SPEC: Final = struct(
     accessModes=Required(ACCESS_MODES),
     capacity=Always(not_empty(), _validate_capacity),
     persistentVolumeReclaimPolicy=one_of("Delete", "Recycle", "Retain"),
-    nodeAffinity=struct(
-        required=Required(with_version(validate_node_selector), detail="must specify required node constraints")
-    ),
+    nodeAffinity=struct(required=Required(NODE_SELECTOR, detail="must specify required node constraints")),
     storageClassName=DNS_SUBDOMAIN,
-    volumeMode=one_of("Block", "Filesystem"),
+    volumeMode=VOLUME_MODE,
     volumeAttributesClassName=not_empty(DNS_SUBDOMAIN, detail="an empty string is disallowed"),
 )
 
@@ -156,12 +142,9 @@ class PersistentVolumeStrategy(BuiltinStrategy):
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        yield from _SPEC(obj["spec"], SPEC, Scope(self.kube))
+        yield from _SPEC(obj["spec"], SPEC, self.scope)
         yield from _validate_source_constraints(obj)
-        if (
-            _MOUNT_OPTIONS in (obj["metadata"].get("annotations") or {})
-            and obj["spec"].keys() & WITHOUT_MOUNT_ANNOTATION
-        ):
+        if _MOUNT_OPTIONS in annotations_of(obj) and obj["spec"].keys() & WITHOUT_MOUNT_ANNOTATION:
             yield errors.forbidden(
                 f"metadata.annotations.{_MOUNT_OPTIONS}", "may not specify mount options for this volume type"
             )
@@ -188,7 +171,7 @@ class PersistentVolumeStrategy(BuiltinStrategy):
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         spec = new["spec"]
         yield from class_annotation_warnings(new)
-        if _MOUNT_OPTIONS in (new["metadata"].get("annotations") or {}):
+        if _MOUNT_OPTIONS in annotations_of(new):
             advice = 'use "mountOptions" attribute instead'
             yield f"metadata.annotations[{_MOUNT_OPTIONS}]: deprecated since v1.31; {advice}"
         if spec["persistentVolumeReclaimPolicy"] == "Recycle":

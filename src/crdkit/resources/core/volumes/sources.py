@@ -12,18 +12,8 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.rules import (
-    DNS_LABEL,
-    DNS_SUBDOMAIN,
-    Check,
-    Required,
-    Scope,
-    all_of,
-    first_failure,
-    invalid_if,
-    not_empty,
-    struct,
-)
+from crdkit.resources.builtin.checks import DNS_LABEL, DNS_SUBDOMAIN, invalid_if
+from crdkit.resources.builtin.rules import Check, Required, Scope, all_of, first_failure, not_empty, struct
 from crdkit.resources.core.pod.validation.common import NO_BACKSTEPS
 from crdkit.resources.core.pod.validation.volume_sources import CSI_DRIVER_NAME, SOURCES
 

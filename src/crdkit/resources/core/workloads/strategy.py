@@ -10,16 +10,17 @@ from typing_extensions import override
 from crdkit.gocompat import fmt
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
+from crdkit.meta.paths import SPEC
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.resources.builtin.checks import SPEC
+from crdkit.registry.tables.builder import TableColumn
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
-from crdkit.resources.core.pod.template import (
-    drop_disabled_template_fields,
-    set_template_defaults,
-    template_warnings,
-    validate_template,
-)
+from crdkit.resources.builtin.updates import drop_unless_stored
+from crdkit.resources.core.pod.defaults import set_spec_defaults
+from crdkit.resources.core.pod.template import drop_disabled_template_fields
+from crdkit.resources.core.pod.warnings import pod_warnings
+from crdkit.resources.core.workloads.columns import container_columns, selector_column
+from crdkit.resources.core.workloads.validation import WorkloadScope
 
 TEMPLATE: Final = SPEC / "template"
 
@@ -28,7 +29,7 @@ class WorkloadStrategy(BuiltinStrategy):
     """The base class for kinds with a pod template, such as Deployment.
 
     It sets the template's defaults and warns about deprecated or ineffective pod settings. Subclasses implement
-    `validate_spec` and call `validate_pod_template` from there.
+    `validate_spec` with checks that include `validate_pod_template`.
     """
 
     tracks_generation = True
@@ -36,6 +37,8 @@ class WorkloadStrategy(BuiltinStrategy):
     template_path = TEMPLATE
     warns_about_name = True
     """Whether a name that is not a DNS label causes a warning."""
+    immutable_paths: tuple[str, ...] = ()
+    """The fields that an update may not change, such as ``spec.selector``."""
 
     def pod_template(self, obj: JsonObject) -> JsonObject:
         """Return an object's pod template."""
@@ -46,21 +49,22 @@ class WorkloadStrategy(BuiltinStrategy):
         """Validate a workload's spec, on create (``old`` is None) and on update. Each kind overrides this."""
         return ()
 
-    def validate_pod_template(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:
-        """Validate an object's pod template by the rules that all workloads share."""
-        template, previous = self.pod_template(obj), old and self.pod_template(old)
-        yield from validate_template(
-            template, self.template_path, self.kube, previous, allow_privileged=self.options.allow_privileged
-        )
+    def spec_scope(self, old: JsonObject | None) -> WorkloadScope:
+        """Return the context for the checks of a spec, given the stored object, or None on create."""
+        return WorkloadScope(self.kube, old["spec"] if old else {}, self.options.allow_privileged)
+
+    def pod_columns(self) -> tuple[TableColumn, ...]:
+        """Return the Containers, Images and Selector columns of ``kubectl get -o wide``."""
+        return *container_columns(self.pod_template), selector_column(self.scale_selector)
 
     def spec_warnings(self, obj: JsonObject) -> Iterable[str]:
         """Return the API warnings for a new or changed workload spec. By default, only the pod template is checked."""
-        return template_warnings(self.pod_template(obj), self.template_path, self.kube)
+        return pod_warnings(self.pod_template(obj), self.template_path, self.kube)
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
         if template := self.pod_template(obj):
-            set_template_defaults(template)
+            set_spec_defaults(template["spec"])
 
     @override
     def prepare_for_create(self, obj: JsonObject) -> None:
@@ -77,8 +81,8 @@ class WorkloadStrategy(BuiltinStrategy):
 
     @override
     def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
-        if not self.kube.has(Feature.TERMINATING_REPLICAS) and "terminatingReplicas" not in old["status"]:
-            new["status"].pop("terminatingReplicas", None)
+        if not self.kube.has(Feature.TERMINATING_REPLICAS):
+            drop_unless_stored(new["status"], old["status"], "terminatingReplicas")
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
@@ -86,7 +90,7 @@ class WorkloadStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return self.validate_spec(new, old)
+        return [*self.validate_spec(new, old), *self.validate_unchanged(new, old, *self.immutable_paths)]
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:

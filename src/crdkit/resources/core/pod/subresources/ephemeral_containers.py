@@ -8,10 +8,10 @@ from typing_extensions import override
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import SPEC
 from crdkit.meta.types import JsonObject
 from crdkit.registry.strategy import copy_field
-from crdkit.resources.builtin.checks import SPEC
-from crdkit.resources.builtin.diffs import describe_changes
+from crdkit.resources.builtin.updates import describe_changes
 from crdkit.resources.core.pod.subresources.spec_update import WHOLE_POD, SpecUpdateStrategy
 from crdkit.resources.core.pod.validation.annotations import MIRROR_POD
 from crdkit.scheme.equality import semantic_equal

@@ -10,14 +10,13 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.strategy import copy_field
-from crdkit.resources.builtin.checks import SPEC
 from crdkit.resources.builtin.field_types.resource_lists import ResourceList, milli_value
+from crdkit.resources.builtin.fields import items
 from crdkit.resources.core.pod.compute import CPU_AND_MEMORY, is_sidecar, qos_class
 from crdkit.resources.core.pod.subresources.spec_update import WHOLE_POD, SpecUpdateStrategy
-from crdkit.resources.core.pod.traversal import items
 from crdkit.resources.core.pod.validation.annotations import MIRROR_POD
 from crdkit.scheme.equality import semantic_equal
 

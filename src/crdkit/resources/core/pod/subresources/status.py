@@ -10,30 +10,19 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import FieldPath
+from crdkit.meta.paths import STATUS, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.strategy import copy_field
-from crdkit.resources.builtin.checks import STATUS
-from crdkit.resources.builtin.field_types.addresses import IP_ADDRESS, ip_warnings, parse_ip
-from crdkit.resources.builtin.rules import (
-    DNS_SUBDOMAIN,
-    QUALIFIED_NAME,
-    Always,
-    Check,
-    Scope,
-    all_of,
-    each,
-    invalid_if,
-    one_of,
-    reported_as,
-    struct,
-    unique,
-)
+from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, QUALIFIED_NAME, invalid_if, one_of
+from crdkit.resources.builtin.field_types.addresses import ip_warnings, parse_ip, validate_ip
+from crdkit.resources.builtin.fields import items
+from crdkit.resources.builtin.rules import Always, Check, Scope, all_of, each, reported_as, struct, unique
 from crdkit.resources.builtin.strategy import StatusStrategy
+from crdkit.resources.builtin.updates import without_existing
 from crdkit.resources.core.pod.gated_fields import drop_disabled_status_fields
-from crdkit.resources.core.pod.traversal import all_containers, items
+from crdkit.resources.core.pod.traversal import all_containers
 from crdkit.resources.core.pod.validation.annotations import validate_annotation_update
-from crdkit.resources.core.pod.validation.common import LINUX_ID, PodScope, without_existing
+from crdkit.resources.core.pod.validation.common import LINUX_ID, PodScope
 
 
 class PodStatusStrategy(StatusStrategy):
@@ -110,7 +99,7 @@ def _validate_parsable(addresses: list[JsonObject], path: FieldPath, _scope: Sco
 
 def _addresses(go_type: str) -> Check:
     return all_of(
-        each(struct(ip=reported_as("", IP_ADDRESS))),
+        each(struct(ip=reported_as("", validate_ip))),
         _validate_parsable,
         invalid_if(_repeats_family, "may specify no more than one IP for each IP family", go_type),
     )

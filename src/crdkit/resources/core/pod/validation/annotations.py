@@ -12,9 +12,10 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
+from crdkit.resources.builtin.checks import MAX_INT32
 from crdkit.resources.builtin.rules import Scope
 from crdkit.resources.core.pod.traversal import all_containers, containers_with_paths
-from crdkit.resources.core.pod.validation.common import MAX_INT32, RELATIVE_PATH, PodScope
+from crdkit.resources.core.pod.validation.common import RELATIVE_PATH, PodScope
 from crdkit.resources.core.pod.validation.scheduling import TOLERATIONS
 from crdkit.scheme.decode_errors import DecodeError
 from crdkit.scheme.decoding import decode

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Final
@@ -12,9 +12,9 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.rules import Check, Scope, all_of, between, invalid_if, one_of
+from crdkit.resources.builtin.checks import MAX_INT32, between, invalid_if, one_of
+from crdkit.resources.builtin.rules import Check, Scope, all_of
 
-MAX_INT32: Final = 2**31 - 1
 LINUX_ID: Final = between(0, MAX_INT32)
 PULL_POLICY: Final = one_of("Always", "IfNotPresent", "Never")
 NO_BACKSTEPS: Final = invalid_if(lambda path: ".." in path.split("/"), "must not contain '..'")
@@ -69,14 +69,3 @@ def union(noun: str, members: Mapping[str, Check]) -> Check:
 
 _MISSPELLED: Final = {"cephfs": "cephFS", "downwardAPI": "downwarAPI"}
 """How kube-apiserver spells these fields in the error about a volume that has more than one source."""
-
-
-def without_existing(found: Iterable[FieldError], existing: Iterable[FieldError]) -> list[FieldError]:
-    """Return the errors ``found`` in an updated object, leaving out those that the stored object already had.
-
-    A stored object can be invalid if another Kubernetes release wrote it. Pass its errors, ``existing``, as a
-    generator: they are computed only if ``found`` is not empty.
-    """
-    field_errors = list(found)
-    messages = {error.text() for error in existing} if field_errors else ()
-    return [error for error in field_errors if error.text() not in messages]

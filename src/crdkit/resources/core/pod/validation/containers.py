@@ -10,20 +10,19 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.field_types.addresses import PORT
+from crdkit.resources.builtin.checks import DNS_LABEL, invalid_if, max_items, one_of
+from crdkit.resources.builtin.field_types.addresses import PROTOCOL, validate_port
 from crdkit.resources.builtin.field_types.resource_lists import name_value
+from crdkit.resources.builtin.fields import items
 from crdkit.resources.builtin.rules import (
-    DNS_LABEL,
     Always,
     Required,
     Scope,
     all_of,
     each,
     forbid,
-    invalid_if,
-    max_items,
+    must_set,
     not_empty,
-    one_of,
     repeated,
     reported_as,
     since,
@@ -31,7 +30,7 @@ from crdkit.resources.builtin.rules import (
     unique,
 )
 from crdkit.resources.core.pod.compute import CPU_AND_MEMORY, is_sidecar
-from crdkit.resources.core.pod.traversal import PROBES, items
+from crdkit.resources.core.pod.traversal import PROBES
 from crdkit.resources.core.pod.validation.common import PULL_POLICY, TRIMMED_IMAGE, PodScope
 from crdkit.resources.core.pod.validation.environment import ENV, ENV_FROM
 from crdkit.resources.core.pod.validation.probes import PROBES_AND_HOOKS
@@ -94,11 +93,6 @@ def _validate_rules_have_policy(container: JsonObject, path: FieldPath, _scope: 
         yield errors.required(path / "restartPolicy", "must specify restartPolicy when restart rules are used")
 
 
-def _validate_exit_codes(rule: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    if "exitCodes" not in rule:
-        yield errors.required(path / "exitCodes", "must be specified")
-
-
 def _validate_init_container(container: JsonObject, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
     assert path.parent is not None
     # Init containers run one at a time, so they can share host ports.
@@ -111,7 +105,9 @@ def _validate_no_resources(resources: JsonObject, path: FieldPath, _scope: Scope
         yield errors.forbidden(path, _NOT_EPHEMERAL)
 
 
-_PORT: Final = struct(name=PORT, containerPort=Required(PORT), hostPort=PORT, protocol=one_of("SCTP", "TCP", "UDP"))
+_PORT: Final = struct(
+    name=validate_port, containerPort=Required(validate_port), hostPort=validate_port, protocol=PROTOCOL
+)
 _RESIZE_POLICY: Final = struct(
     resourceName=reported_as("", not_empty(_validate_resizable)),
     restartPolicy=reported_as("", not_empty(one_of("NotRequired", "RestartContainer")), _validate_resize_restart),
@@ -133,7 +129,7 @@ _COMMON: Final = struct(
 )
 
 _RESTART_RULE: Final = struct(
-    _validate_exit_codes,
+    must_set("exitCodes", detail="must be specified"),
     action=Always(
         since(Feature.RESTART_ALL_CONTAINERS, one_of("Restart", "RestartAllContainers"), before=one_of("Restart"))
     ),

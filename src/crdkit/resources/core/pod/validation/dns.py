@@ -12,20 +12,9 @@ from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.resources.builtin.field_types.addresses import IP_ADDRESS
-from crdkit.resources.builtin.rules import (
-    DNS_SUBDOMAIN,
-    Always,
-    Check,
-    Scope,
-    all_of,
-    each,
-    invalid_if,
-    max_bytes,
-    not_empty,
-    reported_as,
-    struct,
-)
+from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, invalid_if, max_bytes
+from crdkit.resources.builtin.field_types.addresses import validate_ip
+from crdkit.resources.builtin.rules import Always, Check, Scope, all_of, each, not_empty, reported_as, struct
 from crdkit.resources.core.pod.validation.common import PodScope
 
 _LABEL: Final = "_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?"
@@ -70,7 +59,7 @@ def _at_most(limit: int, unit: str, measure: Callable[[list[str]], int] = len) -
 
 
 _DNS_CONFIG: Final = struct(
-    nameservers=all_of(_at_most(3, "nameservers"), each(IP_ADDRESS)),
+    nameservers=all_of(_at_most(3, "nameservers"), each(validate_ip)),
     searches=all_of(
         _at_most(32, "search paths"),
         _at_most(2048, "characters (including spaces) in the search list", lambda domains: len(" ".join(domains))),
@@ -80,4 +69,4 @@ _DNS_CONFIG: Final = struct(
 )
 
 HOSTNAME_OVERRIDE: Final = all_of(_validate_override_allowed, max_bytes(64), DNS_SUBDOMAIN)
-HOST_ALIASES: Final = each(struct(ip=IP_ADDRESS, hostnames=each(DNS_SUBDOMAIN)))
+HOST_ALIASES: Final = each(struct(ip=validate_ip, hostnames=each(DNS_SUBDOMAIN)))

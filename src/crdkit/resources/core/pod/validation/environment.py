@@ -13,22 +13,16 @@ from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.resources.builtin.field_types.resource_lists import COMPUTE_RESOURCES
-from crdkit.resources.builtin.rules import (
+from crdkit.resources.builtin.checks import (
+    CONFIG_KEY,
     DNS_LABEL,
     DNS_SUBDOMAIN,
     QUALIFIED_NAME,
-    Always,
-    Check,
-    Required,
-    Scope,
-    all_of,
-    each,
     invalid_if,
-    not_empty,
     string_format,
-    struct,
 )
+from crdkit.resources.builtin.field_types.resource_lists import COMPUTE_RESOURCES
+from crdkit.resources.builtin.rules import Always, Check, Required, Scope, all_of, each, not_empty, struct
 from crdkit.resources.core.pod.validation.common import NO_BACKSTEPS, PodScope
 
 _IDENTITY: Final = ("metadata.name", "metadata.namespace", "metadata.uid")
@@ -119,7 +113,7 @@ _NAME: Final = invalid_if(
     re.compile("[^ -<>-~]").search,
     "a valid environment variable name must consist only of printable ASCII characters other than '='",
 )
-_KEY_REF: Final = struct(name=Always(DNS_SUBDOMAIN), key=Required(string_format(names.config_key)))
+_KEY_REF: Final = struct(name=Always(DNS_SUBDOMAIN), key=Required(CONFIG_KEY))
 _OBJECT_REF: Final = struct(name=Required(string_format(_name_prefix)))
 _VALUE_FROM: Final = struct(
     fieldRef=partial(_validate_field_ref, _ENV_FIELDS),

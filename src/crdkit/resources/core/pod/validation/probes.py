@@ -10,8 +10,9 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.field_types.addresses import PORT
-from crdkit.resources.builtin.rules import NON_NEGATIVE, Required, all_of, each, invalid_if, one_of, reported_as, struct
+from crdkit.resources.builtin.checks import GREATER_THAN_0, NON_NEGATIVE, invalid_if, one_of
+from crdkit.resources.builtin.field_types.addresses import validate_port
+from crdkit.resources.builtin.rules import Required, all_of, each, reported_as, struct
 from crdkit.resources.core.pod.validation.common import PodScope, union
 
 
@@ -32,9 +33,9 @@ _HANDLER: Final = union(
     "handler",
     {
         "exec": struct(command=Required()),
-        "httpGet": struct(port=PORT, scheme=one_of("HTTP", "HTTPS"), httpHeaders=_HEADERS),
-        "tcpSocket": struct(port=PORT),
-        "grpc": struct(port=PORT),
+        "httpGet": struct(port=validate_port, scheme=one_of("HTTP", "HTTPS"), httpHeaders=_HEADERS),
+        "tcpSocket": struct(port=validate_port),
+        "grpc": struct(port=validate_port),
         "sleep": _validate_sleep,
     },
 )
@@ -44,7 +45,7 @@ _TIMING: Final = struct(
     periodSeconds=NON_NEGATIVE,
     successThreshold=NON_NEGATIVE,
     failureThreshold=NON_NEGATIVE,
-    terminationGracePeriodSeconds=invalid_if(lambda seconds: seconds <= 0, "must be greater than 0"),
+    terminationGracePeriodSeconds=GREATER_THAN_0,
 )
 _ONE_SUCCESS: Final = struct(successThreshold=invalid_if(lambda count: count != 1, "must be 1"))
 _NO_GRACE_PERIOD: Final = struct(

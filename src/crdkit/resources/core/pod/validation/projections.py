@@ -11,18 +11,9 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.resources.builtin.rules import (
-    Required,
-    Scope,
-    all_of,
-    between,
-    each,
-    invalid_if,
-    repeated,
-    reported_as,
-    struct,
-)
-from crdkit.resources.core.pod.traversal import items
+from crdkit.resources.builtin.checks import TOKEN_LIFETIME, between, invalid_if
+from crdkit.resources.builtin.fields import items
+from crdkit.resources.builtin.rules import Required, Scope, each, repeated, reported_as, struct
 from crdkit.resources.core.pod.validation.common import RELATIVE_PATH
 from crdkit.resources.core.pod.validation.environment import VOLUME_FIELD_REF, validate_resource_ref
 
@@ -64,10 +55,6 @@ _MODE: Final = between(0, 0o777, "must be a number between 0 and 0777 (octal), b
 _FILE_PATH: Final = Required(RELATIVE_PATH, invalid_if(re.compile(r"\.\.(?!/)").match, "must not start with '..'"))
 _KEYS: Final = each(struct(key=Required(), path=_FILE_PATH, mode=_MODE))
 _DOWNWARD_FILE: Final = struct(_validate_downward_source, path=_FILE_PATH, fieldRef=VOLUME_FIELD_REF, mode=_MODE)
-TOKEN_LIFETIME: Final = all_of(
-    invalid_if(lambda seconds: seconds < 600, "may not specify a duration less than 10 minutes"),
-    invalid_if(lambda seconds: seconds > 2**32, "may not specify a duration larger than 2^32 seconds"),
-)
 
 SECRET: Final = struct(secretName=Required(), defaultMode=_MODE, items=_KEYS)
 CONFIG_MAP: Final = struct(name=Required(), defaultMode=_MODE, items=_KEYS)

@@ -14,6 +14,7 @@ from crdkit.meta.paths import FieldPath
 from crdkit.meta.quantity import QuantityError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
+from crdkit.resources.builtin.checks import DNS_LABEL, DNS_SUBDOMAIN, invalid_if
 from crdkit.resources.builtin.field_types.resource_lists import (
     HUGE_PAGES,
     ResourceList,
@@ -24,22 +25,9 @@ from crdkit.resources.builtin.field_types.resource_lists import (
     validate_resource_name,
     validate_resource_quantity,
 )
-from crdkit.resources.builtin.rules import (
-    DNS_LABEL,
-    DNS_SUBDOMAIN,
-    Check,
-    Required,
-    Scope,
-    all_of,
-    each,
-    forbid,
-    invalid_if,
-    struct,
-    unique,
-    with_version,
-)
+from crdkit.resources.builtin.fields import items
+from crdkit.resources.builtin.rules import Check, Required, Scope, all_of, each, forbid, struct, unique
 from crdkit.resources.core.pod.compute import CPU_AND_MEMORY, container_total, is_pod_level_resource
-from crdkit.resources.core.pod.traversal import items
 from crdkit.resources.core.pod.validation.common import PodScope
 
 _MAX_LISTED_CLAIMS: Final = 32
@@ -106,7 +94,7 @@ def _validate_claims(claims: list[JsonObject], path: FieldPath, scope: PodScope)
 
 
 def _validate_pod_level_name(name: str, path: FieldPath, scope: Scope) -> list[FieldError]:
-    field_errors = list(validate_resource_name(name, path, scope.kube))
+    field_errors = list(validate_resource_name(name, path, scope))
     if field_errors or is_pod_level_resource(name):
         return field_errors
     return [errors.not_supported(path, name, ("cpu", HUGE_PAGES, "memory"))]
@@ -167,5 +155,5 @@ _POD_CLAIM: Final = struct(
     resourceClaimTemplateName=DNS_SUBDOMAIN,
 )
 
-CONTAINER_RESOURCES: Final = _requirements(with_version(validate_container_resource_name))
+CONTAINER_RESOURCES: Final = _requirements(validate_container_resource_name)
 POD_CLAIMS: Final = all_of(each(_POD_CLAIM), unique("name"))

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from functools import partial
 from typing import Final
 
 from crdkit.meta import errors
@@ -12,28 +11,22 @@ from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.resources.builtin.field_types.node_selectors import validate_node_selector, validate_node_selector_term
+from crdkit.resources.builtin.checks import DNS_LABEL, LABEL_SELECTOR, POSITIVE, QUALIFIED_NAME, between, one_of
+from crdkit.resources.builtin.field_types.node_selectors import NODE_PREFERENCE, NODE_SELECTOR
+from crdkit.resources.builtin.fields import items
 from crdkit.resources.builtin.rules import (
-    DNS_LABEL,
-    LABEL_SELECTOR,
-    POSITIVE,
-    QUALIFIED_NAME,
     Required,
     Scope,
     all_of,
-    between,
     each,
     forbid,
     not_empty,
-    one_of,
     repeated,
     reported_as,
     since,
     struct,
     unique,
-    with_version,
 )
-from crdkit.resources.core.pod.traversal import items
 
 _IN_SELECTOR: Final = "exists in both matchLabelKeys and labelSelector"
 
@@ -53,7 +46,13 @@ def _validate_operator(toleration: JsonObject, path: FieldPath, scope: Scope) ->
         # The comparison operators are listed although their feature gate is off.
         comparisons = ("Lt", "Gt") if reworded and operator in ("Lt", "Gt") else ()
         yield errors.not_supported(path, operator, ("Equal", "Exists", *comparisons))
-    elif messages := names.label_value(value, scope.kube):
+    else:
+        yield from validate_taint_value(value, path, scope)
+
+
+def validate_taint_value(value: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    """Validate the value of a taint or toleration, reporting all of its problems in one error."""
+    if messages := names.label_value(value, scope.kube):
         yield errors.invalid(path, value, ";".join(messages))
 
 
@@ -115,10 +114,9 @@ _NO_LABEL_KEYS: Final = forbid(
     "matchLabelKeys", "mismatchLabelKeys", detail="must not be specified when labelSelector is not set"
 )
 _WEIGHT: Final = between(1, 100, "must be in the range 1-100")
-_NODE_PREFERENCE: Final = with_version(partial(validate_node_selector_term, allow_invalid_values=True))
 _NODE_AFFINITY: Final = struct(
-    requiredDuringSchedulingIgnoredDuringExecution=with_version(validate_node_selector),
-    preferredDuringSchedulingIgnoredDuringExecution=each(struct(weight=_WEIGHT, preference=_NODE_PREFERENCE)),
+    requiredDuringSchedulingIgnoredDuringExecution=NODE_SELECTOR,
+    preferredDuringSchedulingIgnoredDuringExecution=each(struct(weight=_WEIGHT, preference=NODE_PREFERENCE)),
 )
 _POD_TERM: Final = struct(
     _validate_label_keys,
@@ -148,6 +146,7 @@ _SPREAD_CONSTRAINT: Final = struct(
 AFFINITY: Final = struct(nodeAffinity=_NODE_AFFINITY, podAffinity=_POD_AFFINITY, podAntiAffinity=_POD_AFFINITY)
 SPREAD_CONSTRAINTS: Final = all_of(each(_SPREAD_CONSTRAINT), _validate_distinct_constraints)
 SCHEDULING_GATES: Final = all_of(each(struct(name=reported_as("", QUALIFIED_NAME))), unique("name", at_item=True))
+PREEMPTION_POLICY: Final = not_empty(one_of("PreemptLowerPriority", "Never"))
 TAINT_EFFECT: Final = one_of("NoSchedule", "PreferNoSchedule", "NoExecute")
 TOLERATIONS: Final = each(
     struct(_validate_operator, _validate_toleration_seconds, key=QUALIFIED_NAME, effect=TAINT_EFFECT)

@@ -12,18 +12,8 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.rules import (
-    Required,
-    Scope,
-    all_of,
-    each,
-    invalid_if,
-    max_bytes,
-    not_empty,
-    one_of,
-    struct,
-    unique,
-)
+from crdkit.resources.builtin.checks import invalid_if, max_bytes, one_of
+from crdkit.resources.builtin.rules import Required, Scope, all_of, each, not_empty, struct, unique
 from crdkit.resources.core.pod.traversal import containers_with_paths
 from crdkit.resources.core.pod.validation.common import LINUX_ID, RELATIVE_PATH, PodScope
 from crdkit.resources.core.pod.validation.windows import WINDOWS_OPTIONS

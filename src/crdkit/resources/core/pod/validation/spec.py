@@ -10,23 +10,20 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.rules import (
+from crdkit.resources.builtin.checks import (
     ANNOTATIONS,
     DNS_LABEL,
     DNS_SUBDOMAIN,
     LABELS,
+    MAX_INT32,
     QUALIFIED_NAME,
-    all_of,
     between,
-    each,
-    forbid,
-    not_empty,
     one_of,
-    reported_as,
-    struct,
 )
+from crdkit.resources.builtin.rules import all_of, each, forbid, reported_as, struct
+from crdkit.resources.builtin.updates import without_existing
 from crdkit.resources.core.pod.validation.annotations import validate_pod_annotations, validate_profiles_match
-from crdkit.resources.core.pod.validation.common import MAX_INT32, TRIMMED_IMAGE, PodScope, without_existing
+from crdkit.resources.core.pod.validation.common import TRIMMED_IMAGE, PodScope
 from crdkit.resources.core.pod.validation.containers import (
     CONTAINERS,
     EPHEMERAL_CONTAINERS,
@@ -35,7 +32,13 @@ from crdkit.resources.core.pod.validation.containers import (
 )
 from crdkit.resources.core.pod.validation.dns import HOST_ALIASES, HOSTNAME_OVERRIDE, validate_dns_config
 from crdkit.resources.core.pod.validation.requirements import POD_CLAIMS, validate_overhead, validate_pod_resources
-from crdkit.resources.core.pod.validation.scheduling import AFFINITY, SCHEDULING_GATES, SPREAD_CONSTRAINTS, TOLERATIONS
+from crdkit.resources.core.pod.validation.scheduling import (
+    AFFINITY,
+    PREEMPTION_POLICY,
+    SCHEDULING_GATES,
+    SPREAD_CONSTRAINTS,
+    TOLERATIONS,
+)
 from crdkit.resources.core.pod.validation.security import POD_SECURITY_CONTEXT, validate_host_namespaces
 from crdkit.resources.core.pod.validation.volumes import validate_volumes
 from crdkit.resources.core.pod.validation.windows import OS, validate_host_process, validate_os_fields
@@ -70,7 +73,7 @@ _SPEC: Final = struct(
     hostAliases=HOST_ALIASES,
     priorityClassName=DNS_SUBDOMAIN,
     runtimeClassName=DNS_SUBDOMAIN,
-    preemptionPolicy=not_empty(one_of("PreemptLowerPriority", "Never")),
+    preemptionPolicy=PREEMPTION_POLICY,
     overhead=validate_overhead,
     os=OS,
 )

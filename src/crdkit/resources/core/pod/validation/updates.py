@@ -7,13 +7,15 @@ from typing import Final
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import SPEC
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.checks import SPEC
-from crdkit.resources.builtin.diffs import describe_changes
+from crdkit.resources.builtin.checks import MAX_INT32
+from crdkit.resources.builtin.fields import items
 from crdkit.resources.builtin.rules import Required, Scope, each, struct
-from crdkit.resources.core.pod.traversal import REQUIRED, items
-from crdkit.resources.core.pod.validation.common import MAX_INT32, TRIMMED_IMAGE
+from crdkit.resources.builtin.updates import describe_changes
+from crdkit.resources.core.pod.traversal import REQUIRED
+from crdkit.resources.core.pod.validation.common import TRIMMED_IMAGE
 from crdkit.resources.core.pod.validation.scheduling import TOLERATIONS
 from crdkit.scheme.equality import semantic_equal
 from crdkit.scheme.error_values import error_value

@@ -13,28 +13,20 @@ from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.resources.builtin.field_types.claim_spec import CLAIM_SPEC
-from crdkit.resources.builtin.field_types.resource_lists import quantity
-from crdkit.resources.builtin.rules import (
+from crdkit.resources.builtin.checks import (
     ANNOTATIONS,
     DNS_LABEL,
     DNS_SUBDOMAIN,
     LABELS,
-    Always,
-    Check,
-    Required,
-    Scope,
-    all_of,
     between,
     invalid_if,
     max_bytes,
-    not_empty,
     one_of,
-    reported_as,
-    since,
     string_format,
-    struct,
 )
+from crdkit.resources.builtin.field_types.claim_spec import CLAIM_SPEC
+from crdkit.resources.builtin.field_types.resource_lists import quantity
+from crdkit.resources.builtin.rules import Always, Check, Required, Scope, all_of, not_empty, reported_as, since, struct
 from crdkit.resources.core.pod.validation.common import NO_BACKSTEPS, PULL_POLICY, RELATIVE_PATH, PodScope
 from crdkit.resources.core.pod.validation.projections import CONFIG_MAP, DOWNWARD_API, PROJECTED, SECRET
 
@@ -44,6 +36,10 @@ _ISCSI_NAME: Final = re.compile(
 _HOST_AND_PORT: Final = re.compile(r"(?:\[[^\[\]]*\]|[^:\[\]]*):[^:\[\]]*")
 _BLOB_URI: Final = "https://{account-name}.blob.core.windows.net/{container-name}/{disk-name}.vhd"
 _MANAGED_URI: Final = "/subscriptions/{sub-id}/resourcegroups/{group-name}/providers/microsoft.compute/disks/{disk-id}"
+ISCSI_NAME_TOO_LONG: Final = (
+    "Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters "
+    "if iscsi.initiatorName is specified."
+)
 _LUN: Final = between(0, 255)
 _PARTITION: Final = between(1, 255)
 _SECRET_REF: Final = struct(name=Required())

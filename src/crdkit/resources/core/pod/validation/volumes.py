@@ -11,21 +11,11 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.resources.builtin.rules import (
-    DNS_LABEL,
-    Check,
-    Required,
-    Scope,
-    all_of,
-    each,
-    invalid_if,
-    one_of,
-    repeated,
-    struct,
-)
-from crdkit.resources.core.pod.traversal import items
+from crdkit.resources.builtin.checks import DNS_LABEL, invalid_if, one_of
+from crdkit.resources.builtin.fields import items
+from crdkit.resources.builtin.rules import Check, Required, Scope, all_of, each, repeated, struct
 from crdkit.resources.core.pod.validation.common import RELATIVE_PATH, PodScope, union
-from crdkit.resources.core.pod.validation.volume_sources import SOURCES
+from crdkit.resources.core.pod.validation.volume_sources import ISCSI_NAME_TOO_LONG, SOURCES
 
 
 def validate_volumes(volumes: list[JsonObject], path: FieldPath, scope: PodScope) -> Iterator[FieldError]:
@@ -59,11 +49,7 @@ def _validate_name_usage(volume: JsonObject, path: FieldPath, scope: PodScope) -
         for message in names.dns1123_subdomain(claim_name):
             yield errors.invalid(path / "name", name, f"PVC name {fmt.quote(claim_name)}: {message}")
     if "initiatorName" in volume.get("iscsi", ()) and len(name + volume["iscsi"]["targetPortal"]) >= 64:
-        detail = (
-            "Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters "
-            "if iscsi.initiatorName is specified."
-        )
-        yield errors.invalid(path / "name", name, detail)
+        yield errors.invalid(path / "name", name, ISCSI_NAME_TOO_LONG)
 
 
 def _validate_exists(name: str, path: FieldPath, scope: PodScope) -> Iterator[FieldError]:

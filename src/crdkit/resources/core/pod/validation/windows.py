@@ -12,18 +12,8 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.rules import (
-    DNS_SUBDOMAIN,
-    all_of,
-    forbid,
-    invalid_if,
-    not_empty,
-    one_of,
-    reported_as,
-    since,
-    string_format,
-    struct,
-)
+from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, invalid_if, one_of, string_format
+from crdkit.resources.builtin.rules import all_of, forbid, not_empty, reported_as, since, struct
 from crdkit.resources.core.pod.traversal import containers_with_paths
 from crdkit.resources.core.pod.validation.common import PodScope
 
