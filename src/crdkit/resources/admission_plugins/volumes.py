@@ -6,14 +6,16 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.gocompat import json
 from crdkit.meta.status import forbidden
 from crdkit.meta.types import JsonObject
 from crdkit.registry.admission import AdmissionPlugin
 from crdkit.registry.context import WriteContext
+from crdkit.resources.admission_plugins.common import get_object
 from crdkit.resources.core.volumes.claim import requested_size
 from crdkit.resources.core.volumes.common import storage_class_name
+from crdkit.scheme.kinds import find_kind
 
+_STORAGE_CLASS: Final = find_kind("storage.k8s.io/v1", "StorageClass")
 PROTECTION_FINALIZERS: Final = {
     "PersistentVolume": "kubernetes.io/pv-protection",
     "PersistentVolumeClaim": "kubernetes.io/pvc-protection",
@@ -38,9 +40,8 @@ class PersistentVolumeClaimResize(AdmissionPlugin):
     async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         if old is None or requested_size(new).compare(requested_size(old)) <= 0:
             return
-        info, name = self.cluster.resolve_kind("storage.k8s.io/v1", "StorageClass"), storage_class_name(old)
-        entry = self.cluster.cache.get(info.key("", name)) if info and name else None
-        if entry is None or not json.decode(entry.value).get("allowVolumeExpansion"):
+        storage_class = get_object(self.cluster, _STORAGE_CLASS, storage_class_name(old) or "")
+        if storage_class is None or not storage_class.get("allowVolumeExpansion"):
             raise forbidden(
                 ctx.info.group_resource,
                 new["metadata"]["name"],

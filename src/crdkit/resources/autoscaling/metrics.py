@@ -85,17 +85,15 @@ def _target(*fields: str, missing: str, both: str = "") -> Check:
 REFERENCE: Final = struct(kind=Required(PATH_SEGMENT), name=Required(PATH_SEGMENT))
 """The check of the kind and name of a CrossVersionObjectReference."""
 _TYPE: Final = one_of(*sorted(SOURCES))
-_POSITIVE_QUANTITY: Final = invalid_if(
-    lambda value: quantity(value).number <= 0, "must be positive", "resource.Quantity"
-)
+_TARGET_QUANTITY: Final = invalid_if(lambda value: quantity(value).number <= 0, "must be positive", "resource.Quantity")
 _TARGET_TYPE: Final = invalid_if(
     lambda name: name not in ("Utilization", "Value", "AverageValue"),
     "must be either Utilization, Value, or AverageValue",
 )
 _TARGET_VALUES: Final = struct(
     type=all_of(not_empty(detail="must specify a metric target type"), _TARGET_TYPE),
-    value=_POSITIVE_QUANTITY,
-    averageValue=_POSITIVE_QUANTITY,
+    value=_TARGET_QUANTITY,
+    averageValue=_TARGET_QUANTITY,
     averageUtilization=GREATER_THAN_0,
 )
 _RESOURCE_TARGET: Final = _target(

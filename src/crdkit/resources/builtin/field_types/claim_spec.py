@@ -11,7 +11,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, LABEL_SELECTOR, one_of
-from crdkit.resources.builtin.field_types.resource_lists import fractional_byte_warnings, quantity, round_up
+from crdkit.resources.builtin.field_types.resource_lists import POSITIVE_QUANTITY, fractional_byte_warnings, round_up
 from crdkit.resources.builtin.rules import Required, Scope, all_of, each, struct, unless_empty
 
 _SHARED_MODES: Final = ("ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce")
@@ -36,11 +36,11 @@ def _validate_exclusive_mode(modes: list[str], path: FieldPath, _scope: Scope) -
         yield errors.forbidden(path, "may not use ReadWriteOncePod with other access modes")
 
 
-def _validate_size(resources: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+def _validate_size(resources: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
     if (size := resources.get("requests", {}).get("storage")) is None:
         yield errors.required(path.key("storage"))
-    elif quantity(size).number <= 0:
-        yield errors.invalid(path.key("storage"), size, "must be greater than zero")
+    else:
+        yield from POSITIVE_QUANTITY(size, path.key("storage"), scope)
 
 
 def _validate_core_kind(source: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:

@@ -168,3 +168,4 @@ def fractional_byte_warnings(resources: Mapping[str, str], path: FieldPath) -> I
 NON_NEGATIVE_QUANTITY: Final = invalid_if(
     lambda value: quantity(value).number < 0, "must be greater than or equal to 0"
 )
+POSITIVE_QUANTITY: Final = invalid_if(lambda value: quantity(value).number <= 0, "must be greater than zero")

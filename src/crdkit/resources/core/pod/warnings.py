@@ -113,10 +113,15 @@ def _annotation_warnings(annotations: JsonObject, spec: JsonObject, *, is_templa
             yield key, APPARMOR_DEPRECATION
 
 
+def deprecated_source_warnings(volume: JsonObject, path: FieldPath) -> Iterator[str]:
+    """Warn if a pod's volume or a PersistentVolume's spec uses a volume type that Kubernetes no longer supports."""
+    for source in volume.keys() & _DEPRECATED_VOLUMES.keys():
+        yield f"{path}.{source.replace('storageos', 'storageOS')}: {_DEPRECATED_VOLUMES[source]}"
+
+
 def _volume_warnings(spec: JsonObject, path: FieldPath) -> Iterator[str]:
     for volume, item_path in items(spec, "volumes", path):
-        for source in volume.keys() & _DEPRECATED_VOLUMES.keys():
-            yield f"{item_path}.{source.replace('storageos', 'storageOS')}: {_DEPRECATED_VOLUMES[source]}"
+        yield from deprecated_source_warnings(volume, item_path)
         if claim := volume.get("ephemeral", {}).get("volumeClaimTemplate"):
             yield from claim_spec_warnings(claim["spec"], item_path / "ephemeral" / "volumeClaimTemplate" / "spec")
     for volume in spec.get("volumes", ()):

@@ -18,13 +18,14 @@ from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, one_of
 from crdkit.resources.builtin.field_types.claim_spec import ACCESS_MODES, VOLUME_MODE
 from crdkit.resources.builtin.field_types.node_selectors import NODE_SELECTOR, term_warnings
-from crdkit.resources.builtin.field_types.resource_lists import quantity, round_up
+from crdkit.resources.builtin.field_types.resource_lists import POSITIVE_QUANTITY, round_up
 from crdkit.resources.builtin.fields import annotations_of, string_field
 from crdkit.resources.builtin.rules import Always, Required, Scope, not_empty, struct
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 from crdkit.resources.builtin.updates import describe_changes, immutable, twice
 from crdkit.resources.core.pod.defaults import set_source_defaults
 from crdkit.resources.core.pod.validation.volume_sources import ISCSI_NAME_TOO_LONG
+from crdkit.resources.core.pod.warnings import deprecated_source_warnings
 from crdkit.resources.core.volumes.common import (
     CLASS_COLUMNS,
     MODE_COLUMN,
@@ -34,7 +35,7 @@ from crdkit.resources.core.volumes.common import (
     format_access_modes,
     validate_sizes,
 )
-from crdkit.resources.core.volumes.sources import WITHOUT_MOUNT_ANNOTATION, source_warnings, sources_of, validate_source
+from crdkit.resources.core.volumes.sources import WITHOUT_MOUNT_ANNOTATION, sources_of, validate_source
 from crdkit.scheme.error_values import error_value
 
 _MOUNT_OPTIONS: Final = "volume.beta.kubernetes.io/mount-options"
@@ -54,8 +55,7 @@ def _validate_capacity(capacity: JsonObject, path: FieldPath, scope: Scope) -> I
     if capacity:
         yield from validate_sizes(capacity, path, scope)
         for name, size in capacity.items():
-            if quantity(size).number <= 0:
-                yield errors.invalid(path.key(name), size, "must be greater than zero")
+            yield from POSITIVE_QUANTITY(size, path.key(name), scope)
 
 
 def _validate_source_constraints(obj: JsonObject) -> Iterator[FieldError]:
@@ -181,7 +181,8 @@ class PersistentVolumeStrategy(BuiltinStrategy):
             )
         for index, term in enumerate(_affinity_terms(spec)):
             yield from term_warnings(term, (SPEC / "nodeAffinity.required.nodeSelectorTerms").index(index), self.kube)
-        yield from source_warnings(spec)
+        if "flocker" not in spec and "quobyte" not in spec:  # These two cause warnings only in pods.
+            yield from deprecated_source_warnings(spec, SPEC)
 
     @override
     def table(self) -> Table:

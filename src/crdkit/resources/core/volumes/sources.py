@@ -44,14 +44,6 @@ _PRECEDENCE: Final = (
     "iscsi", "cinder", "fc", "flexVolume", "azureFile", "vsphereVolume", "photonPersistentDisk", "portworxVolume",
     "azureDisk", "scaleIO", "local", "storageos", "csi",
 )  # fmt: skip
-_REMOVED_PLUGINS: Final = {
-    "cephfs": "cephfs: deprecated in v1.28, non-functional in v1.31+",
-    "glusterfs": "glusterfs: deprecated in v1.25, non-functional in v1.26+",
-    "photonPersistentDisk": "photonPersistentDisk: deprecated in v1.11, non-functional in v1.16+",
-    "rbd": "rbd: deprecated in v1.28, non-functional in v1.31+",
-    "scaleIO": "scaleIO: deprecated in v1.16, non-functional in v1.22+",
-    "storageos": "storageOS: deprecated in v1.22, non-functional in v1.25+",
-}
 WITHOUT_MOUNT_ANNOTATION: Final = (
     "csi",
     "fc",
@@ -85,8 +77,3 @@ def validate_source(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterator
         yield from _RULES[name](source, path / name, scope)
         if name == "local" and "nodeAffinity" not in spec:
             yield errors.required(path / "nodeAffinity", "Local volume requires node affinity")
-
-
-def source_warnings(spec: JsonObject) -> list[str]:
-    """Return a warning if a PersistentVolume's spec uses a volume type that Kubernetes no longer supports."""
-    return [f"spec.{message}" for name, message in _REMOVED_PLUGINS.items() if name in spec]
