@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.selectors import structured_selectors
-from crdkit.meta.types import Json
+from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.validation import names, objectmeta
 from crdkit.meta.validation.domain_paths import validate_domain_prefixed_path
 from crdkit.meta.version import KubeVersion
-from crdkit.resources.builtin.rules import Check, Scope, all_of, struct, with_version
+from crdkit.resources.builtin.rules import Check, Scope, all_of, with_version
 from crdkit.scheme.error_values import error_value
 
 MAX_INT32: Final = 2**31 - 1
@@ -76,7 +76,13 @@ def versioned_format(describe: Callable[[str, KubeVersion], Iterable[str]]) -> C
 
 def non_negative(*fields: str) -> Check:
     """Return a check that none of an object's integer ``fields`` is negative."""
-    return struct(**dict.fromkeys(fields, NON_NEGATIVE))
+
+    def validate(obj: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+        for name in fields:
+            if (obj.get(name) or 0) < 0:
+                yield from NON_NEGATIVE(obj[name], path / name, scope)
+
+    return validate
 
 
 DNS_LABEL: Final = string_format(names.dns1123_label)

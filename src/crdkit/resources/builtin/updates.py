@@ -69,7 +69,8 @@ def immutable_fields(
         for name in path.split("."):
             field = json_fields(field_type, kube)[name]
             field_type, after, before = field.type, after.get(name), before.get(name)
-        yield from immutable(f"*{field_type}" if field.pointer else field_type, after, before, ROOT / path, kube)
+        if after != before:
+            yield from immutable(f"*{field_type}" if field.pointer else field_type, after, before, ROOT / path, kube)
 
 
 def drop_unless_stored(new: JsonObject, old: JsonObject, *fields: str) -> None:

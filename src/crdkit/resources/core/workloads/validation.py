@@ -79,8 +79,11 @@ def required_selector(kind: str, *checks: Check, malformed: str) -> Check:
 
 def long_running(kind: str) -> Check:
     """Return a check that a spec's pods are always restarted and have no deadline. ``kind`` appears in the message."""
-    no_deadline = forbid("activeDeadlineSeconds", detail=f"activeDeadlineSeconds in {kind} is not Supported")
-    return struct(template=struct(spec=struct(no_deadline, restartPolicy=one_of("Always"))))
+    pod_spec = struct(
+        forbid("activeDeadlineSeconds", detail=f"activeDeadlineSeconds in {kind} is not Supported"),
+        restartPolicy=one_of("Always"),
+    )
+    return lambda spec, path, scope: pod_spec(spec["template"]["spec"], path / "template.spec", scope)
 
 
 def replica_counts(*subsets: str, ready_label: str = "readyReplicas") -> Check:
