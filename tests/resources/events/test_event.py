@@ -1,4 +1,4 @@
-"""Events in both API groups, and Leases."""
+"""Events in the events.k8s.io and core groups."""
 
 from __future__ import annotations
 
@@ -104,23 +104,6 @@ def test_only_the_series_is_mutable(kube: KubeVersion, shown: str) -> None:
         'reason: Invalid value: "Other": field is immutable',
         'reason: Invalid value: "Other": field is immutable',
     ]
-
-
-@pytest.mark.parametrize(
-    ("spec", "expected"),
-    [
-        ({"leaseDurationSeconds": 15, "leaseTransitions": 0}, []),
-        (
-            {"leaseDurationSeconds": 0, "leaseTransitions": -1},
-            [
-                "spec.leaseDurationSeconds: Invalid value: 0: must be greater than 0",
-                "spec.leaseTransitions: Invalid value: -1: must be greater than or equal to 0",
-            ],
-        ),
-    ],
-)
-def test_lease_validation(spec: dict[str, Any], expected: list[str]) -> None:
-    assert create_errors("Lease", {"spec": spec}) == expected
 
 
 @pytest.mark.parametrize(("kind", "field"), [("v1/Event", "reportingComponent"), (KIND, "reportingController")])

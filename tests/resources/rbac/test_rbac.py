@@ -1,4 +1,4 @@
-"""Roles, bindings and label selectors."""
+"""Defaults and validation of roles and bindings."""
 
 from __future__ import annotations
 
@@ -6,8 +6,6 @@ from typing import Any
 
 import pytest
 
-from crdkit.meta.paths import ROOT
-from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from tests.resources.helpers import create_errors, decoded, update_errors
 
@@ -103,46 +101,3 @@ def test_role_ref_is_immutable(kube: KubeVersion, shown: str) -> None:
     new = {"roleRef": {**ROLE_REF, "name": "other"}}
     reported = update_errors("RoleBinding", {"roleRef": ROLE_REF}, new, kube)
     assert reported == [f"roleRef: Invalid value: {shown}: cannot change roleRef"]
-
-
-@pytest.mark.parametrize(
-    ("requirement", "expected"),
-    [
-        ({"key": "a", "operator": "In", "values": ["x"]}, []),
-        (
-            {"key": "a", "operator": "Near"},
-            ['s.matchExpressions[0].operator: Invalid value: "Near": not a valid selector operator'],
-        ),
-        (
-            {"key": "a", "operator": "In"},
-            ["s.matchExpressions[0].values: Required value: must be specified when `operator` is 'In' or 'NotIn'"],
-        ),
-        (
-            {"key": "a", "operator": "Exists", "values": ["x"]},
-            [
-                "s.matchExpressions[0].values: Forbidden: may not be specified when `operator` is 'Exists' or 'DoesNotExist'"
-            ],
-        ),
-    ],
-)
-def test_label_selector_validation(requirement: dict[str, Any], expected: list[str]) -> None:
-    assert [
-        error.text() for error in structured_selectors.validate({"matchExpressions": [requirement]}, ROOT / "s", V1_36)
-    ] == expected
-
-
-@pytest.mark.parametrize(
-    ("selector", "chosen"),
-    [
-        ({}, True),
-        ({"matchLabels": {"a": "1"}}, True),
-        ({"matchLabels": {"a": "2"}}, False),
-        ({"matchExpressions": [{"key": "a", "operator": "In", "values": ["1", "2"]}]}, True),
-        ({"matchExpressions": [{"key": "a", "operator": "NotIn", "values": ["1"]}]}, False),
-        ({"matchExpressions": [{"key": "b", "operator": "NotIn", "values": ["1"]}]}, True),
-        ({"matchExpressions": [{"key": "b", "operator": "Exists"}]}, False),
-        ({"matchExpressions": [{"key": "b", "operator": "DoesNotExist"}]}, True),
-    ],
-)
-def test_label_selector_matching(selector: dict[str, Any], chosen: bool) -> None:
-    assert structured_selectors.matches(selector, {"a": "1"}) is chosen

@@ -1,10 +1,25 @@
-"""Builds pod specs from YAML fragments."""
+"""Builds pod specs from YAML fragments, and sends requests for pods."""
 
 from __future__ import annotations
 
 import yaml
 
-from crdkit.meta.types import JsonObject
+from crdkit.meta.types import Json, JsonObject
+from tests.registry.conftest import Api, ApiResponse
+
+PODS = {"of": ("", "v1", "pods"), "namespace": "default"}
+STRATEGIC = "application/strategic-merge-patch+json"
+
+
+async def create(api: Api, fragment: str = "", **metadata: Json) -> Json:
+    body = {"metadata": {"name": "a", **metadata}, "spec": pod_spec(fragment)}
+    response = await api.request("create", body=body, **PODS)
+    assert response.code == 201, response.body
+    return response.body
+
+
+async def patch(api: Api, subresource: str = "", name: str = "a", **body: Json) -> ApiResponse:
+    return await api.request("patch", name, body, subresource=subresource, type=STRATEGIC, **PODS)
 
 
 def pod_spec(fragment: str | JsonObject = "") -> JsonObject:
