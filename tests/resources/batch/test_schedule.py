@@ -5,7 +5,9 @@ from __future__ import annotations
 import pytest
 
 from crdkit.meta.paths import ROOT
+from crdkit.meta.version import V1_36
 from crdkit.resources.batch.schedule import validate_schedule, validate_time_zone
+from crdkit.resources.builtin.rules import Scope
 
 
 @pytest.mark.parametrize(
@@ -20,14 +22,14 @@ from crdkit.resources.batch.schedule import validate_schedule, validate_time_zon
     ],
 )
 def test_validates_schedules(schedule: str, details: list[str]) -> None:
-    assert [error.detail for error in validate_schedule(schedule, ROOT)] == details
+    assert [error.detail for error in validate_schedule(schedule, ROOT, Scope(V1_36))] == details
 
 
 @pytest.mark.parametrize("name", ["UTC", "Etc/GMT+1", "America/Argentina/Salta"])
 def test_accepts_iana_time_zones(name: str) -> None:
-    assert list(validate_time_zone(name, ROOT)) == []
+    assert list(validate_time_zone(name, ROOT, Scope(V1_36))) == []
 
 
 @pytest.mark.parametrize("name", ["Europe", "../UTC", "/etc/passwd", "UTC/x", "leapseconds", "a/" * 9 + "a"])
 def test_rejects_other_files_as_time_zones(name: str) -> None:
-    assert [error.detail for error in validate_time_zone(name, ROOT)] == [f"unknown time zone {name}"]
+    assert [error.detail for error in validate_time_zone(name, ROOT, Scope(V1_36))] == [f"unknown time zone {name}"]
