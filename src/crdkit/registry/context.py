@@ -85,12 +85,16 @@ class WriteContext:
         For a large object the call runs in a worker thread. Otherwise it runs directly, and is restarted in a thread
         if it raises `BudgetExceeded` to signal that it is too slow for the event loop.
         """
-        if not self.use_thread:
+        is_large = self.use_thread
+        if not is_large:
             try:
                 return function(*args, **kwargs)
             except BudgetExceeded:
                 self.use_thread = True
-        return await run_by_size(len(self.request.body), function, *args, **kwargs)
+        try:
+            return await run_by_size(len(self.request.body), function, *args, **kwargs)
+        finally:
+            self.use_thread = is_large  # One slow stage does not make the later ones slow.
 
     def run_coroutine(self, stage: Coroutine[Any, Any, T], *, calls_webhook: bool) -> Awaitable[T]:
         """Return an awaitable that runs ``stage``, a CPU-heavy step of this write, in a thread if the object is large.
