@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final, TypeAlias
 
@@ -167,26 +167,21 @@ class IdGenerator:
         return self._last
 
 
-def children(node: Node) -> Iterator[Node]:
-    """Yield the direct children of a node."""
-    match node:
-        case Select():
-            yield node.operand
-        case Call():
-            yield from node.operands()
-        case ListLiteral():
-            yield from node.elements
-        case MapLiteral():
-            for entry in node.entries:
-                yield entry.key
-                yield entry.value
-        case ObjectLiteral():
-            for initializer in node.fields:
-                yield initializer.value
-        case Comprehension():
-            yield from (node.range, node.init, node.condition, node.step, node.result)
-        case _:
-            return
+def children(node: Node) -> Sequence[Node]:
+    """Return the direct children of a node."""
+    if type(node) is Select:  # several times faster than a match statement
+        return (node.operand,)
+    if type(node) is Call:
+        return node.operands()
+    if type(node) is ListLiteral:
+        return node.elements
+    if type(node) is MapLiteral:
+        return [part for entry in node.entries for part in (entry.key, entry.value)]
+    if type(node) is ObjectLiteral:
+        return [initializer.value for initializer in node.fields]
+    if type(node) is Comprehension:
+        return node.range, node.init, node.condition, node.step, node.result
+    return ()
 
 
 def walk(node: Node) -> Iterator[Node]:
@@ -195,7 +190,7 @@ def walk(node: Node) -> Iterator[Node]:
     while pending:
         current = pending.pop()
         yield current
-        pending.extend(reversed(list(children(current))))
+        pending += children(current)[::-1]
 
 
 def free_identifiers(node: Node, bound: frozenset[str] = frozenset()) -> Iterator[Ident]:

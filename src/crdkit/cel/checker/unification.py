@@ -123,7 +123,7 @@ class Substitutions:
                 and left.name == right.name
                 and self._assignable_all(left.parameters, right.parameters)
             )
-        return left == right
+        return left is right or left == right
 
     def _unify(self, type_: Type, parameter: Type) -> tuple[bool, bool]:
         """Try to infer that a type ``parameter``, like the ``T`` in ``list(T)``, is ``type_``.

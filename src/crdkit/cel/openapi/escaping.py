@@ -15,6 +15,7 @@ _ESCAPED: Final = re.compile(r"__[^_]++__")
 _NAMES: Final = {"underscores": "__", "dot": ".", "dash": "-", "slash": "/"}
 
 
+@cache_short_strings
 def escape(name: str) -> str | None:
     """Return the CEL identifier for a property name: ``a-b`` gives ``a__dash__b``.
 

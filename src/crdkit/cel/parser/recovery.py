@@ -71,8 +71,8 @@ class RecoveringParser:
 
     def peek(self, ahead: int = 1) -> Token:
         """Return the token that is ``ahead`` positions after the current one, or EOF."""
-        tokens = self._stream.tokens
-        return tokens[min(self._index + ahead, len(tokens) - 1)]
+        tokens, index = self._stream.tokens, self._index + ahead
+        return tokens[index if index < len(tokens) else -1]
 
     def advance(self) -> Token:
         """Consume and return the current token, which the caller has found to fit the grammar.
