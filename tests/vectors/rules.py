@@ -28,7 +28,9 @@ _TYPE_NAME = re.compile(r"selfType\d+")
 def schema_result(vector: Result, kube: KubeVersion) -> Result:
     """Return the CRD validation errors for a schema and, if it is valid, the result of validating an object."""
     schema = vector["schema"]
-    found = check_schema(schema, ROOT / "$", kube=kube, status_subresource=False, rules=RuleChecker(kube))
+    found = check_schema(
+        schema, ROOT / "$", kube=kube, status_subresource=False, rule_checker=lambda: RuleChecker(kube)
+    )
     result: Result = {"crdErrors": _sorted(_serialize(found, kube))}
     if not found and "self" in vector:
         result["validate"] = _validated(vector, SchemaRules.of(build(schema), kube), ROOT, kube)

@@ -17,6 +17,7 @@ from crdkit.scheme.decoding import Decoded
 __all__ = ["DecodeError", "Decoded", "decode", "normalize"]
 
 _TYPE: Final = "apiextensions.v1.CustomResourceDefinition"
+_FREE_FORM: Final = frozenset(("default", "enum", "example"))
 _EMPTY: Final[tuple[Json, ...]] = ([], {})
 
 
@@ -60,12 +61,12 @@ def _is_normalized(schemas: list[JsonObject | None]) -> bool:
     """
     for node in nodes(schemas):
         for keyword, value in node.items():
-            if type(value) is str:
-                continue
-            if keyword in ("default", "enum", "example") and not deep_equal(value, canonical(value)):
+            if keyword in _FREE_FORM and not deep_equal(value, canonical(value)):
                 return False
-            if (value in _EMPTY and keyword != "default") or (value is True and keyword == "items"):
+            if not value and value in _EMPTY and keyword != "default":
                 return False
+        if node.get("items") is True:
+            return False
     return True
 
 

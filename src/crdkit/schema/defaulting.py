@@ -20,21 +20,33 @@ MAX_ADDED_BYTES: Final = 3 << 20
 class Defaulter:
     """Fills in the ``default`` values of a schema. It visits only the fields whose schemas contain a default."""
 
-    __slots__ = ("_defaulted", "_has_nested", "_items", "_properties", "_schema", "_size", "_values", "growth")
+    __slots__ = (
+        "_defaulted",
+        "_has_nested",
+        "_items",
+        "_properties",
+        "_schema",
+        "_size",
+        "_values",
+        "count",
+        "growth",
+    )
 
     def __init__(self, schema: Structural) -> None:
         self._schema = schema
-        self._size = len(json.encode(schema.default)) if schema.has_default else 0
+        default = json.encode(schema.default) if schema.has_default else b""
+        self._size = len(default)
+        self.count = default.count(b",") + 1
+        """An estimate of the number of JSON values in this node's own default."""
         children = {name: child for name, node in schema.properties.items() if (child := self._child(node))}
         self._defaulted = {name: child for name, child in children.items() if schema.properties[name].has_default}
         self._properties = children
         self._items = self._child(schema.items)
         self._values = self._child(schema.values)
         self._has_nested = bool(children or self._items or self._values)
-        own = sum(json.encode(schema.properties[name].default).count(b",") + 1 for name in self._defaulted)
+        own = sum(child.count for child in self._defaulted.values())
         nested = max((child.growth for child in (*children.values(), self._items, self._values) if child), default=0)
-        default_values = json.encode(schema.default).count(b",") + 1 if schema.has_default else 1
-        self.growth: int = default_values * max(1, own, nested)
+        self.growth: int = self.count * max(1, own, nested)
         """An estimate of how many JSON values a single value at or below this node can become."""
 
     @staticmethod
@@ -58,8 +70,8 @@ class Defaulter:
         return budget
 
     def _apply_to_object(self, obj: JsonObject, budget: int) -> int:
-        for name in obj:
-            if (child := self._properties.get(name, self._values)) is not None:
+        for name, value in obj.items():
+            if type(value) is not str and (child := self._properties.get(name, self._values)) is not None:
                 budget = child.apply_at(obj, name, budget)
         for name, child in self._defaulted.items():
             if name not in obj:

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Final
 from weakref import WeakValueDictionary
 
-from crdkit.gocompat.regexp import PatternError, Regexp
+from crdkit.gocompat import regexp
 
 _MAX_CACHED_STRINGS: Final = 128
 _MAX_CACHED_LENGTH: Final = 128
@@ -43,10 +43,10 @@ def compile_pattern(pattern: str) -> CachedMatcher:
     if (matcher := _IN_USE.get(pattern)) is not None:
         return matcher
     try:
-        regexp = Regexp(pattern)
-    except PatternError:
+        compiled = regexp.compile_pattern(pattern)
+    except regexp.PatternError:
         matcher = CachedMatcher(lambda _: False)
     else:
-        matcher = CachedMatcher(regexp.matches, regexp.instructions)
+        matcher = CachedMatcher(compiled.matches, compiled.instructions)
     _IN_USE[pattern] = matcher
     return matcher

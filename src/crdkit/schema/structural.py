@@ -6,6 +6,7 @@ import builtins
 import enum
 from collections.abc import Mapping
 from dataclasses import field
+from functools import lru_cache
 from typing import Final
 
 from crdkit.meta.records import record
@@ -39,7 +40,7 @@ class Structural:
 
     type: str = ""
     title: str = ""
-    description: str = ""
+    has_description: bool = False
     default: Json | Absent = ABSENT
     nullable: bool = False
     example: Json | Absent = ABSENT
@@ -101,7 +102,7 @@ class Structural:
         self.contains_embedded = self.embedded_resource
         self.contains_unique_lists = self.list_type in ("set", "map")
         for child in (self.items, self.values, *self.properties.values()):
-            if child is not None:
+            if child is not None and not child.unconstrained:
                 self.contains_defaults |= child.contains_defaults
                 self.contains_rules |= child.contains_rules
                 self.contains_embedded |= child.contains_embedded
@@ -113,13 +114,9 @@ class Structural:
         return self.default is not ABSENT
 
 
-INT_OR_STRING: Final = (Structural(type="integer"), Structural(type="string"))
-"""The anyOf branches that are equivalent to ``x-kubernetes-int-or-string``."""
-
 _VERBATIM: Final = {
     "type": "type",
     "title": "title",
-    "description": "description",
     "default": "default",
     "nullable": "nullable",
     "example": "example",
@@ -155,6 +152,8 @@ _JUNCTORS: Final = {"allOf": "all_of", "anyOf": "any_of", "oneOf": "one_of"}
 
 _UNSUPPORTED: Final = ("id", "$schema", "$ref", "patternProperties", "dependencies", "additionalItems", "definitions")
 _SCALAR_TYPES: Final = ("string", "integer", "number", "boolean")
+_MAX_SHARED_FORMAT: Final = 32
+"""The length of the longest ``format`` that is cached, so that clients cannot fill the cache with huge strings."""
 _DESCRIPTIVE: Final = frozenset(("type", "format", "description"))
 _TYPE_ONLY: Final = frozenset(("type", "description", "default", "nullable", "x-kubernetes-preserve-unknown-fields"))
 _UNBOUNDED_TYPES: Final[Mapping[str, type]] = {"string": str, "boolean": bool, "object": dict}
@@ -171,18 +170,23 @@ def is_unconstrained_scalar(schema: JsonObject) -> bool:
 def build(schema: JsonObject) -> Structural:
     """Convert an openAPIV3Schema to a tree of `Structural` nodes. Raises `NotStructural` for an unsupported keyword.
 
-    Free-form values such as ``default`` and ``enum`` are shared with ``schema``, not copied.
+    Free-form values such as ``default`` and ``enum`` are shared with ``schema``, not copied. Nodes as simple as
+    ``{"type": "string"}``, which are about half of all nodes, are shared between schemas.
     """
-    if is_unconstrained_scalar(schema):
-        node = Structural(
-            schema["type"], description=schema.get("description") or "", format=schema.get("format") or ""
-        )
-        node.unconstrained = True
-    else:
-        _reject_unsupported(schema)
-        node = Structural(**_convert_keywords(schema))
+    if is_unconstrained_scalar(schema) and len(format_ := schema.get("format") or "") <= _MAX_SHARED_FORMAT:
+        return _shared_scalar(schema["type"], format_, bool(schema.get("description")))
+    _reject_unsupported(schema)
+    node = Structural(**_convert_keywords(schema))
     if _TYPE_ONLY.issuperset(schema):
         node.always_valid = _UNBOUNDED_TYPES.get(node.type)
+    return node
+
+
+@lru_cache(maxsize=256)
+def _shared_scalar(type_: str, format_: str, has_description: bool) -> Structural:
+    node = Structural(type_, format=format_, has_description=has_description)
+    node.unconstrained = True
+    node.always_valid = None if format_ else _UNBOUNDED_TYPES.get(type_)
     return node
 
 
@@ -194,6 +198,8 @@ def _convert_keywords(schema: JsonObject) -> dict[str, Json]:
             continue
         if name := _VERBATIM.get(keyword):
             fields[name] = value
+        elif keyword == "description":
+            fields["has_description"] = bool(value)
         elif name := _SEQUENCES.get(keyword):
             fields[name] = tuple(value)
         elif name := _JUNCTORS.get(keyword):
@@ -220,3 +226,7 @@ def _reject_unsupported(schema: JsonObject) -> None:
         raise NotStructural("OpenAPIV3Schema 'items' must be a schema, but is an array")
     if schema.get("x-kubernetes-preserve-unknown-fields") is False:
         raise NotStructural("internal error: 'x-kubernetes-preserve-unknown-fields' must be true or undefined")
+
+
+INT_OR_STRING: Final = (build({"type": "integer"}), build({"type": "string"}))
+"""The anyOf branches that are equivalent to ``x-kubernetes-int-or-string``."""

@@ -12,7 +12,9 @@ def schema_errors(
     schema: JsonObject, *, kube: KubeVersion = V1_36, status: bool = False, rules: RuleChecks | None = None
 ) -> list[str]:
     """Return the sorted error messages for a schema at the path ``S``."""
-    errors = check_schema(schema, ROOT / "S", kube=kube, status_subresource=status, rules=rules)
+    errors = check_schema(
+        schema, ROOT / "S", kube=kube, status_subresource=status, rule_checker=(lambda: rules) if rules else None
+    )
     return sorted(error.text(kube) for error in errors)
 
 

@@ -35,7 +35,7 @@ def schema_errors(
 ) -> list[str]:
     """Return the error messages for a schema at the path ``S``."""
     rules = RuleChecker(kube, known, enforce_expression_limit=enforce_expression_limit)
-    found = check_schema(schema, ROOT / "S", kube=kube, status_subresource=False, rules=rules)
+    found = check_schema(schema, ROOT / "S", kube=kube, status_subresource=False, rule_checker=lambda: rules)
     return [error.text(kube) for error in found]
 
 

@@ -244,7 +244,7 @@ class _Parser(RecoveringParser):
             else:
                 name = self.advance()
                 node = self._builder.ident(start, dot, name)
-                if self.token.kind is Kind.LPAREN:
+                if self.peek(0).kind is Kind.LPAREN:
                     node = ErrorNode(0, self.token.offset)
                     node = self._call(dot + name.text, None)
                     self.expect("call", Kind.RPAREN)

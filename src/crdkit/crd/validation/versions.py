@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from crdkit.crd.schemas import nodes, version_schema
+from crdkit.crd.schemas import version_schema
 from crdkit.crd.validation.columns import check_columns
 from crdkit.crd.validation.go_structs import versions_struct
 from crdkit.crd.validation.internal_spec import InternalSpec
@@ -18,7 +18,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.schema.checks import check_schema
+from crdkit.schema.checks import RuleChecks, check_schema
 
 
 def check_schemas_present(spec: JsonObject, at: FieldPath, options: ValidationOptions) -> Iterator[FieldError]:
@@ -96,18 +96,19 @@ def _check_schema(
 ) -> list[FieldError]:
     if schema is None:
         return []
-    rules = None
-    if any("x-kubernetes-validations" in node for node in nodes(schema)):
+
+    def rule_checker() -> RuleChecks:
         from crdkit.schema.rules.checks import RuleChecker  # noqa: PLC0415 (CEL is slow to import)
 
         changed = version not in options.unchanged_versions
-        rules = RuleChecker(options.kube, options.existing_rules, enforce_expression_limit=changed)
+        return RuleChecker(options.kube, options.existing_rules, enforce_expression_limit=changed)
+
     return check_schema(
         schema,
         at / "openAPIV3Schema",
         kube=options.kube,
         status_subresource=status,
-        rules=rules,
+        rule_checker=rule_checker,
         require_structural=options.require_structural,
     )
 

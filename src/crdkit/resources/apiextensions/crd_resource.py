@@ -68,9 +68,12 @@ class CRDResource(BuiltinResource):
 
     def normalize(self, crd: JsonObject) -> JsonObject:
         """Return a CRD without its empty optional fields, which is the form that is stored and sent to clients."""
-        if self._written_with_spec_of(crd) is not None:
-            return decoding.normalize({**crd, "spec": {}}, kube=self.info.kube) | {"spec": crd["spec"]}
-        return decoding.normalize(crd, kube=self.info.kube)
+        recent = self._written_with_spec_of(crd)
+        if recent is None:
+            return decoding.normalize(crd, kube=self.info.kube)
+        if crd is recent.crd:
+            return {**crd, "metadata": dict(crd["metadata"])}
+        return decoding.normalize({**crd, "spec": {}}, kube=self.info.kube) | {"spec": crd["spec"]}
 
     def _written_with_spec_of(self, crd: JsonObject) -> _Written | None:
         """Return the cached copy of this CRD if its ``spec`` is the very same dict as that of ``crd``, or else None.

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from crdkit.meta.errors import FieldError, forbidden, invalid
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
@@ -22,14 +24,15 @@ def check_schema(
     *,
     kube: KubeVersion,
     status_subresource: bool,
-    rules: RuleChecks | None = None,
+    rule_checker: Callable[[], RuleChecks] | None = None,
     require_structural: bool = True,
 ) -> list[FieldError]:
     """Validate the openAPIV3Schema of a CRD. ``at`` is the schema's path in the CRD, for error messages.
 
     Individual keywords are always checked. With ``require_structural``, the structure, the defaults and the CEL
-    rules are checked too, in that order, and an error in one phase skips the later ones. ``rules`` performs the CEL
-    checks; None omits them. ``status_subresource`` restricts the keywords allowed at the root.
+    rules are checked too, in that order, and an error in one phase skips the later ones. ``rule_checker`` is called
+    only if the schema has CEL rules, and returns the object that checks them; None omits those checks.
+    ``status_subresource`` restricts the keywords allowed at the root.
 
     The metadata of embedded resources inside defaults is normalized in place, ready to be stored.
     """
@@ -44,6 +47,7 @@ def check_schema(
         # Every unsupported keyword but $schema has a more specific error.
         errors += KeywordChecks(schema, at, structural=None, kube=kube).errors
         return errors or [invalid(at, "", str(error))]
+    rules = rule_checker() if rule_checker and root.contains_rules else None
     blocking = check_structure(root, at, kube=kube) or check_defaults(root, at, kube=kube, rules=rules)
     keywords = KeywordChecks(schema, at, structural=root, kube=kube)
     errors += blocking + keywords.errors

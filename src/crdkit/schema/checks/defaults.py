@@ -49,7 +49,7 @@ class _DefaultChecker:
             steps = ()
         if node.has_default:
             yield from self._check_default(node, at / "default", steps)
-        if node.items is not None:
+        if node.items is not None and node.items.contains_defaults:
             yield from self.visit(node.items, at / "items", (*steps, 0))
         for name, child in node.properties.items():
             if child.contains_defaults:
@@ -59,7 +59,7 @@ class _DefaultChecker:
         if steps and steps[0] in RESOURCE_FIELDS:
             yield from self._metadata_errors(node.default, at, steps) or self._value_errors(node, at)
             return
-        if prune(node, deep_copy(node.default), is_resource=False):
+        if isinstance(node.default, dict | list) and prune(node, deep_copy(node.default), is_resource=False):
             yield invalid(at, deep_copy(node.default), "must not have unknown fields")
         yield from self._resource_errors(node, node.default, at) or self._value_errors(node, at)
 
@@ -69,6 +69,8 @@ class _DefaultChecker:
         return []
 
     def _value_errors(self, node: Structural, at: FieldPath) -> list[FieldError]:
+        if type(node.default) is node.always_valid:
+            return []
         violations = Validator(node, self._kube, for_default=True).validate(node.default, at)
         if violations or self._rules is None:
             return violations

@@ -34,10 +34,10 @@ def _check_junctors(
     The flags exempt the permitted form ``anyOf: [{type: integer}, {type: string}]``. ``skip`` leaves out the node's
     own anyOf, and ``skip_in_first`` the anyOf inside its first allOf branch.
     """
-    if not skip:
-        yield from _check_branches(node.any_of, at / "anyOf", kube)
-    yield from _check_branches(node.all_of, at / "allOf", kube, skip_in_first=skip_in_first)
-    yield from _check_branches(node.one_of, at / "oneOf", kube)
+    for keyword, branches in (("anyOf", () if skip else node.any_of), ("allOf", node.all_of), ("oneOf", node.one_of)):
+        for index, branch in enumerate(branches):
+            exempt = skip_in_first and keyword == "allOf" and index == 0
+            yield from _check_branch(branch, (at / keyword).index(index), kube, skip=exempt)
     if node.not_ is not None:
         yield from _check_branch(node.not_, at / "not", kube)
     if node.pattern and (error := compile_error(node.pattern)):
@@ -56,13 +56,6 @@ def _normalize(branch: Structural, kube: KubeVersion) -> Structural:
     return dataclasses.replace(branch, additional_properties=None) if branch.additional_properties is False else branch
 
 
-def _check_branches(
-    branches: Sequence[Structural], at: FieldPath, kube: KubeVersion, *, skip_in_first: bool = False
-) -> Iterator[FieldError]:
-    for index, branch in enumerate(branches):
-        yield from _check_branch(branch, at.index(index), kube, skip=skip_in_first and index == 0)
-
-
 def _check_branch(branch: Structural, at: FieldPath, kube: KubeVersion, *, skip: bool = False) -> Iterator[FieldError]:
     yield from _check_junctors(branch, at, kube, skip=skip)
     if branch.items is not None:
@@ -78,7 +71,7 @@ def _check_forbidden_keywords(branch: Structural, at: FieldPath) -> Iterator[Fie
     for keyword, is_set, expected in (
         ("type", branch.type, "empty"),
         ("title", branch.title, "empty"),
-        ("description", branch.description, "empty"),
+        ("description", branch.has_description, "empty"),
         ("default", branch.has_default, "undefined"),
         ("nullable", branch.nullable, "false"),
         # kube-apiserver treats additionalProperties: false as unset here.

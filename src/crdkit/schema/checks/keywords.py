@@ -68,8 +68,6 @@ class KeywordChecks:
         self, schema: JsonObject, at: FieldPath, context: _Context, site: RuleSite | None, *, is_root: bool = False
     ) -> Iterator[FieldError]:
         errors_before = self._error_count
-        if site is not None and not site.node.contains_rules:
-            site = None
         yield from _check_keywords(schema, at, context)
         if "additionalProperties" in schema:
             yield from self._visit_values(schema, at, context, site)
@@ -79,7 +77,8 @@ class KeywordChecks:
             yield from self._visit_items(schema, at, context, site)
         if not _OTHER_SCHEMAS.isdisjoint(schema):
             for child, child_at in _other_schemas(schema, at):
-                yield from self._visit(child, child_at, context, None)
+                if not is_unconstrained_scalar(child):
+                    yield from self._visit(child, child_at, context, None)
         yield from check_list_and_map_types(schema, at)
         if "x-kubernetes-validations" in schema:
             yield from check_rule_fields(schema, site.node if site else None, at, kube=self._kube)
@@ -105,14 +104,15 @@ class KeywordChecks:
     ) -> Iterator[FieldError]:
         if schema.get("x-kubernetes-map-type") not in (None, "granular", "atomic"):
             context = context.within_uncorrelatable(at)
+        properties_at = at / "properties"
         for name, child in (schema.get("properties") or {}).items():
             if child and is_unconstrained_scalar(child):
                 continue
             inner = context
             if name in RESOURCE_FIELDS and (is_root or schema.get("x-kubernetes-embedded-resource")):
                 reason = f"in top-level {name}" if is_root else context.forbidden_defaults
-                inner = dataclasses.replace(context, inside_metadata=True, forbidden_defaults=reason)
-            child_at = (at / "properties").key(name)
+                inner = _Context(reason, inside_metadata=True, uncorrelatable=context.uncorrelatable)
+            child_at = properties_at.key(name)
             node = site.node.properties.get(name) if site else None
             yield from self._visit(
                 child or {}, child_at, inner, _child_site(node, child_at, Step.PROPERTY, site, inner)
@@ -138,7 +138,7 @@ class KeywordChecks:
 def _child_site(
     node: Structural | None, at: FieldPath, step: Step, parent: RuleSite | None, context: _Context
 ) -> RuleSite | None:
-    return None if node is None else RuleSite(node, at, step, parent, context.uncorrelatable)
+    return RuleSite(node, at, step, parent, context.uncorrelatable) if node and node.contains_rules else None
 
 
 def _other_schemas(schema: JsonObject, at: FieldPath) -> Iterator[tuple[JsonObject, FieldPath]]:

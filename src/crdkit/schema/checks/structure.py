@@ -51,16 +51,17 @@ def _check_node(node: Structural, level: Level, at: FieldPath, kube: KubeVersion
 
 
 def _check_children(node: Structural, level: Level, at: FieldPath, kube: KubeVersion) -> Iterator[FieldError]:
-    if node.items is not None:
-        yield from _check_node(node.items, Level.ITEM, at / "items", kube)
-    elif node.type == "array":
+    if node.items is None and node.type == "array":
         yield required(at / "items", "must be specified")
+    if node.items is not None and not node.items.unconstrained:
+        yield from _check_node(node.items, Level.ITEM, at / "items", kube)
+    properties_at = at / "properties"
     for name, child in node.properties.items():
         if not child.unconstrained:
-            yield from _check_node(child, Level.FIELD, (at / "properties").key(name), kube)
+            yield from _check_node(child, Level.FIELD, properties_at.key(name), kube)
     if node.additional_properties is not None and level is Level.ROOT:
         yield forbidden(at / "additionalProperties", "must not be used at the root")
-    if node.values is not None:
+    if node.values is not None and not node.values.unconstrained:
         yield from _check_node(node.values, Level.FIELD, at / "additionalProperties", kube)
 
 

@@ -25,6 +25,8 @@ def to_cel_schema(node: Structural) -> JsonObject:
 
     Only keywords that matter to CEL are included: ``type`` and ``maxItems``, for example, but not ``pattern``.
     """
+    if node.unconstrained and not node.format:
+        return {"type": node.type}
     keywords = {
         "type": node.type or None,
         "format": node.format or None,

@@ -36,7 +36,7 @@ class NodeValidator:
         self.types = TypeConstraint(schema, kube, for_default=for_default)
         self.enum = EnumConstraint(schema.enum) if schema.enum else None
         self.pattern = compile_pattern(schema.pattern) if schema.pattern else None
-        has_format = string_format(self.types.format, kube)
+        has_format = string_format(self.types.format, kube) if self.types.format else None
         self.format = CachedMatcher(has_format) if has_format else None
         self.required = tuple(dict.fromkeys(schema.required))
         self.has_junctors = bool(schema.any_of or schema.one_of or schema.all_of or schema.not_)
