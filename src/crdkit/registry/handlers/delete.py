@@ -120,8 +120,23 @@ async def _attempt(
     # Even with a grace period of zero, watchers see a MODIFIED event before the DELETED event.
     removed = graceful is not None and strategy.should_delete_during_update(graceful, graceful)
     if removed and not options.dry_run:
-        entry = Entry(entry.key, entry.value, await store.remove(resource, entry, terminating))
+        entry = await _remove_terminating(store, resource, entry, terminating)
     return Deletion(terminating, entry, removed)
+
+
+async def _remove_terminating(store: Store, resource: Resource, entry: Entry, obj: JsonObject) -> Entry:
+    """Remove an object that this request has just marked as terminating, and return its last storage entry.
+
+    Any concurrent update of such an object removes it too. The deletion has then still succeeded, and must not be
+    repeated on a new object of the same name. Raises `Conflict` if the object has changed but still exists.
+    """
+    try:
+        return Entry(entry.key, entry.value, await store.remove(resource, entry, obj))
+    except Conflict as error:
+        current_uid = error.current and json.decode(error.current.value)["metadata"].get("uid")
+        if error.key != entry.key or current_uid == obj["metadata"].get("uid"):
+            raise
+        return entry
 
 
 def _mark_for_grace_period(strategy: Strategy, obj: JsonObject, options: DeleteOptions) -> JsonObject | None:
