@@ -129,8 +129,10 @@ class RequestAdmission:
             await plugin.mutate(self._ctx, view, self._old)
         if (dynamic := self._dynamic_if_selected(self._steps.mutating, view)) is None:
             return view
-        sent = self._endpoint.codec.to_external(view)
-        attributes = self._attributes(sent, self._old and self._endpoint.view_for_update(self._old))
+        sent = await self._ctx.run(self._endpoint.codec.to_external, view)
+        attributes = self._attributes(
+            sent, self._old and await self._ctx.run(self._endpoint.view_for_update, self._old)
+        )
         await dynamic.mutate(attributes)
         if attributes.obj is sent or attributes.obj is None:
             return view
@@ -148,8 +150,9 @@ class RequestAdmission:
         for plugin in self._steps.validating_plugins:
             await plugin.validate(self._ctx, obj, self._old)
         if dynamic := self._dynamic_if_selected(self._steps.validating, obj):
-            view = self._with_raw_metadata(self._endpoint.view(obj))
-            await dynamic.validate(self._attributes(view, self._old and self._endpoint.view(self._old)))
+            view = self._with_raw_metadata(await self._ctx.run(self._endpoint.view, obj))
+            old = self._old and await self._ctx.run(self._endpoint.view, self._old)
+            await dynamic.validate(self._attributes(view, old))
         for plugin in self._steps.last_plugins:
             await plugin.validate(self._ctx, obj, self._old)
         if self._mutated:
@@ -158,7 +161,7 @@ class RequestAdmission:
     async def admit_delete(self, options: DeleteOptions) -> None:
         """Run mutating and validating admission for the deletion of the stored object. Raises `StatusError`."""
         if dynamic := self._dynamic_if_selected((*self._steps.mutating, *self._steps.validating), None):
-            attributes = self._attributes(None, self._old and self._endpoint.view(self._old))
+            attributes = self._attributes(None, self._old and await self._ctx.run(self._endpoint.view, self._old))
             attributes.options = {"kind": "DeleteOptions", "apiVersion": "meta.k8s.io/v1", **options.fields}
             await dynamic.mutate(attributes)
             await dynamic.validate(attributes)

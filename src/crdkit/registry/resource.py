@@ -278,7 +278,8 @@ class Endpoint:
 
         The caller may modify the result. ``revision`` overrides its resourceVersion.
         """
-        return self.view(await self.resource.read(entry, revision))
+        obj = await self.resource.read(entry, revision)
+        return self.view(obj) if self.has_own_kind else obj
 
     def render_unstored(self, encoded: Encoded, revision: int) -> bytes:
         """Return this endpoint's JSON response body for an encoded object that is not stored, as in a dry run."""

@@ -151,11 +151,11 @@ class Store:
         if ctx.applied is None or not ctx.applied.forces_update(new):
             await ctx.run(ignore_timestamp_changes, new, old)
         stored = _with_applied_values(ctx, new)
-        encoded = await _encode(ctx, endpoint, stored)
         if resource.main.strategy.should_delete_during_update(new, old):
             if not ctx.options.dry_run:
                 await self.remove(resource, entry, old)
-            return await _render_unstored(ctx, endpoint, stored, encoded, entry.revision)
+            return await _render_finalized(ctx, endpoint, stored, entry.revision)
+        encoded = await _encode(ctx, endpoint, stored)
         may_be_unchanged = stored is new and len(encoded.data) == len(entry.value)
         if may_be_unchanged and await ctx.run(_is_unchanged, ctx.info, encoded.data, entry.value):
             return await response_formats.render_entry(endpoint, ctx.request, entry)
@@ -201,9 +201,14 @@ async def _encode(ctx: WriteContext, endpoint: Endpoint, obj: JsonObject) -> Enc
 def _is_unchanged(info: ResourceInfo, new: bytes, old: bytes) -> bool:
     """Return whether the new and the stored JSON describe the same object, which makes an update a no-op.
 
-    For built-in kinds, comparing bytes is not enough, because map keys are stored in the order the client sent them.
+    For built-in kinds, comparing bytes is not enough. Map keys are stored in the order the client sent them, and a
+    value that storage drops, such as an empty list, leaves nothing behind but a new timestamp in managedFields.
     """
-    return new == old or (info.typed and deep_equal(json.decode(new), json.decode(old)))
+    if new == old or not info.typed:
+        return new == old
+    updated, stored = json.decode(new), json.decode(old)
+    ignore_timestamp_changes(updated, stored)
+    return deep_equal(updated, stored)
 
 
 async def _is_canonical(ctx: WriteContext, endpoint: Endpoint, obj: JsonObject, encoded: Encoded) -> bool:
@@ -222,6 +227,17 @@ async def _render_unstored(
     if not await _is_canonical(ctx, endpoint, obj, encoded):
         encoded = await endpoint.resource.reencode(encoded.data)
     return response_formats.render_unstored(endpoint, ctx.request, encoded, revision)
+
+
+async def _render_finalized(ctx: WriteContext, endpoint: Endpoint, obj: JsonObject, revision: int) -> bytes:
+    """Return the response body for an update that deleted an object by removing its last finalizer.
+
+    A custom resource is not converted to its storage version, so it keeps the fields that this version lacks.
+    """
+    if ctx.info.typed:
+        return await _render_unstored(ctx, endpoint, obj, await _encode(ctx, endpoint, obj), revision)
+    served = await ctx.run(endpoint.resource.serializations.encode, obj)
+    return response_formats.render_unstored(endpoint, ctx.request, served, revision)
 
 
 def _already_exists(ctx: WriteContext, cause: Conflict) -> StatusError:

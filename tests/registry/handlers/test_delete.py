@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from crdkit.meta.types import JsonObject
-from tests.registry.conftest import CRDS, GROUP, MERGE, Api, kiln
+from tests.registry.conftest import CRDS, GROUP, MERGE, Api, kiln, kiln_crd
+from tests.support.objects import Objects, pod_spec
 from tests.support.waiting import eventually
 
 NAME = f"kilns.{GROUP}"
@@ -133,3 +134,32 @@ async def test_deleted_object_has_the_resource_version_of_its_own_deletion(api: 
     response = await api.request("delete", "a", **services)
     assert api.registry.cache.revision > before + 1  # The Endpoints were deleted afterwards.
     assert response.body["metadata"]["resourceVersion"] == str(before + 1)
+
+
+@pytest.mark.parametrize("recreated", [False, True])
+async def test_pod_deletion_succeeds_if_a_concurrent_update_completes_it(api: Api, monkeypatch, recreated) -> None:
+    objects, store = Objects(api.registry), api.registry.store
+    pod = await objects.create("Pod", spec=pod_spec())
+
+    async def remove_after_another_client(*args):
+        monkeypatch.undo()
+        assert (await objects.patch("Pod", status={"message": "late"})).code == 200
+        if recreated:
+            await objects.create("Pod", spec=pod_spec())
+        return await store.remove(*args)
+
+    monkeypatch.setattr(store, "remove", remove_after_another_client)
+    response = await objects.request("delete", "Pod", "a")
+    assert (response.code, response.body["metadata"].get("uid")) == (200, pod["metadata"]["uid"])
+    assert (await objects.get("Pod") is not None) == recreated
+
+
+async def test_removing_the_last_finalizer_returns_fields_that_the_storage_version_lacks(api: Api) -> None:
+    stored, served = (kiln_crd()["spec"]["versions"][0] for _ in range(2))
+    served["schema"]["openAPIV3Schema"]["properties"]["fuel"] = {"type": "string", "default": "gas"}
+    await api.create_crd(versions=[stored, served | {"name": "v2", "storage": False}])
+    await api.request("create", body=kiln(metadata=HOLD))
+    await api.request("delete", "a")
+    response = await api.request("patch", "a", {"metadata": {"finalizers": None}}, type=MERGE, version="v2")
+    assert (response.body["apiVersion"], response.body.get("fuel")) == (f"{GROUP}/v2", "gas")
+    assert (await api.request("get", "a")).code == 404

@@ -44,10 +44,6 @@ def test_cluster_roles_allow_non_resource_urls() -> None:
     assert create_errors("ClusterRole", {"rules": [{"verbs": ["get"], "nonResourceURLs": ["/a"]}]}) == []
 
 
-def test_empty_rules_become_null() -> None:
-    assert decoded("Role", {"rules": []})["rules"] is None
-
-
 def test_aggregation_requires_selectors() -> None:
     reported = "aggregationRule.clusterRoleSelectors: Required value: at least one clusterRoleSelector required if aggregationRule is non-nil"
     assert create_errors("ClusterRole", {"aggregationRule": {}}) == [reported]

@@ -56,6 +56,14 @@ class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
     """Defaults and validates ValidatingWebhookConfigurations, and defines their ``kubectl get`` columns."""
 
     @override
+    def keeps_empty_values(self, obj: JsonObject) -> bool:
+        return True
+
+    @override
+    def changes_generation(self, new: JsonObject, old: JsonObject) -> bool:
+        return new.get("webhooks") != old.get("webhooks")
+
+    @override
     def set_defaults(self, obj: JsonObject) -> None:
         for webhook in obj.get("webhooks") or ():
             webhooks.default_webhook(webhook)

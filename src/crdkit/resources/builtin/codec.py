@@ -47,6 +47,7 @@ class BuiltinCodec(Codec):
         reset_fields: Sequence[str] = (),
         set_defaults: Callable[[JsonObject], None] = lambda _: None,
         versions: Versions | None = None,
+        keeps_empty_values: Callable[[JsonObject], bool] = lambda _: False,
     ) -> None:
         self.kind, self.api_version, self.type_name = kind.kind, kind.api_version, kind.type_name
         self.go_type = f"{internal_package(kind.group)}.{kind.kind}"
@@ -56,6 +57,7 @@ class BuiltinCodec(Codec):
         self._reset_fields = reset_fields
         self._set_defaults = set_defaults
         self._versions = versions
+        self._keeps_empty_values = keeps_empty_values
 
     @override
     def decode(self, request: Request, options: WriteOptions) -> JsonObject:
@@ -103,6 +105,12 @@ class BuiltinCodec(Codec):
     def merge_type(self, api_version: str) -> Type | None:
         return type_converter.from_builtin(self._builtin_kind.openapi_name, self.kube)
 
+    @override
+    def to_external(self, obj: JsonObject) -> JsonObject:
+        if self._keeps_empty_values(obj):
+            obj = decode(self.type_name, obj, kube=self.kube).value
+        return obj
+
     def decode_fields(self, value: JsonObject, duplicates: Sequence[str]) -> Decoded:
         """Check a parsed object's field types and drop its unknown fields. Raises `DecodeError` for a wrong type.
 
@@ -127,6 +135,8 @@ class BuiltinCodec(Codec):
         except DecodeError as error:
             raise ObjectDecodeError(str(error)) from error
         obj = {"kind": self.kind, "apiVersion": self.api_version, **decoded.value}
+        if self._keeps_empty_values(obj):
+            obj |= decode(self.type_name, value, kube=self.kube, keep_empty=True).value | {"metadata": obj["metadata"]}
         if (value.get("metadata") or {}).get("managedFields") == []:
             # An empty list requests a reset, so it must survive decoding.
             obj["metadata"]["managedFields"] = []

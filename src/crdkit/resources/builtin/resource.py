@@ -135,6 +135,7 @@ class BuiltinResource(Resource):
             (*reset_fields, *self.strategy.unowned_fields),
             self.strategy.set_defaults,
             _ManagedFieldsVersions(self, self._versions),
+            self.strategy.keeps_empty_values,
         )
 
     def _subresource_codec(self, subresource: Subresource) -> Codec:

@@ -82,6 +82,13 @@ class BuiltinStrategy(Strategy):
     def set_defaults(self, obj: JsonObject) -> None:
         """Apply defaults in place. Runs after every decode and patch, so it must be idempotent."""
 
+    def keeps_empty_values(self, obj: JsonObject) -> bool:
+        """Return whether the other hooks see the empty optional lists and maps that a client sent in ``obj``.
+
+        Storage drops such values. For a few kinds, kube-apiserver therefore treats sending one as a change.
+        """
+        return False
+
     def prepare_for_create(self, obj: JsonObject) -> None:
         """Set or clear the server-controlled fields of an object that is being created.
 

@@ -31,7 +31,13 @@ class ConfigMapStrategy(BuiltinStrategy):
     metadata_rules = CORE_METADATA_RULES
 
     @override
+    def keeps_empty_values(self, obj: JsonObject) -> bool:
+        return bool(obj.get("immutable"))
+
+    @override
     def set_defaults(self, obj: JsonObject) -> None:
+        if obj.get("data") == {}:  # Unlike binaryData, kube-apiserver treats this as unset.
+            del obj["data"]
         if binary := obj.get("binaryData"):
             obj["binaryData"] = {key: value or "" for key, value in binary.items()}
 

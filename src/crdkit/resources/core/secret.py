@@ -47,8 +47,12 @@ class SecretStrategy(BuiltinStrategy):
     metadata_rules = CORE_METADATA_RULES
 
     @override
+    def keeps_empty_values(self, obj: JsonObject) -> bool:
+        return bool(obj.get("immutable"))
+
+    @override
     def set_defaults(self, obj: JsonObject) -> None:
-        data = {key: value or "" for key, value in obj.pop("data", {}).items()}
+        data = {key: value or "" for key, value in obj.get("data", {}).items()}
         for key, value in obj.pop("stringData", {}).items():
             data[key] = base64.b64encode(value.encode("utf-8", "surrogatepass")).decode()
         if data:

@@ -102,9 +102,18 @@ class NetworkPolicyStrategy(BuiltinStrategy):
     metadata_rules = CORE_METADATA_RULES
 
     @override
+    def keeps_empty_values(self, obj: JsonObject) -> bool:
+        return True
+
+    @override
+    def changes_generation(self, new: JsonObject, old: JsonObject) -> bool:
+        return bool(new["spec"] != old["spec"])
+
+    @override
     def set_defaults(self, obj: JsonObject) -> None:
         spec = obj["spec"]
-        spec.setdefault("policyTypes", ["Ingress", "Egress"] if "egress" in spec else ["Ingress"])
+        if not spec.get("policyTypes"):
+            spec["policyTypes"] = ["Ingress", "Egress"] if spec.get("egress") else ["Ingress"]
         for rule in (*spec.get("ingress", ()), *spec.get("egress", ())):
             for port in rule.get("ports", ()):
                 port.setdefault("protocol", "TCP")

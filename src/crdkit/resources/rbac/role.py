@@ -21,14 +21,7 @@ from crdkit.resources.rbac.strategy import RbacStrategy
 
 
 class RoleStrategy(RbacStrategy):
-    """Defaults and validates Roles on create and update."""
-
-    @override
-    def set_defaults(self, obj: JsonObject) -> None:
-        # kube-apiserver stores protobuf, in which an empty list reads back as null.
-        obj["rules"] = obj["rules"] or None
-        for rule in obj["rules"] or ():
-            rule["verbs"] = rule["verbs"] or None
+    """Validates Roles on create and update."""
 
     @override
     async def check_escalation(

@@ -97,6 +97,10 @@ class StorageClassStrategy(BuiltinStrategy):
     metadata_rules = CORE_METADATA_RULES
 
     @override
+    def keeps_empty_values(self, obj: JsonObject) -> bool:
+        return True
+
+    @override
     def set_defaults(self, obj: JsonObject) -> None:
         obj.setdefault("reclaimPolicy", "Delete")
         obj.setdefault("volumeBindingMode", "Immediate")

@@ -17,7 +17,7 @@ from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, QUALIFIED_NAME, inval
 from crdkit.resources.builtin.field_types.addresses import ip_warnings, parse_ip, validate_ip
 from crdkit.resources.builtin.fields import items
 from crdkit.resources.builtin.rules import Always, Check, Scope, all_of, each, reported_as, struct, unique
-from crdkit.resources.builtin.strategy import StatusStrategy
+from crdkit.resources.builtin.strategy import BuiltinStrategy, StatusStrategy
 from crdkit.resources.builtin.updates import without_existing
 from crdkit.resources.core.pod.gated_fields import drop_disabled_status_fields
 from crdkit.resources.core.pod.traversal import all_containers
@@ -28,10 +28,13 @@ from crdkit.resources.core.pod.validation.common import LINUX_ID, PodScope
 class PodStatusStrategy(StatusStrategy):
     """Prepares and validates writes to a Pod's /status subresource."""
 
+    def __init__(self, parent: BuiltinStrategy) -> None:
+        super().__init__(parent)
+        self.reset_fields += ("metadata.deletionTimestamp", "metadata.ownerReferences")
+
     @override
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
         status, old_status = new["status"], old["status"]
-        copy_field(new["metadata"], old["metadata"], "ownerReferences")
         # Clients that predate these fields must not clear them.
         for name in {"qosClass", "observedGeneration"} - status.keys():
             copy_field(status, old_status, name)
