@@ -201,8 +201,8 @@ async def _encode(ctx: WriteContext, endpoint: Endpoint, obj: JsonObject) -> Enc
 def _is_unchanged(info: ResourceInfo, new: bytes, old: bytes) -> bool:
     """Return whether the new and the stored JSON describe the same object, which makes an update a no-op.
 
-    For built-in kinds, comparing bytes is not enough. Map keys are stored in the order the client sent them, and a
-    value that storage drops, such as an empty list, leaves nothing behind but a new timestamp in managedFields.
+    For built-in kinds, equal objects can have different bytes: map keys may be in another order, and sending a value
+    that is never stored, such as an empty list, still changes a timestamp in managedFields.
     """
     if new == old or not info.typed:
         return new == old

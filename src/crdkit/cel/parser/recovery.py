@@ -107,11 +107,10 @@ class RecoveringParser:
         return Token(kind, f"<missing {NAMES[kind]}>", self.token.offset)
 
     def sync(self, state: str, expected: Kinds) -> None:
-        """Report a syntax error unless the current token is one of ``expected``. A fitting token is not consumed.
+        """Check that the current token is of an ``expected`` kind, without consuming it.
 
-        One extra token before a fitting one is reported and skipped. Any other mismatch raises `RecognitionError`,
-        labelled with ``state``, the caller's name for this place in the grammar. To avoid follow-up errors, nothing
-        is checked while the parser is recovering from an earlier one.
+        If it is not but the next one is, report the stray token and skip it. Otherwise raise `RecognitionError` with
+        ``state``, a label for this place in the grammar. Does nothing while recovering from an earlier syntax error.
         """
         if not (self.token.kind in expected or self._recovering or self._delete_token(expected)):
             raise RecognitionError(self._describe("mismatched", expected), self.token, state)

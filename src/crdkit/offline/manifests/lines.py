@@ -31,10 +31,10 @@ def find(root: Any, path: str) -> int:
 
 
 def _item(node: Any, rest: str) -> tuple[int, Any, str] | None:
-    """Follow the first step of the field path ``rest``, such as ``[1]`` or ``[name="a"]``, into a YAML list.
+    """Find the item of a YAML list that the field path ``rest`` starts with, such as ``[1]`` or ``[name="a"]``.
 
-    Returns the item's line, its node and the remaining path, or None unless exactly one item matches. If the path
-    omits the index, as in decoding errors, every item counts as a match.
+    Returns the item's line, its node and the remaining path, or None unless exactly one item matches. The paths in
+    JSON decoding errors have no indexes, so they can be followed only through a list of one item.
     """
     items = node.value
     if match := _INDEX.match(rest):

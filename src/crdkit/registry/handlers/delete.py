@@ -127,8 +127,8 @@ async def _attempt(
 async def _remove_terminating(store: Store, resource: Resource, entry: Entry, obj: JsonObject) -> Entry:
     """Remove an object that this request has just marked as terminating, and return its last storage entry.
 
-    Any concurrent update of such an object removes it too. The deletion has then still succeeded, and must not be
-    repeated on a new object of the same name. Raises `Conflict` if the object has changed but still exists.
+    Another client's update may remove the object first. That counts as success, because a retry could delete a new
+    object of the same name. Raises `Conflict` if the object has changed but still exists.
     """
     try:
         return Entry(entry.key, entry.value, await store.remove(resource, entry, obj))

@@ -67,8 +67,8 @@ def validate_metric(metric: JsonObject, path: FieldPath, scope: Scope) -> Iterat
 def _target(*fields: str, missing: str, both: str = "") -> Check:
     """Return a check that a MetricTarget is valid and sets one of ``fields``, such as ``averageValue``.
 
-    If it sets none, the message ``missing`` is reported at the first field. If it sets two, the message ``both``, if
-    there is one, is reported at the second.
+    ``missing`` is the error message for setting none of them. ``both`` is the message for setting two, which is
+    allowed if ``both`` is empty.
     """
 
     def validate(target: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:

@@ -37,7 +37,7 @@ class Scope:
 
 @dataclass
 class SpecScope(Scope):
-    """The context of checks that are more lenient about values which the stored object already has."""
+    """A validation context that includes the stored spec, so that checks can let an update keep existing values."""
 
     old_spec: JsonObject
     """The stored spec, or empty on create."""

@@ -83,9 +83,10 @@ class BuiltinStrategy(Strategy):
         """Apply defaults in place. Runs after every decode and patch, so it must be idempotent."""
 
     def keeps_empty_values(self, obj: JsonObject) -> bool:
-        """Return whether the other hooks see the empty optional lists and maps that a client sent in ``obj``.
+        """Return whether decoding keeps the optional fields of ``obj`` that a client sent as ``[]`` or ``{}``.
 
-        Storage drops such values. For a few kinds, kube-apiserver therefore treats sending one as a change.
+        By default they are dropped before validation. They are never stored, so keeping them makes an update differ
+        from the stored object. kube-apiserver behaves that way for a few kinds, such as immutable ConfigMaps.
         """
         return False
 

@@ -85,10 +85,10 @@ class Correlation:
         return None if self.current is None else self.current.old
 
     def child(self, step: str | int) -> Correlation:
-        """Return the `Correlation` for one field or list item of this value. ``step`` is its name or index.
+        """Pair one field or list item of this value with its value before the update. ``step`` is its name or index.
 
-        For the top-level apiVersion and kind, the result has ratcheting turned off, so failed rules are always
-        errors.
+        A rule that fails on an unchanged value is normally tolerated (ratcheting), but never on the object's
+        apiVersion or kind.
         """
         if self.current is None:
             return self

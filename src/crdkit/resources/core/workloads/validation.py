@@ -61,7 +61,8 @@ def validate_selector_matches(spec: JsonObject, path: FieldPath, scope: Scope) -
 def required_selector(kind: str, *checks: Check, malformed: str) -> Check:
     """Return a check that a workload's spec has a non-empty selector that matches its pod template.
 
-    If the selector can be evaluated, ``checks`` then run on the spec. If not, the message ``malformed`` is reported.
+    ``checks`` are further checks of the spec. An invalid selector skips them and is reported with the message
+    ``malformed``. ``kind`` appears in the message for an empty selector.
     """
     remaining = all_of(struct(selector=selector_not_empty(kind)), validate_selector_matches, *checks)
 
