@@ -45,6 +45,10 @@ class Case:
     def uses_kubectl(self) -> bool:
         return any("kubectl" in step for step in self.spec["steps"])
 
+    def is_recorded(self, kube: str) -> bool:
+        """Return whether the case has results for a Kubernetes version, either its own or the base version's."""
+        return kube in self.recorded or BASE_VERSION in self.recorded
+
     def expected(self, kube: str) -> list[Result]:
         """Return the recorded results for a Kubernetes version."""
         return self.recorded[kube if kube in self.recorded else BASE_VERSION]

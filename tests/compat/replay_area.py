@@ -8,7 +8,7 @@ from __future__ import annotations
 import argparse
 import json
 
-from tests.compat.case_files import CASES, load_cases
+from tests.compat.case_files import BASE_VERSION, CASES, load_cases
 from tests.compat.comparison import first_mismatch
 from tests.compat.runner import Target, run_cases
 
@@ -27,9 +27,9 @@ def main() -> None:
     cases = [
         case
         for case in load_cases(CASES, options.area, options.only)
-        if case.recorded and (options.kube, case.area, case.topic.stem) not in NOT_RECORDED
+        if case.is_recorded(options.kube) and (options.kube, case.area, case.topic.stem) not in NOT_RECORDED
     ]
-    selected = [case for case in cases if len(case.recorded) > 1 or not options.differing]
+    selected = [case for case in cases if case.recorded.keys() != {BASE_VERSION} or not options.differing]
     if not options.kubectl:
         selected = [case for case in selected if not case.uses_kubectl]
     target = Target(options.url, "admintoken", options.kubeconfig, kubectl=options.kubectl)

@@ -86,3 +86,12 @@ def test_only_the_order_of_errors_is_ignored(result):
     assert not first_mismatch([result("a", "b")], [result("b", "a")])
     assert first_mismatch([result("a", "b")], [result("a", "c")])
     assert first_mismatch([result("a", "b")], [result("a", "b", "b")])
+
+
+def test_case_without_the_base_version_is_compared_only_where_recorded(run, cases, tmp_path, capsys):
+    shutil.copytree(cases, tmp_path, dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.json"))
+    assert run("--cases", tmp_path, "--record", "--kube", "1.34") == 0
+    assert run("--cases", tmp_path, "--kube", "1.34") == 0
+    assert "1 of 1 " in capsys.readouterr().out
+    run("--cases", tmp_path)
+    assert "not recorded: area/topic/case" in capsys.readouterr().out
