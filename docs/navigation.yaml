@@ -55,4 +55,5 @@ subtrees:
   - file: docs/architecture
   - file: docs/development/adding-a-kind
   - file: docs/development/built-in-types
+  - file: docs/development/recording
   - file: docs/development/documentation
