@@ -76,6 +76,19 @@ def test_unreachable_server_is_a_mismatch(cases):
     assert replay.main(["--server", "http://127.0.0.1:1", "--cases", str(cases)]) == 1
 
 
+def test_kubectl_steps_never_use_the_current_context(run, tmp_path, monkeypatch):
+    monkeypatch.setenv("KUBECONFIG", str(tmp_path / "production"))
+    (tmp_path / "area").mkdir()
+    (tmp_path / "area/topic.yaml").write_text("cases: [{name: case, steps: [{kubectl: get nodes}]}]")
+    with pytest.raises(SystemExit, match="need --kubeconfig"):
+        run("--cases", tmp_path)
+
+
+def test_selecting_no_cases_is_an_error(run, cases):
+    with pytest.raises(SystemExit, match="no cases match"):
+        run("--cases", cases, "--area", "misspelled")
+
+
 def status_result(*errors):
     details = {"causes": [{"message": error} for error in errors]}
     return {"body": {"kind": "Status", "message": f"invalid: [{', '.join(errors)}]", "details": details}}

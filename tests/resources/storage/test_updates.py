@@ -19,6 +19,14 @@ def test_csi_driver_attachment_is_immutable() -> None:
     assert update_errors("CSIDriver", {}, new) == ["spec.attachedRequired: Invalid value: false: field is immutable"]
 
 
+def test_csi_storage_capacity_can_change_its_capacity_but_not_its_class() -> None:
+    old = {"storageClassName": "a", "capacity": "1Gi"}
+    assert not update_errors("CSIStorageCapacity", old, old | {"capacity": "2Gi"})
+    assert update_errors("CSIStorageCapacity", old, old | {"storageClassName": "b"}) == [
+        'storageClassName: Invalid value: "b": field is immutable'
+    ]
+
+
 def test_volume_attachment_spec_is_immutable() -> None:
     spec = {"attacher": "a", "nodeName": "n", "source": {"persistentVolumeName": "v"}}
     [error] = update_errors("VolumeAttachment", {"spec": spec}, {"spec": spec | {"nodeName": "m"}})
