@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Awaitable, Callable
 from functools import cached_property
 from typing import TYPE_CHECKING
 
@@ -41,9 +42,14 @@ class Admission:
         )
         self._context = PluginContext(kube, caller, authorizer, self.namespaces, source)
 
-    async def mutate(self, attributes: Attributes) -> None:
-        """Run mutating admission, which may replace ``attributes.obj``. Raises `StatusError` to reject the request."""
-        await self._chain.mutate(attributes)
+    async def mutate(
+        self, attributes: Attributes, reinvoke_plugins: Callable[[], Awaitable[None]] | None = None
+    ) -> None:
+        """Run mutating admission, which may replace ``attributes.obj``. Raises `StatusError` to reject the request.
+
+        If the object changes, ``reinvoke_plugins`` is called before any webhook or policy runs a second time.
+        """
+        await self._chain.mutate(attributes, reinvoke_plugins)
 
     async def validate(self, attributes: Attributes) -> None:
         """Run validating admission. Raises `StatusError` to reject the request."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Generic, TypeVar
 
 from crdkit.admission.attributes import Attributes
@@ -92,16 +92,19 @@ class Chain:
             kinds.VALIDATING_WEBHOOKS,
         )
 
-    async def mutate(self, attributes: Attributes) -> None:
+    async def mutate(self, attributes: Attributes, reinvoke_plugins: Callable[[], Awaitable[None]] | None) -> None:
         """Run the mutating policies and webhooks. Raises `StatusError` if one rejects the request.
 
-        If they change the object, a second pass runs those with ``reinvocationPolicy: IfNeeded``.
+        If they change the object, a second pass calls ``reinvoke_plugins`` and then runs those with
+        ``reinvocationPolicy: IfNeeded``.
         """
         self._mutating.refresh(self._configurations, self._context.kube)
         policies, webhooks = self._mutating.policies, self._mutating.webhooks
         policy_state, webhook_state = Reinvocation(), Reinvocation()
         for is_second_pass in (False, True):
             policy_state.is_second_pass = webhook_state.is_second_pass = is_second_pass
+            if is_second_pass and reinvoke_plugins is not None:
+                await reinvoke_plugins()
             await run_mutating_policies(self._context, policies, attributes, policy_state)
             await run_mutating_webhooks(self._context, webhooks, attributes, webhook_state)
             if not policy_state.changed and not webhook_state.changed:

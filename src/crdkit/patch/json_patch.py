@@ -36,6 +36,11 @@ class InvalidPatch(ValueError):
     """Raised when a JSON Patch is not a list of objects. The message matches kube-apiserver's."""
 
 
+def may_copy(data: bytes) -> bool:
+    """Return whether an encoded patch may contain ``copy`` operations, each of which can double an object's size."""
+    return b'"copy"' in data or b"\\u006" in data or b"\\u007" in data  # The letters may be escaped.
+
+
 def decode_patch(value: Json) -> list[JsonObject]:
     """Check that a parsed request body is a list of JSON Patch operations, and return it. Raises `InvalidPatch`."""
     if value is None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import field
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Final
 
 from typing_extensions import override
@@ -27,7 +27,8 @@ from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.records import record
 from crdkit.meta.status import internal_error
 from crdkit.meta.types import Json, JsonObject
-from crdkit.registry import metadata
+from crdkit.meta.values import deep_copy
+from crdkit.registry import limits, metadata
 from crdkit.registry.context import Cluster, WriteContext
 from crdkit.registry.delete_options import DeleteOptions
 from crdkit.registry.encoding.codec import Codec, ObjectDecodeError, type_of
@@ -129,18 +130,27 @@ class RequestAdmission:
             await plugin.mutate(self._ctx, view, self._old)
         if (dynamic := self._dynamic_if_selected(self._steps.mutating, view)) is None:
             return view
-        sent = await self._ctx.run(self._endpoint.codec.to_external, view)
+        sent = self._with_applied_values(await self._ctx.run(self._endpoint.codec.to_external, view))
         attributes = self._attributes(
             sent, self._old and await self._ctx.run(self._endpoint.view_for_update, self._old)
         )
-        await dynamic.mutate(attributes)
+        await dynamic.mutate(attributes, partial(self._reinvoke_plugins, attributes))
         if attributes.obj is sent or attributes.obj is None:
             return view
         self._mutated, self._ctx.canonical = True, False
-        view = await self._ctx.run(self._decode_mutated, attributes.obj, view)
+        self._ctx.use_thread = self._ctx.use_thread or limits.is_large_object(attributes.obj)
+        return await self._ctx.run(self._decode_mutated, attributes.obj, view)
+
+    async def _reinvoke_plugins(self, attributes: Attributes) -> None:
+        """Run the mutating plugins again on a built-in object that webhooks or policies have changed."""
+        ctx, codec, obj = self._ctx, self._endpoint.codec, attributes.obj
+        if obj is None or not ctx.info.typed:
+            return
+        ctx.use_thread = ctx.use_thread or limits.is_large_object(obj)
+        view = await ctx.run(lambda: codec.from_external(deep_copy(obj)))
         for plugin in self._steps.mutating_plugins:
-            await plugin.mutate(self._ctx, view, self._old)
-        return view
+            await plugin.mutate(ctx, view, self._old)
+        attributes.obj = await ctx.run(codec.to_external, view)
 
     async def validate(self, obj: JsonObject) -> None:
         """Run the validating plugins, policies and webhooks. Raises `StatusError` if one denies the write.
@@ -150,7 +160,7 @@ class RequestAdmission:
         for plugin in self._steps.validating_plugins:
             await plugin.validate(self._ctx, obj, self._old)
         if dynamic := self._dynamic_if_selected(self._steps.validating, obj):
-            view = self._with_raw_metadata(await self._ctx.run(self._endpoint.view, obj))
+            view = self._with_raw_metadata(self._with_applied_values(await self._ctx.run(self._endpoint.view, obj)))
             old = self._old and await self._ctx.run(self._endpoint.view, self._old)
             await dynamic.validate(self._attributes(view, old))
         for plugin in self._steps.last_plugins:
@@ -209,6 +219,8 @@ class RequestAdmission:
         raw = mutated.get("metadata", {})
         if self._old is None and type(raw) is not dict:
             raise internal_error("system metadata was not initialized")
+        if self._ctx.applied is not None:
+            self._ctx.applied.discard_changed(mutated)
         view = endpoint.codec.from_external(mutated)
         meta = view["metadata"] = dict(metadata.metadata_of(view))
         if not endpoint.subresource and type(raw) is dict:
@@ -220,6 +232,10 @@ class RequestAdmission:
         _revert_invalid_managed_fields(view, original["metadata"].get("managedFields"), request.warnings)
         metadata.dedupe_owner_references(meta, request.warnings, after_admission=True)
         return view
+
+    def _with_applied_values(self, view: JsonObject) -> JsonObject:
+        """Return ``view`` with the empty values of a server-side apply, such as ``labels: {}``, put back."""
+        return view if self._ctx.applied is None else self._ctx.applied.restore(view)
 
     def _with_raw_metadata(self, view: JsonObject) -> JsonObject:
         """Return a copy of the object ``view`` with any malformed metadata that mutating admission set put back.

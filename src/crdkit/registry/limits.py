@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
+from crdkit.gocompat import json
 from crdkit.gocompat.protobuf_wire import encode_varint
 from crdkit.meta.offload import SMALL_JSON, SMALL_YAML
 from crdkit.meta.status import unknown
+from crdkit.meta.types import JsonObject
+from crdkit.patch.json_patch import may_copy
 from crdkit.registry.request import Request
 
 MAX_ETCD_REQUEST_BYTES: Final = 3 * 512 * 1024
@@ -17,6 +20,8 @@ MAX_INLINE_VALUES: Final = 2000
 """An object with more JSON values is processed in a worker thread. Up to this many are fast even if all are invalid."""
 MAX_INLINE_DEFAULTS: Final = 20_000
 """Like `MAX_INLINE_VALUES`, for values added by defaulting. It is higher because defaults cause no errors."""
+_MAX_INLINE_READ_DEFAULTS: Final = 200_000
+"""The limit for reads, which do not validate the values that they add."""
 
 
 def needs_thread(request: Request, stored: bytes = b"", default_growth: int = 1) -> bool:
@@ -33,11 +38,24 @@ def needs_thread(request: Request, stored: bytes = b"", default_growth: int = 1)
         (ord("&") in body and ord("*") in body) or (len(body) > SMALL_YAML and not body.startswith(b'{"'))
     ):
         return True  # YAML is slow to parse, and aliases expand it. Most apply configurations are really JSON.
+    if "json-patch" in request.content_type and may_copy(body):
+        return True
     max_values = min(MAX_INLINE_VALUES - stored.count(b","), MAX_INLINE_DEFAULTS // default_growth)
     if "protobuf" in request.content_type:
         return len(body) // 4 > max_values
     # A value takes at least two bytes, so a short body need not be scanned.
     return len(body) // 2 > max_values and max(map(body.count, b",[{")) > max_values
+
+
+def read_needs_thread(stored: bytes, default_growth: int) -> bool:
+    """Return whether a stored object is large, or could become so through defaults that its CRD has since gained."""
+    return len(stored) > SMALL_JSON or stored.count(b"{") * default_growth > _MAX_INLINE_READ_DEFAULTS
+
+
+def is_large_object(obj: JsonObject) -> bool:
+    """Return whether a decoded object, such as the result of mutating admission, needs a worker thread."""
+    data = json.encode(obj)
+    return len(data) > SMALL_JSON or data.count(b",") > MAX_INLINE_VALUES
 
 
 def check_size(key: str, value: bytes, expected_revision: int) -> None:

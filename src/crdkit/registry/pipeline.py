@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import TypeAlias
 
+from crdkit.managedfields.manager import ignore_timestamp_changes
 from crdkit.meta.errors import FieldError
 from crdkit.meta.status import invalid
 from crdkit.meta.types import JsonObject
@@ -47,6 +48,8 @@ async def prepare_write(
     await ctx.run(_validate, ctx, strategy, new, old)
     _reject_if_invalid(strategy, new, strategy.validate_references(ctx, new, old))
     ctx.request.warnings += await ctx.run(lambda: list(strategy.warnings(new, old)))
+    if old is not None and (ctx.applied is None or not ctx.applied.forces_update(new)):
+        await ctx.run(ignore_timestamp_changes, new, old)
     await admission.validate(new)
     return new
 

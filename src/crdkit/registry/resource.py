@@ -12,10 +12,11 @@ from functools import cached_property
 from typing import Any, Final, cast
 
 from crdkit.gocompat import json
-from crdkit.meta.offload import is_large, run_coroutine_in_thread
+from crdkit.meta.offload import run_coroutine_in_thread
 from crdkit.meta.status import bad_request
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
+from crdkit.registry import limits
 from crdkit.registry.context import WriteContext
 from crdkit.registry.encoding.codec import Codec
 from crdkit.registry.encoding.label_cache import LabelCache
@@ -186,7 +187,8 @@ class Resource(ABC):
         return self.serializations.encode(await self._run(self.decode(value), value))
 
     def _run(self, decoding: Coroutine[Any, Any, JsonObject], value: bytes) -> Awaitable[JsonObject]:
-        return run_coroutine_in_thread(decoding) if is_large(value) and not self.uses_webhook else decoding
+        is_slow = limits.read_needs_thread(value, self.default_growth())
+        return run_coroutine_in_thread(decoding) if is_slow and not self.uses_webhook else decoding
 
     # Field selectors
 

@@ -148,8 +148,6 @@ class Store:
         resource = endpoint.resource
         if not entry.value.startswith(resource.stored_head):
             ctx.canonical = False  # Fields copied from the old object have the defaults of another version.
-        if ctx.applied is None or not ctx.applied.forces_update(new):
-            await ctx.run(ignore_timestamp_changes, new, old)
         stored = _with_applied_values(ctx, new)
         if resource.main.strategy.should_delete_during_update(new, old):
             if not ctx.options.dry_run:

@@ -452,3 +452,10 @@ async def test_watch_catches_up_through_an_unreliable_webhook(api, webhook, monk
     webhook.change = lambda review: review if len(webhook.reviews) % 3 else corrupt(review)
     events = await api.watch(f"resourceVersion={start}", count=5)
     assert [event["object"]["spec"]["port"] for event in events] == list("23456")
+
+
+async def test_apply_in_a_new_version_sends_no_empty_object_to_the_webhook(api):
+    for name, spec in (("v1beta1", {"hostPort": "a:1"}), ("v1", {"host": "b", "port": "2"})):
+        body = kiln(version=name, metadata={"labels": {"version": name}}, spec=spec)
+        response = await api.request("patch", "a", body, version=name, type=APPLY, query="fieldManager=operator")
+        assert response.body.get("spec") == spec, response.body

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from typing import Final
 
 from crdkit.admission.attributes import Attributes, EquivalentResource
 from crdkit.admission.cel.evaluation import Activation
@@ -26,6 +27,9 @@ from crdkit.meta.values import deep_copy, deep_equal
 from crdkit.meta.version import KubeVersion
 from crdkit.patch import json_patch
 from crdkit.patch.json_patch import InvalidPatch, PatchFailed
+
+_MAX_INLINE_PATCH_BYTES: Final = 4096
+"""A longer patch can add thousands of list items, each of which is decoded and defaulted."""
 
 
 async def run_mutating_webhooks(
@@ -85,7 +89,9 @@ def _is_expensive(patch: bytes, obj: JsonObject | None) -> bool:
 
     That is so if the patch or the object is large, or if it uses ``copy``, which can double the object each time.
     """
-    return bool(patch) and (is_large(patch) or b'"copy"' in patch or is_large(json.encode(obj)))
+    return bool(patch) and (
+        len(patch) > _MAX_INLINE_PATCH_BYTES or json_patch.may_copy(patch) or is_large(json.encode(obj))
+    )
 
 
 def _apply_patch(webhook: Webhook, response: AdmissionResponse, working: WorkingCopy, kube: KubeVersion) -> bool:

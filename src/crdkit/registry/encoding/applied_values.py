@@ -1,7 +1,8 @@
 """Reproduces a quirk of kube-apiserver: server-side apply stores empty metadata values such as ``labels: {}``.
 
-This affects custom resources and the resources embedded in them. Responses never show the empty value, but it
-affects the resourceVersion: repeating the same apply counts as a change, and so does the next ordinary update.
+This affects custom resources and the resources embedded in them. Responses never show the empty value, but admission
+sees it, and it affects the resourceVersion: repeating the same apply counts as a change, and so does the next
+ordinary update.
 """
 
 from __future__ import annotations
@@ -50,6 +51,11 @@ class AppliedValues:
         metadata, content = _restore(obj["metadata"], self._metadata), _restore(obj, self._content)
         return obj if metadata is obj["metadata"] and content is obj else {**content, "metadata": metadata}
 
+    def discard_changed(self, mutated: JsonObject) -> None:
+        """Forget the applied values that mutating admission, whose result is ``mutated``, has removed or replaced."""
+        self._metadata = _still_applied(mutated.get("metadata"), self._metadata)
+        self._content = _still_applied(mutated, self._content)
+
     def forces_update(self, obj: JsonObject) -> bool:
         """Return whether a server-side apply counts as a change even if only managedFields timestamps differ.
 
@@ -72,6 +78,12 @@ def _compare(applied: JsonObject, normalized: JsonObject, names: Iterable[str]) 
         for name in names
         if name in applied and applied[name] != (after := normalized.get(name, _ABSENT))
     }
+
+
+def _still_applied(fields: Json, differences: _Differences) -> _Differences:
+    if not isinstance(fields, dict):
+        return {}
+    return {name: values for name, values in differences.items() if fields.get(name, _ABSENT) == values[0]}
 
 
 def _restore(fields: JsonObject, differences: _Differences) -> JsonObject:

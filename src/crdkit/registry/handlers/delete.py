@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import Final, NamedTuple
 
@@ -101,6 +102,12 @@ async def _attempt(
     strategy, preconditions = resource.main.strategy, resource.preconditions()
     obj = await resource.read(entry)
     strategy.check_delete_preconditions(obj["metadata"], options)
+    graceful = _mark_for_grace_period(strategy, obj, options)
+    if graceful is obj:  # The grace period continues, so there is nothing to admit or to store.
+        return Deletion(obj, entry, removed=False)
+    if graceful is not None:
+        period = graceful["metadata"]["deletionGracePeriodSeconds"]
+        options = replace(options, fields=options.fields | {"gracePeriodSeconds": period})
     if request is not None:
         strategy.check_delete_allowed(obj["metadata"]["name"])
         ctx = WriteContext(resource.info, request, WriteOptions(dry_run=options.dry_run), store.cluster)
@@ -108,7 +115,6 @@ async def _attempt(
     # In kube-apiserver, deletecollection bypasses a kind's own Delete method.
     in_collection = request is not None and request.verb == "deletecollection"
     terminating = None if in_collection else strategy.begin_deletion(obj, options)
-    graceful = _mark_for_grace_period(strategy, obj, options)
     terminating = terminating or graceful or _mark_for_finalizers(strategy, obj, options)
     if terminating is None:
         if not options.dry_run:
@@ -142,10 +148,10 @@ async def _remove_terminating(store: Store, resource: Resource, entry: Entry, ob
 def _mark_for_grace_period(strategy: Strategy, obj: JsonObject, options: DeleteOptions) -> JsonObject | None:
     """Set the deletionTimestamp and grace period of an object that terminates gracefully, such as a Pod.
 
-    A repeated deletion can only shorten the period. Returns ``obj``, modified in place, or None if the kind has no
-    graceful deletion or the object's grace period is already 0.
+    A repeated deletion can only shorten the period. Returns a modified copy, ``obj`` itself if its period stays as
+    it is, or None if the kind has no graceful deletion or the object's grace period is already 0.
     """
-    meta = obj["metadata"]
+    meta = dict(obj["metadata"])
     requested = options.fields.get("gracePeriodSeconds")
     if requested is not None and requested < 0:
         requested = 1
@@ -168,7 +174,7 @@ def _mark_for_grace_period(strategy: Strategy, obj: JsonObject, options: DeleteO
     meta["deletionGracePeriodSeconds"] = period
     if finalizers := strategy.deletion_finalizers(meta.pop("finalizers", []), options):
         meta["finalizers"] = finalizers
-    return obj
+    return obj | {"metadata": meta}
 
 
 def _duration(seconds: int) -> timedelta:

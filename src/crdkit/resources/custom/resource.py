@@ -165,6 +165,8 @@ class CustomResource(Resource):
         return converted
 
     async def _convert_for_managed_fields(self, obj: JsonObject, api_version: str) -> JsonObject:
+        if obj.keys() == {"apiVersion", "kind"}:  # Apply has pruned everything else; webhooks never get such an object.
+            return obj | {"apiVersion": api_version}
         (converted,) = await self._converter.convert([obj], api_version)
         return converted
 
