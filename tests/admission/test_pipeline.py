@@ -9,7 +9,7 @@ from crdkit.patch import json_patch
 from crdkit.registry import pipeline
 from tests.admission.conftest import AdmissionApi
 from tests.admission.doubles import add, allow, binding, configuration, patch, policy, webhook
-from tests.registry.conftest import JSON_PATCH, kiln
+from tests.registry.conftest import CRDS, JSON_PATCH, kiln
 from tests.support.objects import pod_spec
 from tests.support.threads import threads_of
 
@@ -44,6 +44,14 @@ async def test_policy_sees_no_new_timestamp_in_a_no_op(api: AdmissionApi, monkey
     assert (await api.request("patch", "a", kiln(spec={"heat": 1}), **APPLY)).code == 200
 
 
+async def test_unknown_field_from_a_webhook_appears_once_the_crd_has_it(api: AdmissionApi) -> None:
+    await api.install_webhook(patch(add("/spec/fuel", "gas")), kind="Mutating")
+    assert (await api.create(spec={})).body["spec"] == {"lid": "on"}
+    field = add("/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/fuel", {"type": "string"})
+    await api.request("patch", "kilns.example.com", [field], of=CRDS, type=JSON_PATCH)
+    assert (await api.request("get", "a")).body["spec"] == {"lid": "on", "fuel": "gas"}
+
+
 async def test_plugins_run_again_before_webhooks_do(api: AdmissionApi) -> None:
     limits = {"metadata": {"name": "a"}, "spec": {"limits": [{"type": "Container", "default": {"cpu": "1"}}]}}
     await api.request("create", body=limits, of=("", "v1", "limitranges"), namespace="default")
@@ -68,6 +76,13 @@ async def test_deletion_is_admitted_only_if_it_sets_a_grace_period(api: Admissio
     for options in ({}, {}, {"gracePeriodSeconds": 40}, {"gracePeriodSeconds": 20}):
         assert (await api.request("delete", "a", options, **PODS)).code == 200
     assert [request["options"]["gracePeriodSeconds"] for request in api.hooks.requests] == [30, 20]
+
+
+async def test_options_of_a_collection_deletion_get_no_grace_period(api: AdmissionApi) -> None:
+    await api.request("create", body=POD, **PODS)
+    await api.install_webhook(allow, rules=POD_RULES)
+    await api.request("deletecollection", **PODS)
+    assert "gracePeriodSeconds" not in api.hooks.requests[0]["options"]
 
 
 @pytest.mark.parametrize(("count", "inline"), [(1, True), (3000, False)])

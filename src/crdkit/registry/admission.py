@@ -117,7 +117,6 @@ class RequestAdmission:
         self._operation = DELETE if ctx.request.verb.startswith("delete") else CREATE if old is None else UPDATE
         self._dynamic, self._steps = chain.dynamic, chain.steps_for(endpoint, self._operation)
         self._name = "" if ctx.request.verb == "deletecollection" else ctx.request.name
-        self._mutated = False
         self._raw_metadata: dict[str, tuple[Json, Json]] = {}
         """The raw and the decoded value of each metadata field that admission left malformed."""
 
@@ -137,7 +136,7 @@ class RequestAdmission:
         await dynamic.mutate(attributes, partial(self._reinvoke_plugins, attributes))
         if attributes.obj is sent or attributes.obj is None:
             return view
-        self._mutated, self._ctx.canonical = True, False
+        self._ctx.canonical = False  # Unknown fields from admission are stored, and pruned on each read.
         self._ctx.use_thread = self._ctx.use_thread or limits.is_large_object(attributes.obj)
         return await self._ctx.run(self._decode_mutated, attributes.obj, view)
 
@@ -153,10 +152,7 @@ class RequestAdmission:
         attributes.obj = await ctx.run(codec.to_external, view)
 
     async def validate(self, obj: JsonObject) -> None:
-        """Run the validating plugins, policies and webhooks. Raises `StatusError` if one denies the write.
-
-        If mutating admission added fields that the schema does not know, they are removed from ``obj`` afterwards.
-        """
+        """Run the validating plugins, policies and webhooks. Raises `StatusError` if one denies the write."""
         for plugin in self._steps.validating_plugins:
             await plugin.validate(self._ctx, obj, self._old)
         if dynamic := self._dynamic_if_selected(self._steps.validating, obj):
@@ -165,8 +161,6 @@ class RequestAdmission:
             await dynamic.validate(self._attributes(view, old))
         for plugin in self._steps.last_plugins:
             await plugin.validate(self._ctx, obj, self._old)
-        if self._mutated:
-            await self._ctx.run(self._endpoint.codec.prune_mutated, obj)
 
     async def admit_delete(self, options: DeleteOptions) -> None:
         """Run mutating and validating admission for the deletion of the stored object. Raises `StatusError`."""

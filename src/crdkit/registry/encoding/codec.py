@@ -110,13 +110,6 @@ class Codec(ABC):
         """
         return obj
 
-    def prune_mutated(self, obj: JsonObject) -> None:
-        """Remove the unknown fields that mutating admission added to an object, in place.
-
-        This runs after validating admission, which must still see those fields.
-        """
-        del obj  # For built-in kinds, `default_mutated` has already removed them.
-
     def report_strict_errors(
         self, strict_errors: Sequence[str], body: bodies.Body, request: Request, options: WriteOptions
     ) -> None:

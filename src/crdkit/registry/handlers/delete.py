@@ -105,7 +105,8 @@ async def _attempt(
     graceful = _mark_for_grace_period(strategy, obj, options)
     if graceful is obj:  # The grace period continues, so there is nothing to admit or to store.
         return Deletion(obj, entry, removed=False)
-    if graceful is not None:
+    in_collection = request is not None and request.verb == "deletecollection"
+    if graceful is not None and not in_collection:
         period = graceful["metadata"]["deletionGracePeriodSeconds"]
         options = replace(options, fields=options.fields | {"gracePeriodSeconds": period})
     if request is not None:
@@ -113,7 +114,6 @@ async def _attempt(
         ctx = WriteContext(resource.info, request, WriteOptions(dry_run=options.dry_run), store.cluster)
         await RequestAdmission(store.admission, ctx, resource.main, obj).admit_delete(options)
     # In kube-apiserver, deletecollection bypasses a kind's own Delete method.
-    in_collection = request is not None and request.verb == "deletecollection"
     terminating = None if in_collection else strategy.begin_deletion(obj, options)
     terminating = terminating or graceful or _mark_for_finalizers(strategy, obj, options)
     if terminating is None:

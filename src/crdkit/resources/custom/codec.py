@@ -102,10 +102,6 @@ class CustomCodec(Codec):
         (self._schema_for(obj) or empty_schema(self._crd.kube)).coerce_applied(obj)
         return obj
 
-    @override
-    def prune_mutated(self, obj: JsonObject) -> None:
-        self._version.compiled.prune(obj)
-
     def _is_writable(self, field: str) -> bool:
         """Return whether writes to this endpoint can change a top-level field. ``metadata`` does not count.
 
