@@ -65,6 +65,15 @@ async def test_plugins_run_again_before_webhooks_do(api: AdmissionApi) -> None:
         assert pod["spec"]["containers"][1]["resources"]["limits"] == {"cpu": "1"}
 
 
+async def test_job_inherits_generated_labels_if_a_webhook_removes_its_own(api: AdmissionApi) -> None:
+    rules = [POD_RULES[0] | {"apiGroups": ["batch"], "resources": ["jobs"]}]
+    await api.install_webhook(patch({"op": "remove", "path": "/metadata/labels"}), kind="Mutating", rules=rules)
+    template = {"metadata": {"labels": {"app": "a"}}, "spec": pod_spec(restartPolicy="Never")}
+    job = {"metadata": {"name": "a"}, "spec": {"template": template}}
+    response = await api.request("create", body=job, of=("batch", "v1", "jobs"), namespace="default")
+    assert response.body["metadata"]["labels"]["job-name"] == "a"
+
+
 async def test_plugins_tolerate_a_webhook_that_removes_metadata(api: AdmissionApi) -> None:
     await api.install_webhook(patch({"op": "remove", "path": "/metadata"}), kind="Mutating", rules=POD_RULES)
     assert (await api.request("create", body=POD, **PODS)).code == 422

@@ -149,7 +149,8 @@ class RequestAdmission:
         view = await ctx.run(lambda: codec.from_external(deep_copy(obj)))
         for plugin in self._steps.mutating_plugins:
             await plugin.mutate(ctx, view, self._old)
-        attributes.obj = await ctx.run(codec.to_external, view)
+        if (mutated := await ctx.run(codec.to_external, view)) != obj:
+            attributes.obj = mutated  # Only if needed: a copied Job no longer shares its labels with its template.
 
     async def validate(self, obj: JsonObject) -> None:
         """Run the validating plugins, policies and webhooks. Raises `StatusError` if one denies the write."""
