@@ -7,7 +7,7 @@ import threading
 
 import pytest
 
-from crdkit.meta.offload import run_by_size, run_coroutine_in_thread, run_in_thread
+from crdkit.meta.offload import WORKERS, run_by_size, run_coroutine_in_thread, run_in_thread, run_on_event_loop
 
 
 async def test_large_inputs_do_not_delay_small_ones_or_other_work() -> None:
@@ -32,3 +32,40 @@ async def test_nested_call_stays_in_its_worker() -> None:
 async def test_coroutine_may_not_suspend_in_a_worker() -> None:
     with pytest.raises(RuntimeError, match="suspended outside the event loop"):
         await run_coroutine_in_thread(asyncio.sleep(0))
+
+
+async def test_coroutine_returns_to_a_worker_after_a_call_on_the_event_loop() -> None:
+    async def thread() -> int:
+        return await asyncio.sleep(0, threading.get_ident())
+
+    async def fail() -> None:
+        raise LookupError
+
+    async def threads() -> tuple[int, int]:
+        with pytest.raises(LookupError):
+            await run_on_event_loop(fail)
+        return await run_coroutine_in_thread(run_on_event_loop(thread)), threading.get_ident()
+
+    during, after = await run_coroutine_in_thread(threads())
+    assert during == threading.get_ident() != after
+
+
+async def test_calls_on_the_event_loop_hold_no_worker() -> None:
+    barrier = asyncio.Barrier(WORKERS + 1)
+    calls = [run_coroutine_in_thread(run_on_event_loop(barrier.wait)) for _ in range(barrier.parties)]
+    assert sorted(await asyncio.wait_for(asyncio.gather(*calls), 30)) == list(range(barrier.parties))
+
+
+async def test_cancellation_reaches_the_call_on_the_event_loop() -> None:
+    started, response = asyncio.Event(), asyncio.get_running_loop().create_future()
+
+    async def call() -> None:
+        started.set()
+        await response
+
+    task = asyncio.create_task(run_coroutine_in_thread(run_on_event_loop(call)))
+    await started.wait()
+    task.cancel()
+    await asyncio.wait([task])
+    assert task.cancelled()
+    assert response.cancelled()

@@ -23,7 +23,7 @@ from crdkit.conversion.metrics import (
 from crdkit.conversion.review import InvalidReview, ReviewResponse, encode_request
 from crdkit.conversion.validation import validate_converted
 from crdkit.meta.errors import ConversionFailed
-from crdkit.meta.offload import run_in_thread_if
+from crdkit.meta.offload import run_in_thread_if, run_on_event_loop
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.uids import new_uid
 from crdkit.meta.version import KubeVersion
@@ -60,6 +60,9 @@ class WebhookConverter:
 
     async def convert(self, objects: Sequence[JsonObject], api_version: str) -> list[JsonObject]:
         """Convert the objects in one webhook call and record it in the metrics. Raises `ConversionFailed`."""
+        return await run_on_event_loop(partial(self._convert, objects, api_version))
+
+    async def _convert(self, objects: Sequence[JsonObject], api_version: str) -> list[JsonObject]:
         version = select_review_version(self._webhook["conversionReviewVersions"])
         if version is None:
             raise ConversionFailed("no supported conversion review versions")

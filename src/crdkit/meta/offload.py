@@ -10,10 +10,10 @@ import asyncio
 import inspect
 import sys
 from bisect import bisect_left
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Generator
 from concurrent.futures import ThreadPoolExecutor
 from functools import cache, partial
-from typing import Any, Final, ParamSpec, TypeVar
+from typing import Any, Final, Generic, ParamSpec, TypeVar
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -60,16 +60,58 @@ async def run_by_size(size: int, function: Callable[P, T], /, *args: P.args, **k
 
 
 async def run_coroutine_in_thread(coroutine: Coroutine[Any, Any, T]) -> T:
-    """Run a CPU-bound coroutine in a worker thread and return its result.
+    """Run a CPU-bound coroutine in worker threads and return its result.
 
-    The thread has no event loop, so the coroutine must not wait for I/O or timers. Raises `RuntimeError` if it does.
+    The threads have no event loop, so the coroutine may wait for I/O only through `run_on_event_loop`. Raises
+    `RuntimeError` if it waits for anything else.
     """
+    if not _has_event_loop():
+        return await coroutine
+    task = None
     try:
-        return await run_in_thread(run_sync, coroutine)
+        while isinstance(outcome := await run_in_thread(_resume, coroutine, task), _LoopCall):
+            task = asyncio.create_task(outcome.call())
+            await asyncio.gather(task, return_exceptions=True)  # A failure is raised inside the coroutine.
     except asyncio.CancelledError:
         if inspect.getcoroutinestate(coroutine) == inspect.CORO_CREATED:
             coroutine.close()
         raise
+    return outcome
+
+
+async def run_on_event_loop(call: Callable[[], Coroutine[Any, Any, T]]) -> T:
+    """Await ``call()``, which needs the event loop, even if the caller was started by `run_coroutine_in_thread`.
+
+    The worker thread is free in the meantime, so a slow webhook does not hold up other work.
+    """
+    return await (call() if _has_event_loop() else _LoopCall(call))
+
+
+class _LoopCall(Generic[T]):
+    """An awaitable that suspends a coroutine in a worker thread until the event loop has run ``call`` for it."""
+
+    def __init__(self, call: Callable[[], Coroutine[Any, Any, T]]) -> None:
+        self.call = call
+
+    def __await__(self) -> Generator[_LoopCall[T], asyncio.Task[T], T]:
+        finished = yield self
+        return finished.result()
+
+
+def _resume(coroutine: Coroutine[Any, Any, T], finished: asyncio.Task[Any] | None) -> T | _LoopCall[Any]:
+    """Run a coroutine until it returns a result or requests a call on the event loop, and return either.
+
+    ``finished`` is the task that ran the previous such call, or None at the start.
+    """
+    try:
+        request = coroutine.send(finished)
+    except StopIteration as stop:
+        result: T = stop.value
+        return result
+    if isinstance(request, _LoopCall):
+        return request
+    coroutine.close()
+    raise RuntimeError(f"{coroutine} suspended outside the event loop")
 
 
 @cache
@@ -78,20 +120,23 @@ def _pool(name: str, workers: int) -> ThreadPoolExecutor:
     return ThreadPoolExecutor(workers, thread_name_prefix=f"crdkit-{name}")
 
 
-async def _run(pool: ThreadPoolExecutor, call: Callable[[], T]) -> T:
+def _has_event_loop() -> bool:
     try:
-        loop = asyncio.get_running_loop()
-    except RuntimeError:  # already in a worker thread
+        asyncio.get_running_loop()
+    except RuntimeError:
+        return False
+    return True
+
+
+async def _run(pool: ThreadPoolExecutor, call: Callable[[], T]) -> T:
+    if not _has_event_loop():  # already in a worker thread
         return call()
-    return await loop.run_in_executor(pool, call)
+    return await asyncio.get_running_loop().run_in_executor(pool, call)
 
 
 def run_sync(coroutine: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine without an event loop and return its result. Raises `RuntimeError` if it waits for anything."""
-    try:
-        coroutine.send(None)
-    except StopIteration as stop:
-        result: T = stop.value
-        return result
+    if not isinstance(outcome := _resume(coroutine, None), _LoopCall):
+        return outcome
     coroutine.close()
-    raise RuntimeError(f"{coroutine} suspended outside the event loop")
+    raise RuntimeError(f"{coroutine} needs an event loop")

@@ -96,10 +96,9 @@ class WriteContext:
         finally:
             self.use_thread = is_large  # One slow stage does not make the later ones slow.
 
-    def run_coroutine(self, stage: Coroutine[Any, Any, T], *, calls_webhook: bool) -> Awaitable[T]:
+    def run_coroutine(self, stage: Coroutine[Any, Any, T]) -> Awaitable[T]:
         """Return an awaitable that runs ``stage``, a CPU-heavy step of this write, in a thread if the object is large.
 
-        Network calls work only on the event loop, so pass ``calls_webhook=True`` to stay there if ``stage`` may call
-        a conversion webhook. ``stage`` must not wait for any other I/O.
+        ``stage`` may call a conversion webhook, but must not wait for any other I/O.
         """
-        return run_coroutine_in_thread(stage) if self.use_thread and not calls_webhook else stage
+        return run_coroutine_in_thread(stage) if self.use_thread else stage

@@ -24,7 +24,7 @@ async def track_write(ctx: WriteContext, endpoint: Endpoint, new: JsonObject, ol
     This covers every write except server-side apply. ``old`` is the stored object, or None on create.
     """
     stage = update_managed_fields(endpoint, new, old, manager_name(ctx.options.field_manager, ctx.request.user_agent))
-    await ctx.run_coroutine(stage, calls_webhook=_may_call_webhook(endpoint, new, old))
+    await ctx.run_coroutine(stage)
 
 
 async def update_managed_fields(endpoint: Endpoint, new: JsonObject, old: JsonObject | None, manager: str) -> None:
@@ -50,16 +50,4 @@ async def apply_configuration(
     """
     options = ctx.options
     stage = endpoint.codec.field_manager.apply(live, config, options.field_manager, force=options.force, now=time.now())
-    return await ctx.run_coroutine(stage, calls_webhook=_may_call_webhook(endpoint, live))
-
-
-def _may_call_webhook(endpoint: Endpoint, *objects: JsonObject | None) -> bool:
-    """Return whether updating the managedFields of ``objects`` may require a call to a conversion webhook.
-
-    That is so if the CRD has such a webhook and a managedFields entry has another apiVersion than the request.
-    """
-    return endpoint.resource.uses_webhook and any(
-        entry.get("apiVersion") != endpoint.codec.api_version
-        for obj in filter(None, objects)
-        for entry in obj["metadata"].get("managedFields") or ()
-    )
+    return await ctx.run_coroutine(stage)

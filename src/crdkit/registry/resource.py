@@ -9,7 +9,7 @@ import itertools
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Coroutine, Iterable, Mapping, Sequence
 from functools import cached_property
-from typing import Any, Final, cast
+from typing import Any, Final, TypeVar, cast
 
 from crdkit.gocompat import json
 from crdkit.meta.offload import run_coroutine_in_thread
@@ -29,6 +29,8 @@ from crdkit.registry.strategy import FieldGetter, Strategy
 from crdkit.registry.tables.table import Table
 from crdkit.storage.subscription import Subscription
 from crdkit.storage.types import Entry, Precondition
+
+T = TypeVar("T")
 
 _serials: Final = itertools.count(1)
 
@@ -186,9 +188,9 @@ class Resource(ABC):
         """Decode a stored value and encode it for responses in this API version, without caching the result."""
         return self.serializations.encode(await self._run(self.decode(value), value))
 
-    def _run(self, decoding: Coroutine[Any, Any, JsonObject], value: bytes) -> Awaitable[JsonObject]:
+    def _run(self, decoding: Coroutine[Any, Any, T], value: bytes) -> Awaitable[T]:
         is_slow = limits.read_needs_thread(value, self.default_growth())
-        return run_coroutine_in_thread(decoding) if is_slow and not self.uses_webhook else decoding
+        return run_coroutine_in_thread(decoding) if is_slow else decoding
 
     # Field selectors
 

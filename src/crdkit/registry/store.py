@@ -188,8 +188,7 @@ async def _encode(ctx: WriteContext, endpoint: Endpoint, obj: JsonObject) -> Enc
 
     If it is too large for etcd, its managedFields are removed, unless the request is a server-side apply.
     """
-    resource = endpoint.resource
-    encoded = await ctx.run_coroutine(resource.encode(obj), calls_webhook=resource.uses_webhook)
+    encoded = await ctx.run_coroutine(endpoint.resource.encode(obj))
     too_large = len(encoded.data) > limits.MAX_ETCD_REQUEST_BYTES
     if too_large and ctx.applied is None and obj["metadata"].pop("managedFields", None):
         return await _encode(ctx, endpoint, obj)

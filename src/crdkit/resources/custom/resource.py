@@ -12,9 +12,7 @@ from crdkit.crd.model import CRDVersion
 from crdkit.gocompat import fmt, json
 from crdkit.managedfields.kinds import CRDVersions
 from crdkit.meta.errors import ConversionFailed
-from crdkit.meta.offload import is_large, run_in_thread_if
 from crdkit.meta.status import unknown
-from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
 from crdkit.registry.encoding.serialization import Encoded, Serialization
@@ -78,7 +76,7 @@ class CustomResource(Resource):
 
     @override
     def default_growth(self) -> int:
-        return self.served.compiled.default_growth
+        return max(self.served.compiled.default_growth, self.crd.storage_version.compiled.default_growth)
 
     @override
     def preconditions(self) -> list[Precondition]:
@@ -171,13 +169,16 @@ class CustomResource(Resource):
         return converted
 
     async def _serialize_batch(self, entries: Sequence[Entry]) -> list[Encoded]:
+        return await self._run(self._convert_batch(entries), b"".join(entry.value for entry in entries))
+
+    async def _convert_batch(self, entries: Sequence[Entry]) -> list[Encoded]:
         """Return the JSON of each stored custom resource in ``entries``, converted to the API version served here.
 
         The objects are grouped by their stored apiVersion, so that each group needs at most one webhook call.
         """
         by_version: dict[str, dict[int, JsonObject]] = {}
-        async for index, entry in time_sliced(enumerate(entries)):
-            obj = await run_in_thread_if(is_large(entry.value), self._decode_stored, entry.value)
+        for index, entry in enumerate(entries):
+            obj = self._decode_stored(entry.value)
             by_version.setdefault(obj["apiVersion"], {})[index] = obj
         converted: dict[int, JsonObject] = {}
         for objects in by_version.values():

@@ -153,10 +153,8 @@ def _compile(key: _RuleKey, types: RuleTypes) -> CompiledRule:
         expression = key.rule_environment.compile(key.rule, variables, types.provider)
         if expression.type != BOOL:
             return replace(compiled, error="cel expression must evaluate to a bool")
-        compiled.expression, compiled.uses_old_self = (
-            expression,
-            OLD_SELF in key.rule and _mentions_old_self(expression),
-        )
+        compiled.expression = expression
+        compiled.uses_old_self = OLD_SELF in key.rule and _mentions_old_self(expression)
         compiled.program = expression.program()
     except CompileError as error:
         return replace(compiled, error=f"compilation failed: {error}")
