@@ -147,7 +147,9 @@ async def test_new_leader_finishes_an_interrupted_migration(
         )
         writers = [Writer(replica, servers.replicas[replica]) for replica in REPLICAS]
         writing = [asyncio.create_task(writer.run(stop, random.Random(rng.random()))) for writer in writers]
+        await eventually(lambda: all(writer.writes > 10 for writer in writers))
         await connection.request_ok("POST", MIGRATIONS, migration())
+        earlier_writes = {writer.replica: writer.writes for writer in writers}
         await eventually(lambda: len(migration_writes(changes)) >= OBJECTS // 4, seconds=120)
         servers.kill(leader)
         await asyncio.sleep(0.3)  # etcd may still commit the dead server's requests, and nothing signals the last one
@@ -170,7 +172,7 @@ async def test_new_leader_finishes_an_interrupted_migration(
         f"idle-{number}": number for number in range(OBJECTS)
     }
     for writer in writers:
-        assert writer.writes > 10
+        assert writer.writes > earlier_writes[writer.replica]
         for name, possible in writer.possible.items():
             assert (stored[name]["spec"]["counter"] if name in stored else None) in possible, name
 

@@ -99,6 +99,7 @@ class Etcd:
         """Freeze the process, so that it accepts connections but does not respond."""
         assert self._process is not None
         self._process.send_signal(signal.SIGSTOP)
+        os.waitpid(self._process.pid, os.WUNTRACED)  # Its threads keep serving until the signal reaches them.
 
     def resume(self) -> None:
         assert self._process is not None

@@ -96,7 +96,7 @@ DOMAIN_PREFIXED_PATH: Final = with_version(lambda value, path, _: validate_domai
 NON_NEGATIVE: Final = invalid_if(lambda value: value < 0, "must be greater than or equal to 0")
 POSITIVE: Final = invalid_if(lambda value: value <= 0, "must be greater than zero")
 GREATER_THAN_0: Final = invalid_if(lambda value: value <= 0, "must be greater than 0")
-"""The same rule as `POSITIVE`, in the wording that kube-apiserver uses for other fields."""
+"""Requires a positive number. It differs from `POSITIVE` only in the error message, which varies by field."""
 LABELS: Final = with_version(objectmeta.check_labels)
 ANNOTATIONS: Final = with_version(objectmeta.check_annotations)
 LABEL_SELECTOR: Final = with_version(structured_selectors.validate)
