@@ -25,6 +25,7 @@ from crdkit.managedfields.versions import TypedObject, Versions
 from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.status import bad_request, unknown
 from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import string_at
 from crdkit.meta.version import KubeVersion
 
 
@@ -154,7 +155,7 @@ class FieldManager:
         return self._updater.create(self._empty, live, self._updater_id("before-first-apply"), now)
 
     def _check_kind(self, config: JsonObject) -> None:
-        api_version, kind = _string(config, "apiVersion"), _string(config, "kind")
+        api_version, kind = string_at(config, "apiVersion"), string_at(config, "kind")
         if (api_version, kind) != (self.api_version, self.kind):
             if api_version.count("/") > 1:
                 api_version = kind = ""
@@ -173,7 +174,7 @@ class FieldManager:
 
     def describe(self, obj: JsonObject) -> str:
         """Identify an object in an error message: ``namespace/name; group/version, Kind=Kind``."""
-        namespace, name = (_string(obj.get("metadata"), field) for field in ("namespace", "name"))
+        namespace, name = (string_at(obj, "metadata", field) for field in ("namespace", "name"))
         return f"{namespace}/{name}; {_format_kind(self.api_version, self.kind)}"
 
 
@@ -236,14 +237,8 @@ def _is_same_group_kind(live: JsonObject, new: JsonObject) -> bool:
         return False
     if new.get("apiVersion") == live.get("apiVersion"):
         return True
-    api_version = _string(new, "apiVersion")
-    return not api_version or api_version.rpartition("/")[0] == _string(live, "apiVersion").rpartition("/")[0]
-
-
-def _string(obj: Json, field: str) -> str:
-    """Return ``obj[field]`` if ``obj`` is a dict and that value is a string, or else an empty string."""
-    value = obj.get(field) if isinstance(obj, dict) else None
-    return value if isinstance(value, str) else ""
+    api_version = string_at(new, "apiVersion")
+    return not api_version or api_version.rpartition("/")[0] == string_at(live, "apiVersion").rpartition("/")[0]
 
 
 def _format_kind(api_version: str, kind: str) -> str:

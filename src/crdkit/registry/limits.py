@@ -6,7 +6,7 @@ from typing import Final
 
 from crdkit.gocompat import json
 from crdkit.gocompat.protobuf_wire import encode_varint
-from crdkit.meta.offload import SMALL_JSON, SMALL_YAML
+from crdkit.meta.offload import SMALL_YAML, is_large
 from crdkit.meta.status import unknown
 from crdkit.meta.types import JsonObject
 from crdkit.patch.json_patch import may_copy
@@ -32,7 +32,7 @@ def needs_thread(request: Request, stored: bytes = b"", default_growth: int = 1)
     multiply the number of values.
     """
     body = request.body
-    if len(body) > SMALL_JSON or len(stored) > SMALL_JSON:
+    if is_large(body) or is_large(stored):
         return True
     if "yaml" in request.content_type and (
         (ord("&") in body and ord("*") in body) or (len(body) > SMALL_YAML and not body.startswith(b'{"'))
@@ -49,13 +49,13 @@ def needs_thread(request: Request, stored: bytes = b"", default_growth: int = 1)
 
 def read_needs_thread(stored: bytes, default_growth: int) -> bool:
     """Return whether a stored object is large, or could become so through defaults that its CRD has since gained."""
-    return len(stored) > SMALL_JSON or stored.count(b"{") * default_growth > _MAX_INLINE_READ_DEFAULTS
+    return is_large(stored) or stored.count(b"{") * default_growth > _MAX_INLINE_READ_DEFAULTS
 
 
 def is_large_object(obj: JsonObject) -> bool:
     """Return whether a decoded object, such as the result of mutating admission, needs a worker thread."""
     data = json.encode(obj)
-    return len(data) > SMALL_JSON or data.count(b",") > MAX_INLINE_VALUES
+    return is_large(data) or data.count(b",") > MAX_INLINE_VALUES
 
 
 def check_size(key: str, value: bytes, expected_revision: int) -> None:

@@ -189,6 +189,7 @@ class Resource(ABC):
         return self.serializations.encode(await self._run(self.decode(value), value))
 
     def _run(self, decoding: Coroutine[Any, Any, T], value: bytes) -> Awaitable[T]:
+        """Return an awaitable for ``decoding`` that uses a worker thread if the stored JSON ``value`` needs one."""
         is_slow = limits.read_needs_thread(value, self.default_growth())
         return run_coroutine_in_thread(decoding) if is_slow else decoding
 

@@ -128,9 +128,8 @@ class Cluster:
         entry = self._stored(resource, manifest)
         await self._registry.cache.put(key, data, expected=entry.revision if entry else ABSENT)
         with suppress(json.JsonError):  # Objects that kubectl did not create lack the annotation.
-            if isinstance(
-                applied := json.decode(string_at(meta, "annotations", last_applied.ANNOTATION).encode()), dict
-            ):
+            applied = json.decode(string_at(meta, "annotations", last_applied.ANNOTATION).encode())
+            if isinstance(applied, dict):
                 self._last_applied[key] = applied
 
     def _stored(self, resource: Resource, manifest: JsonObject) -> Entry | None:
@@ -169,9 +168,8 @@ class Cluster:
     async def _ensure_namespace(self, name: str) -> None:
         if names.dns1123_label(name) or self._registry.cache.get(NAMESPACE.prefix + name):
             return
-        await seed(
-            self._registry.cache, self._registry.builtin(), [without_metadata(new_namespace(name), "managedFields")]
-        )
+        namespace = without_metadata(new_namespace(name), "managedFields")
+        await seed(self._registry.cache, self._registry.builtin(), [namespace])
 
 
 def without_metadata(obj: JsonObject, *fields: str) -> JsonObject:

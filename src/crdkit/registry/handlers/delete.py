@@ -146,7 +146,7 @@ async def _remove_terminating(store: Store, resource: Resource, entry: Entry, ob
 
 
 def _mark_for_grace_period(strategy: Strategy, obj: JsonObject, options: DeleteOptions) -> JsonObject | None:
-    """Set the deletionTimestamp and grace period of an object that terminates gracefully, such as a Pod.
+    """Return an object that terminates gracefully, such as a Pod, with its deletionTimestamp and grace period set.
 
     A repeated deletion can only shorten the period. Returns a modified copy, ``obj`` itself if its period stays as
     it is, or None if the kind has no graceful deletion or the object's grace period is already 0.
