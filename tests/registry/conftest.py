@@ -14,7 +14,7 @@ import pytest
 from crdkit.controllers.manager import CRDControllers
 from crdkit.meta.status import PlainTextError, StatusError
 from crdkit.meta.version import V1_36, KubeVersion
-from crdkit.registry.encoding.chunked_body import ChunkedBody
+from crdkit.registry.chunked_body import ChunkedBody
 from crdkit.registry.request import Query, Request, Response, ResponseFormat, WatchResponse
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache

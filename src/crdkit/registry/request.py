@@ -12,7 +12,7 @@ from urllib.parse import parse_qs
 
 from crdkit.auth.user import ANONYMOUS, User
 from crdkit.meta.records import record
-from crdkit.registry.encoding.chunked_body import ChunkedBody
+from crdkit.registry.chunked_body import ChunkedBody
 
 
 class Query(dict[str, Sequence[str]]):

@@ -19,15 +19,15 @@ from crdkit.meta.version import KubeVersion
 from crdkit.registry import field_management, limits, metadata
 from crdkit.registry.admission import AdmissionChain
 from crdkit.registry.context import Cluster, WriteContext
-from crdkit.registry.encoding import response_formats
-from crdkit.registry.encoding.list_cache import ListCache
 from crdkit.registry.encoding.serialization import Encoded
-from crdkit.registry.encoding.watch_events import EventCache
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.options import WriteOptions
 from crdkit.registry.pipeline import Build, prepare_write
 from crdkit.registry.request import Request, Response
 from crdkit.registry.resource import Endpoint, Resource, ResourceChanged
+from crdkit.registry.responses import response_formats
+from crdkit.registry.responses.list_cache import ListCache
+from crdkit.registry.responses.watch_events import EventCache
 from crdkit.storage.types import ABSENT, Conflict, Entry, Precondition, Revision
 
 _MAX_NAME_ATTEMPTS: Final = 8

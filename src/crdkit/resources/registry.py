@@ -14,7 +14,6 @@ from crdkit.meta.status import PlainTextError, StatusError, bad_request, failure
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.admission import AdmissionChain
 from crdkit.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
-from crdkit.registry.encoding.cache_sweeper import sweep_periodically
 from crdkit.registry.handlers import create, delete, get, listing, patch, update, watch
 from crdkit.registry.handlers.action import ActionEndpoint, perform_action
 from crdkit.registry.handlers.list_options import list_options
@@ -23,6 +22,7 @@ from crdkit.registry.info import ResourceInfo
 from crdkit.registry.options import write_options
 from crdkit.registry.request import Request, Response, WatchResponse
 from crdkit.registry.resource import Endpoint, Resource, ResourceChanged
+from crdkit.registry.responses.cache_sweeper import sweep_periodically
 from crdkit.registry.store import Store
 from crdkit.resources.admission_plugins.plugins import AdmissionPlugins
 from crdkit.resources.apiextensions.crd_index import CRDIndex

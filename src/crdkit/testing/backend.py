@@ -12,7 +12,7 @@ from typing import Any, Final, NamedTuple, ParamSpec, TypeVar
 from crdkit.gocompat import json
 from crdkit.meta.status import StatusError, failure
 from crdkit.meta.types import JsonObject
-from crdkit.registry.encoding.chunked_body import ChunkedBody
+from crdkit.registry.chunked_body import ChunkedBody
 from crdkit.server.endpoints import target
 from crdkit.server.endpoints.messages import JSON, Handler, Headers, HttpRequest, HttpResponse
 from crdkit.server.process import new_event_loop

@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 
 from crdkit.meta import time_slice
-from crdkit.registry.encoding import list_cache
-from crdkit.registry.encoding.list_cache import MAX_BYTES
 from crdkit.registry.encoding.serialization import ListItems
 from crdkit.registry.handlers import listing
+from crdkit.registry.responses import list_cache
+from crdkit.registry.responses.list_cache import MAX_BYTES
 from tests.registry.conftest import MERGE, Api, Registry, kiln
 from tests.support.threads import threads_of
 

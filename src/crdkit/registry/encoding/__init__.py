@@ -1,1 +1,1 @@
-"""Conversion between objects and the bytes of requests, storage and responses."""
+"""Conversion between objects and the bytes of requests and storage."""

@@ -15,12 +15,12 @@ from crdkit.registry import metadata
 from crdkit.registry.admission import RequestAdmission
 from crdkit.registry.context import WriteContext
 from crdkit.registry.delete_options import DeleteOptions, delete_options
-from crdkit.registry.encoding import response_formats
 from crdkit.registry.handlers import listing
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.options import WriteOptions
 from crdkit.registry.request import Request, Response
 from crdkit.registry.resource import Endpoint, Resource, ResourceChanged
+from crdkit.registry.responses import response_formats
 from crdkit.registry.store import Store
 from crdkit.registry.strategy import Strategy
 from crdkit.storage.types import Conflict, Entry

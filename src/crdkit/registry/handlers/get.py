@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from crdkit.meta.status import bad_request, not_found, unknown
 from crdkit.registry import metadata
-from crdkit.registry.encoding import response_formats
 from crdkit.registry.handlers import resource_version
 from crdkit.registry.handlers.resource_version import InvalidResourceVersion
 from crdkit.registry.options import flag
 from crdkit.registry.request import Request, Response
 from crdkit.registry.resource import Endpoint
+from crdkit.registry.responses import response_formats
 from crdkit.registry.store import Store
 
 

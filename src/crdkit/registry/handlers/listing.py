@@ -13,15 +13,15 @@ from crdkit.meta.features import Feature
 from crdkit.meta.offload import run_in_thread_if
 from crdkit.meta.status import StatusError, bad_request, unknown
 from crdkit.meta.validation import names
-from crdkit.registry.encoding import list_cache, response_formats
-from crdkit.registry.encoding.chunked_body import ChunkedBody
-from crdkit.registry.encoding.response_formats import ListMeta
+from crdkit.registry.chunked_body import ChunkedBody
 from crdkit.registry.handlers import continue_token, resource_version
 from crdkit.registry.handlers.list_options import EXACT, ListOptions, has_long_selector, list_options
 from crdkit.registry.handlers.resource_version import InvalidResourceVersion
 from crdkit.registry.handlers.selection import Selection
 from crdkit.registry.request import Request, Response
 from crdkit.registry.resource import Resource
+from crdkit.registry.responses import list_cache, response_formats
+from crdkit.registry.responses.response_formats import ListMeta
 from crdkit.registry.store import Store
 from crdkit.storage.types import Compacted, Entry, FutureRevision, Page, Revision
 

@@ -15,13 +15,13 @@ from crdkit.meta.records import record
 from crdkit.meta.selectors.field_selectors import FieldSelector, Term
 from crdkit.meta.status import StatusError, bad_request, unknown
 from crdkit.meta.time_slice import time_sliced
-from crdkit.registry.encoding.watch_events import EventEncoder, event_line
 from crdkit.registry.handlers import listing, resource_version
 from crdkit.registry.handlers.list_options import ListOptions
 from crdkit.registry.handlers.resource_version import InvalidResourceVersion
 from crdkit.registry.handlers.selection import Selection
 from crdkit.registry.request import Request, WatchResponse
 from crdkit.registry.resource import Resource
+from crdkit.registry.responses.watch_events import EventEncoder, event_line
 from crdkit.registry.store import Store
 from crdkit.storage.subscription import Subscription
 from crdkit.storage.types import Compacted, Entry, Event, EventKind, Revision, WatchOverflow

@@ -6,12 +6,12 @@ from typing_extensions import override
 
 from crdkit.meta.status import GroupResource, not_found
 from crdkit.meta.types import JsonObject
-from crdkit.registry.encoding import response_formats
 from crdkit.registry.handlers import listing
 from crdkit.registry.handlers.selection import Selection
 from crdkit.registry.handlers.virtual import VirtualHandler
 from crdkit.registry.request import Request, Response
 from crdkit.registry.resource import Endpoint
+from crdkit.registry.responses import response_formats
 from crdkit.registry.store import Store
 from crdkit.registry.tables.builder import NAME_COLUMN, Cell, build_table, column
 from crdkit.registry.tables.table import Table

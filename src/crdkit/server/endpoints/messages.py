@@ -11,7 +11,7 @@ from crdkit.meta.records import record
 from crdkit.meta.status import StatusError, bad_request, failure
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.registry.encoding.chunked_body import ChunkedBody
+from crdkit.registry.chunked_body import ChunkedBody
 from crdkit.registry.request import Query
 from crdkit.server.endpoints.request_info import RequestInfo
 from crdkit.server.endpoints.watch_stream import WatchStream

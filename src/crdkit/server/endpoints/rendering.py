@@ -12,7 +12,7 @@ from crdkit.gocompat import json
 from crdkit.gocompat.lru import LRUCache
 from crdkit.meta.offload import run_by_size, run_in_thread
 from crdkit.meta.version import KubeVersion
-from crdkit.registry.encoding.watch_events import split_event_line
+from crdkit.registry.responses.watch_events import split_event_line
 from crdkit.scheme.protobuf import envelope
 from crdkit.server.endpoints.messages import PROTOBUF, YAML
 

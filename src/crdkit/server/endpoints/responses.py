@@ -6,7 +6,7 @@ from typing import Final
 
 from crdkit.gocompat import json
 from crdkit.meta.status import StatusError
-from crdkit.registry.encoding.chunked_body import ChunkedBody
+from crdkit.registry.chunked_body import ChunkedBody
 from crdkit.server.endpoints import negotiation, rendering
 from crdkit.server.endpoints.messages import JSON, TEXT, HttpRequest, HttpResponse
 from crdkit.server.endpoints.negotiation import Media

@@ -9,8 +9,8 @@ from weakref import WeakKeyDictionary
 
 from crdkit.gocompat import json
 from crdkit.meta.status import GroupResource, StatusError, conflict, failure
-from crdkit.registry.encoding.watch_events import event_line
 from crdkit.registry.handlers import resource_version
+from crdkit.registry.responses.watch_events import event_line
 from crdkit.server.endpoints.messages import Handler, HttpRequest, HttpResponse
 from crdkit.server.endpoints.request_info import RequestInfo
 from crdkit.server.endpoints.watch_stream import WatchStream

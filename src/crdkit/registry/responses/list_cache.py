@@ -13,7 +13,7 @@ from itertools import islice
 from typing import Any, Final
 
 from crdkit.meta.time_slice import time_sliced
-from crdkit.registry.encoding.chunked_body import ChunkedBody
+from crdkit.registry.chunked_body import ChunkedBody
 from crdkit.registry.encoding.serialization import ListItems
 from crdkit.registry.resource import Resource
 from crdkit.storage.sorted_chunks import ChunkSlice

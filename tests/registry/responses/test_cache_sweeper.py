@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from crdkit.meta.version import DEFAULT
-from crdkit.registry.encoding import cache_sweeper
+from crdkit.registry.responses import cache_sweeper
 from tests.registry.conftest import Api, kiln, running
 from tests.support.waiting import eventually
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from crdkit.registry.encoding.watch_events import EventCache, EventEncoder
 from crdkit.registry.request import Query, Request, ResponseFormat
+from crdkit.registry.responses.watch_events import EventCache, EventEncoder
 from crdkit.scheme.kinds import EVENT
 from crdkit.storage.types import Event, EventKind, Revision
 

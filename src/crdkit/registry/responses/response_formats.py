@@ -14,11 +14,11 @@ from crdkit.meta.status import StatusError, bad_request, failure, unknown
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.registry.encoding import list_cache
-from crdkit.registry.encoding.chunked_body import CHUNKING_THRESHOLD, ChunkedBody
+from crdkit.registry.chunked_body import CHUNKING_THRESHOLD, ChunkedBody
 from crdkit.registry.encoding.serialization import Encoded
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Endpoint, Resource
+from crdkit.registry.responses import list_cache
 from crdkit.scheme.types import OBJECT_META, json_fields
 from crdkit.storage.types import Entry
 

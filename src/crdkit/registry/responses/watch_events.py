@@ -8,9 +8,9 @@ from typing import Final
 from crdkit.gocompat import json
 from crdkit.gocompat.lru import LRUCache
 from crdkit.meta.types import JsonObject
-from crdkit.registry.encoding import response_formats
 from crdkit.registry.request import Request
 from crdkit.registry.resource import Endpoint
+from crdkit.registry.responses import response_formats
 from crdkit.storage.types import Entry, Event
 
 MAX_CACHED_BYTES: Final = 4 * 1024 * 1024

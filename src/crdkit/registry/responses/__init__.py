@@ -1,0 +1,1 @@
+"""Builds response bodies and watch events from stored objects, and caches them."""
