@@ -10,12 +10,14 @@ import pytest
 from crdkit.meta.offload import WORKERS, run_by_size, run_coroutine_in_thread, run_in_thread, run_on_event_loop
 
 
-async def test_large_inputs_do_not_delay_small_ones_or_other_work() -> None:
+async def test_a_full_queue_does_not_delay_small_inputs_or_other_work() -> None:
     release = threading.Event()
-    large = asyncio.gather(*(run_by_size(800_000, release.wait) for _ in range(20)))
+    large = asyncio.gather(*(run_by_size("a", 800_000, release.wait) for _ in range(20)))
     try:
-        others = asyncio.gather(run_by_size(5000, len, "ab"), run_in_thread(len, "abc"))
-        assert await asyncio.wait_for(others, 30) == [2, 3]
+        others = asyncio.gather(
+            run_by_size("a", 5000, len, "ab"), run_by_size("b", 800_000, len, "a"), run_in_thread(len, "abc")
+        )
+        assert await asyncio.wait_for(others, 30) == [2, 1, 3]
     finally:
         release.set()
         await large

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 import asyncio
 import inspect
-import sys
 from bisect import bisect_left
-from collections.abc import Callable, Coroutine, Generator
+from collections.abc import Callable, Coroutine, Generator, Hashable
 from concurrent.futures import ThreadPoolExecutor
 from functools import cache, partial
 from typing import Any, Final, Generic, ParamSpec, TypeVar
+from weakref import WeakValueDictionary
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -24,8 +24,8 @@ SMALL_JSON: Final = 128 * 1024
 
 WORKERS: Final = 8
 _SIZE_CLASSES: Final = (16 << 10, 64 << 10, 256 << 10, 1 << 20)
-_SWITCH_INTERVAL: Final = 0.0005
-"""Seconds that a worker keeps the GIL while the event loop waits for it. Each request waits several times."""
+_SIZE_CLASS_WORKERS: Final = (8, 8, 4, 2, 2)
+_queues: Final[WeakValueDictionary[Hashable, asyncio.Lock]] = WeakValueDictionary()
 
 
 class BudgetExceeded(Exception):
@@ -50,13 +50,19 @@ async def run_in_thread_if(large: bool, function: Callable[P, T], /, *args: P.ar
     return await run_in_thread(function, *args, **kwargs) if large else function(*args, **kwargs)
 
 
-async def run_by_size(size: int, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
+async def run_by_size(queue: Hashable, size: int, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
     """Call a function in a worker thread that is chosen by ``size``, the number of bytes it will process.
 
-    There is one thread for each range of sizes. So small inputs never wait for large ones, and large inputs run one
-    at a time, which limits memory use.
+    Each range of sizes has its own threads, so small inputs never wait for large ones. Within a range, calls with
+    the same ``queue``, such as the writes of one resource, run one at a time. That limits memory use, and leaves
+    threads free for other queues.
     """
-    return await _run(_pool(f"size-{bisect_left(_SIZE_CLASSES, size)}", 1), partial(function, *args, **kwargs))
+    if not _has_event_loop():
+        return function(*args, **kwargs)
+    size_class = bisect_left(_SIZE_CLASSES, size)
+    async with _queues.setdefault((asyncio.get_running_loop(), size_class, queue), asyncio.Lock()):
+        pool = _pool(f"size-{size_class}", _SIZE_CLASS_WORKERS[size_class])
+        return await _run(pool, partial(function, *args, **kwargs))
 
 
 async def run_coroutine_in_thread(coroutine: Coroutine[Any, Any, T]) -> T:
@@ -116,7 +122,6 @@ def _resume(coroutine: Coroutine[Any, Any, T], finished: asyncio.Task[Any] | Non
 
 @cache
 def _pool(name: str, workers: int) -> ThreadPoolExecutor:
-    sys.setswitchinterval(_SWITCH_INTERVAL)
     return ThreadPoolExecutor(workers, thread_name_prefix=f"crdkit-{name}")
 
 

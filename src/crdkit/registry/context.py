@@ -92,7 +92,7 @@ class WriteContext:
             except BudgetExceeded:
                 self.use_thread = True
         try:
-            return await run_by_size(len(self.request.body), function, *args, **kwargs)
+            return await run_by_size(self.info.prefix, len(self.request.body), function, *args, **kwargs)
         finally:
             self.use_thread = is_large  # One slow stage does not make the later ones slow.
 

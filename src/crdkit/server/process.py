@@ -20,6 +20,8 @@ Extension = Callable[[Server, Address], AbstractAsyncContextManager[None]]
 
 GC_THRESHOLDS: Final = (10_000, 5, 200)
 """A collection pauses every request, so full collections are made rare."""
+SWITCH_INTERVAL: Final = 0.0005
+"""Seconds that a worker thread keeps the GIL while the event loop waits for it. Each request waits several times."""
 
 
 def new_event_loop() -> asyncio.AbstractEventLoop:
@@ -38,6 +40,7 @@ def run(settings: Settings, on_ready: Callable[[Address], object], extension: Ex
     Raises `OSError` or `StorageError` if the server cannot start.
     """
     tune_malloc()
+    sys.setswitchinterval(SWITCH_INTERVAL)
     with asyncio.Runner(loop_factory=new_event_loop) as runner:
         runner.run(_serve(settings, on_ready, extension))
 

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import threading
 from typing import Any
 
 import pytest
 
 from crdkit.registry import context
+from crdkit.schema.rules.rule_set import SchemaRules
 from tests.registry.conftest import CRDS, MERGE, Api, kiln, kiln_crd
+from tests.support.waiting import TIMEOUT, eventually
 
 Json = Any
 PAIRS = "self.all(a, self.all(b, a + b >= 0))"
@@ -88,7 +91,7 @@ async def test_expensive_rules_run_in_a_thread(api: Api, monkeypatch: pytest.Mon
     offload = context.run_by_size
 
     async def recording(*arguments: Any) -> Any:
-        offloaded.append(arguments[1].__name__)
+        offloaded.append(arguments[2].__name__)
         return await offload(*arguments)
 
     monkeypatch.setattr(context, "run_by_size", recording)
@@ -97,3 +100,26 @@ async def test_expensive_rules_run_in_a_thread(api: Api, monkeypatch: pytest.Mon
     large = asyncio.create_task(api.request("create", body=kiln("large", spec={"heats": [1] * 300})))
     assert (await large).code == 201
     assert offloaded[0] == "_validate"
+
+
+async def test_slow_rules_do_not_delay_another_crd(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+    await api.create_crd(schema=schema(COOL))
+    ovens = kiln_crd(schema=schema(COOL), names={"plural": "ovens", "kind": "Oven"})
+    await api.request("create", body=ovens | {"metadata": {"name": "ovens.example.com"}}, of=CRDS)
+    started, release, validate = threading.Event(), threading.Event(), SchemaRules.validate
+
+    def slow_for_kilns(rules: SchemaRules, new: Json, *arguments: Any, **options: Any) -> Any:
+        if new["kind"] == "Kiln" and options["inline_budget"] is None:
+            started.set()
+            release.wait()
+        return validate(rules, new, *arguments, **options)
+
+    monkeypatch.setattr(SchemaRules, "validate", slow_for_kilns)
+    slow = asyncio.gather(*(api.request("create", body=kiln(f"k{n}", spec={"heat": 1})) for n in range(20)))
+    try:
+        await eventually(started.is_set)
+        oven = api.request("create", body=kiln(kind="Oven", spec={"heat": 1}), of=("example.com", "v1", "ovens"))
+        assert (await asyncio.wait_for(oven, TIMEOUT)).code == 201
+    finally:
+        release.set()
+    assert {response.code for response in await slow} == {201}

@@ -47,7 +47,7 @@ async def render_protobuf_events(kube: KubeVersion, lines: bytes) -> bytes:
 
 
 async def _convert(convert: Callable[[bytes], bytes], data: bytes, max_inline: int = _MAX_INLINE_BYTES) -> bytes:
-    return convert(data) if len(data) <= max_inline else await run_by_size(len(data), convert, data)
+    return convert(data) if len(data) <= max_inline else await run_by_size("responses", len(data), convert, data)
 
 
 def _to_yaml(document: bytes) -> bytes:

@@ -73,7 +73,7 @@ class PodSecurity(AdmissionPlugin):
         groups: dict[str, list[str]] = {}
         async for entry in time_sliced(self.cluster.cache.list(f"{_POD.prefix}{namespace}/").entries):
             pod = json.decode(entry.value)
-            if violations := await run_by_size(len(entry.value), find_violations, pod, policy, kube):
+            if violations := await run_by_size(find_violations, len(entry.value), find_violations, pod, policy, kube):
                 groups.setdefault(", ".join(reason for reason, _ in violations), []).append(pod["metadata"]["name"])
         return sorted(
             f"{first} (and {len(rest)} other {plural('pod', rest)}): {reasons}" if rest else f"{first}: {reasons}"
