@@ -18,8 +18,6 @@ from crdkit.schema.compiled import CompiledSchema
 
 Evaluate = Callable[[], Any]
 _RULES: Final = "x-kubernetes-validations"
-_WARMUP_RUNS: Final = 10_000
-"""Enough evaluations for crdkit to generate code for the cheapest expression."""
 
 EXPRESSIONS: Final = (
     "self.spec.fewest <= self.spec.pieces && self.spec.pieces <= self.spec.most",
@@ -65,7 +63,7 @@ def _object() -> dict[str, Any]:
     return obj
 
 
-def crdkit_engine(*, warm_up: bool) -> Callable[[str], Evaluate]:
+def crdkit_engine() -> Callable[[str], Evaluate]:
     """Return a compiler that evaluates expressions as CRD validation rules, including cost tracking."""
     obj = _object()
 
@@ -76,8 +74,6 @@ def crdkit_engine(*, warm_up: bool) -> Callable[[str], Evaluate]:
         schema["properties"]["spec"]["properties"]["notes"].pop(_RULES)
         rules = CompiledSchema(schema, kube=DEFAULT).rules
         assert rules is not None
-        for _ in range(_WARMUP_RUNS if warm_up else 0):
-            rules.validate(obj)
         return lambda: not rules.validate(obj).errors
 
     return compiled
@@ -130,7 +126,7 @@ OTHER_ENGINES: Final = (
 def measure(seconds: float) -> Iterator[Row]:
     """Measure crdkit's evaluation time and its speedup over each installed engine."""
     each = seconds / 10
-    ours = _time_expressions(crdkit_engine(warm_up=seconds >= 1), each)
+    ours = _time_expressions(crdkit_engine(), each)
     yield Row("an expression (geometric mean)", _geometric_mean(ours), "µs")
     for name, module, engine, mean, minimum in OTHER_ENGINES:
         if find_spec(module) is None:

@@ -75,7 +75,7 @@ def test_invalid_strings_fail_cleanly(format: str, expression: str, string: str,
     ],
     ids=short_id,
 )
-def test_undercharged_work_is_stopped(codegen_mode: str, schema: dict, expression: str, value: object) -> None:
+def test_undercharged_work_is_stopped(schema: dict, expression: str, value: object) -> None:
     rule = Rule(schema, expression)
     with pytest.raises(CostLimitExceeded):
         rule.expression.program().evaluate({"self": rule.adapt(value)}, limits.PER_CALL_LIMIT - 1)
@@ -111,7 +111,7 @@ def test_nested_indexes_are_planned_once() -> None:
     assert program.evaluate({"l": [0]})[0] == 0
 
 
-def test_the_deepest_allowed_nesting_evaluates(codegen_mode: str) -> None:
+def test_the_deepest_allowed_nesting_evaluates() -> None:
     assert Rule(STRING, "size(" + "[" * 247 + "self" + "]" * 247 + ")").value("") == 1
 
 
@@ -124,3 +124,10 @@ def test_a_long_property_name_is_not_repeated_in_nested_type_names() -> None:
     child = {"type": "object", "properties": {"b": {"type": "object"}}}
     decl_type = schema_decl_type({"type": "object", "properties": {"a" * LONG: child}}, "Item")
     assert [len(nested.type.name) < 1000 for nested in decl_type.objects()] == [True] * 3
+
+
+def test_a_lower_cost_limit_is_enforced() -> None:
+    program = compiled("l.all(x, x > 0)", l=list_of(INT)).program()
+    assert program.evaluate({"l": [1] * 100}, 1000)[0] is True
+    with pytest.raises(CostLimitExceeded):
+        program.evaluate({"l": [1] * 100}, 50)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import subprocess
 import sys
 import tempfile
@@ -22,8 +21,6 @@ RETRIES: Final = 3
 MAX_RETRIED_CASES: Final = 2
 WITH_CONTROLLERS: Final = "controllers"
 """The only area recorded with kube-controller-manager running. It was not recorded for 1.33."""
-CODEGEN_AREAS: Final = ("admission", "rules", "values")
-"""The areas that cover schema validation and CEL evaluation."""
 
 
 @dataclass(frozen=True)
@@ -34,18 +31,9 @@ class Run:
     area: str
 
     @property
-    def codegen(self) -> str:
-        """The server's CRDKIT_CODEGEN, unless the environment overrides it.
-
-        The recordings are too short to reach generated code by default. They are replayed once for each Kubernetes
-        version anyway, so alternating the mode covers both implementations at no extra cost.
-        """
-        return os.environ.get("CRDKIT_CODEGEN") or ("never", "always")[KUBE_VERSIONS.index(self.kube) % 2]
-
-    @property
     def repeats_base(self) -> bool:
         """Whether the run of the first version already covers the cases that are the same in all versions."""
-        return self.kube != KUBE_VERSIONS[0] and not (self.codegen == "always" and self.area in CODEGEN_AREAS)
+        return self.kube != KUBE_VERSIONS[0]
 
     @property
     def kubectl_version(self) -> str:
@@ -78,8 +66,7 @@ def replay(run: Run, *, only: str = "", differing: bool = False) -> dict[str, bo
     options.append("--no-publish-root-ca" if run.area == WITH_CONTROLLERS else "--no-controllers")
     if run.area == "protocol":  # This area was recorded from servers with another audience.
         options.append("--api-audiences=https://localhost")
-    env = {"CRDKIT_CODEGEN": run.codegen}
-    with tempfile.TemporaryDirectory() as directory, server_process(Path(directory), *options, env=env) as server:
+    with tempfile.TemporaryDirectory() as directory, server_process(Path(directory), *options) as server:
         command = [sys.executable, "-m", "tests.compat.replay_area", server.url, server.kubeconfig, run.kube, run.area]
         command += ["--kubectl", str(KUBECTL_VERSIONS.get(run.kubectl_version, ""))]
         result = subprocess.run(

@@ -42,9 +42,7 @@ def test_many_errors_need_a_worker_thread_and_are_bounded_in_size(items, keyword
     assert 0 < len(schema.validate({"spec": {LONG_KEY: values}})) < 20
 
 
-@pytest.mark.parametrize("mode", ["always", "never"])
-def test_many_junctor_branches_need_a_worker_thread(monkeypatch, mode):
-    monkeypatch.setenv("CRDKIT_CODEGEN", mode)
+def test_many_junctor_branches_need_a_worker_thread():
     schema = map_of_lists({**STRING, "allOf": [{"minLength": 1}] * 200})
     with pytest.raises(BudgetExceeded):
         schema.validate({"spec": {"k": ["a"] * 200}}, inline=True)
@@ -90,10 +88,8 @@ def test_large_enums_are_not_searched_for_each_item():
     assert schema.validate({"spec": {"k": [49_999] * 50_000}}) == []
 
 
-@pytest.mark.parametrize("mode", ["always", "never"])
 @pytest.mark.parametrize("values", [["a" * 20_000 + "c"], ["a" * 1001 + "c"] * 20], ids=["one", "many"])
-def test_long_pattern_matches_need_a_worker_thread(monkeypatch, mode, values):
-    monkeypatch.setenv("CRDKIT_CODEGEN", mode)
+def test_long_pattern_matches_need_a_worker_thread(values):
     schema = map_of_lists({**STRING, "pattern": "a[ab]{1000}c"})
     with pytest.raises(BudgetExceeded):
         schema.validate({"spec": {"k": values}}, inline=True)

@@ -25,12 +25,6 @@ def test_results_match_kube_apiserver(path: Path, kube: KubeVersion) -> None:
     assert {vector["id"]: found for vector in vectors if (found := differences(vector, kube))} == {}
 
 
-def test_generated_code_matches_kube_apiserver(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("CRDKIT_CODEGEN", "always")
-    vectors = [vector for path in FILES for vector in load(path) if "schema" in vector]
-    assert {vector["id"]: found for vector in vectors if (found := differences(vector, DEFAULT))} == {}
-
-
 def test_cel_conformance_suite() -> None:
     path = DATA.parents[3] / "shared" / "compat" / "cel" / "conformance.jsonl"
     if not path.exists():

@@ -8,6 +8,6 @@ Compiling and evaluating a validation rule::
     expression.estimate(provider)                        # the minimum and maximum cost
     value, cost = expression.program().evaluate({"self": value_adapter(schema, kube)(json_value)})
 
-The stages are `parser`, `checker`, and `interpreter` or `codegen`. Functions are defined in `stdlib` (the language),
+The stages are `parser`, `checker` and `interpreter`. Functions are defined in `stdlib` (the language),
 `extensions` (cel-go's) and `libraries` (Kubernetes'). See https://kubernetes.io/docs/reference/using-api/cel/.
 """

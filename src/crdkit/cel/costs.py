@@ -130,8 +130,6 @@ class Cost:
     """The cost, if it is constant."""
     dynamic: bool = True
     """Whether the formula also applies if the overload is chosen only at run time. If not, such a call costs 1."""
-    inline: str | None = None
-    """``actual`` as a Python expression over the argument sizes ``{0}`` and ``{1}``, for generated code."""
     uses_result: bool = False
     """Whether ``actual`` needs the result. If not, the call is charged before it runs."""
 
@@ -141,11 +139,10 @@ def fixed(cost: int) -> Cost:
     return Cost(lambda _: Interval.exactly(cost), lambda _arguments, _result: cost, fixed=cost)
 
 
-def by_sizes(rule: Callable[..., int], *, dynamic: bool = True, inline: str | None = None) -> Cost:
+def by_sizes(rule: Callable[..., int], *, dynamic: bool = True) -> Cost:
     """Return the cost formula for a CEL function whose cost depends on the lengths of its arguments.
 
     ``rule`` computes the cost from those lengths, as in ``lambda a, b: a * b``, and must not decrease as they grow.
-    ``inline`` is the same formula as Python source, for CEL expressions that are translated to Python.
 
     ``dynamic=False`` limits the formula to calls whose overload is known at compile time. Other calls cost 1.
     """
@@ -159,7 +156,7 @@ def by_sizes(rule: Callable[..., int], *, dynamic: bool = True, inline: str | No
     def actual(arguments: Sequence[Value], _result: Value) -> int:
         return rule(*map(size_of, arguments))
 
-    return Cost(estimate, actual, dynamic=dynamic, inline=inline)
+    return Cost(estimate, actual, dynamic=dynamic)
 
 
 def traversal(position: int, factor: float = STRING_FACTOR, *, dynamic: bool = True) -> Cost:
@@ -175,8 +172,7 @@ def traversal(position: int, factor: float = STRING_FACTOR, *, dynamic: bool = T
     def actual(arguments: Sequence[Value], _result: Value) -> int:
         return math.ceil(size_of(arguments[position]) * factor)
 
-    inline = f"STRING_COSTS[{{{position}}}]" if factor == STRING_FACTOR else None
-    return Cost(estimate, actual, dynamic=dynamic, inline=inline)
+    return Cost(estimate, actual, dynamic=dynamic)
 
 
 def same_size(position: int) -> Estimate:

@@ -43,10 +43,8 @@ class Overload:
     size: Estimate | None = None
     """Estimates the size of the result."""
     impl: Implementation | None = None
-    inline: str | None = None
-    """The implementation as a Python expression over ``{0}`` and ``{1}``, for generated code."""
     id: str = ""
-    """cel-go's overload ID, for the overloads that the cost estimator, planner or code generator treat specially."""
+    """cel-go's overload ID, for the overloads that the cost estimator or planner treats specially."""
 
 
 @record(frozen=False)

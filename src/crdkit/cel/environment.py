@@ -11,15 +11,13 @@ from crdkit.cel.ast import Node, free_identifiers
 from crdkit.cel.checker.checker import Checked, Declarations, check
 from crdkit.cel.checker.cost_estimator import SizeHints, estimate
 from crdkit.cel.checker.validators import check_literals
-from crdkit.cel.codegen.generator import Evaluate, Layout, generate, layout_of
 from crdkit.cel.costs import Interval
 from crdkit.cel.declarations import Function, Library
 from crdkit.cel.errors import CompileError, TooComplex
-from crdkit.cel.interpreter.planner import plan
+from crdkit.cel.interpreter.planner import Program, plan
 from crdkit.cel.libraries import libraries
 from crdkit.cel.macros import Macro
 from crdkit.cel.parser.parser import parse
-from crdkit.cel.program import Program
 from crdkit.cel.source import NO_LOCATION, Issue
 from crdkit.cel.types import DYN, NULL, PRIMITIVES, TYPE, Kind, NoTypes, Type, TypeProvider, list_of, map_of
 from crdkit.meta.records import record
@@ -38,7 +36,6 @@ class Expression:
 
     checked: Checked
     functions: Mapping[str, Function]
-    layout: Layout | None = None
 
     @property
     def type(self) -> Type:
@@ -71,10 +68,7 @@ class Expression:
 
         Raises `ProgramError` if a constant part fails, as ``int('x')`` does.
         """
-        return Program(plan(self.checked, self.functions), self._generate)
-
-    def _generate(self) -> Evaluate | None:
-        return None if self.layout is None else generate(self.checked, self.functions, self.layout)
+        return plan(self.checked, self.functions)
 
 
 class Environment:
@@ -107,7 +101,7 @@ class Environment:
             issues = [Issue(NO_LOCATION, "the types in the expression are too complex")]
         if issues:
             raise CompileError(parsed.source.report(issues))
-        return Expression(checked, self._functions, layout_of(provider))
+        return Expression(checked, self._functions)
 
 
 @functools.cache

@@ -12,7 +12,6 @@ from click.exceptions import NoSuchCommand
 from click.shell_completion import CompletionItem
 
 from crdkit.cli import options
-from crdkit.meta import codegen
 
 SECTIONS: Final = {
     "Run a server": {
@@ -102,7 +101,3 @@ class _LazyGroup(click.Group):
 @click.version_option(package_name="crdkit")
 def main() -> None:
     """Serve, validate and test Kubernetes CustomResourceDefinitions (CRDs) without a cluster."""
-    try:
-        codegen.mode()
-    except ValueError as error:
-        raise click.UsageError(str(error)) from error

@@ -13,7 +13,6 @@ STRING = {"type": "string"}
 NUMBER = {"type": "integer"}
 
 
-@pytest.mark.usefixtures("codegen_mode")
 class TestWording:
     def test_errors_show_scalar_values_only(self) -> None:
         assert failures(spec_schema(v=with_rules(STRING, "self == 'y'")), {"v": "x"}) == [
@@ -72,7 +71,6 @@ class TestWording:
         assert caplog.messages == ["spec.v: messageExpression 'string(1 / self)' failed: division by zero"]
 
 
-@pytest.mark.usefixtures("codegen_mode")
 class TestOrder:
     def test_parents_run_before_children(self) -> None:
         items = with_rules({"type": "string"}, "self != 'x'")
@@ -108,7 +106,6 @@ def map_list(*rules: str | Schema) -> Schema:
     }
 
 
-@pytest.mark.usefixtures("codegen_mode")
 class TestTransitions:
     def test_transition_rules_are_skipped_for_new_values(self) -> None:
         schema = spec_schema(v=with_rules(NUMBER, "self >= oldSelf"))
@@ -147,7 +144,6 @@ class TestTransitions:
         ]
 
 
-@pytest.mark.usefixtures("codegen_mode")
 class TestRatcheting:
     def schema_errors(self, schema: Schema, spec: Any, old: Any) -> tuple[list[str], list[str]]:
         found = run_rules(schema, spec, old)

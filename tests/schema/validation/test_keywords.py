@@ -10,8 +10,6 @@ from crdkit.meta.version import V1_33, V1_36
 from crdkit.schema.compiled import CompiledSchema
 from tests.schema.helpers import errors_of, schema_of
 
-pytestmark = pytest.mark.usefixtures("codegen_mode")
-
 INT = {"type": "integer"}
 STRING = {"type": "string"}
 

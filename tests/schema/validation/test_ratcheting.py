@@ -8,8 +8,6 @@ from crdkit.meta.version import V1_36
 from crdkit.schema.compiled import CompiledSchema
 from tests.schema.helpers import update_errors
 
-pytestmark = pytest.mark.usefixtures("codegen_mode")
-
 ITEM = {"type": "object", "properties": {"name": {"type": "string"}, "size": {"type": "integer", "maximum": 5}}}
 MAP_LIST = {"type": "array", "items": ITEM, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"]}
 TOO_BIG = "Invalid value: 9: {0} in body should be less than or equal to 5"

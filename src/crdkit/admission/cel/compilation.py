@@ -13,9 +13,9 @@ from crdkit.admission.cel import mutation_types
 from crdkit.cel.declarations import Library
 from crdkit.cel.environment import Environment, environment
 from crdkit.cel.errors import CompileError, ProgramError
+from crdkit.cel.interpreter.planner import Program
 from crdkit.cel.libraries import libraries
 from crdkit.cel.libraries.authorization import AUTHORIZER, RESOURCE_CHECK
-from crdkit.cel.program import Program
 from crdkit.cel.types import BOOL, DYN, INT, NULL, STRING, TIMESTAMP, Kind, Type, list_of, map_of, object_type
 from crdkit.cel.values import Value
 from crdkit.meta.records import record

@@ -10,9 +10,9 @@ from crdkit.admission.cel.authorizer import BoundAuthorizer
 from crdkit.admission.cel.compilation import CompiledExpression
 from crdkit.auth.authorization import Authorizer
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
+from crdkit.cel.interpreter.planner import Program
 from crdkit.cel.libraries import authorization
-from crdkit.cel.limits import InlineTimer
-from crdkit.cel.program import PER_CALL_LIMIT, Program
+from crdkit.cel.limits import PER_CALL_LIMIT, InlineTimer
 from crdkit.cel.values import MISSING, MapValue, Value
 from crdkit.meta.offload import BudgetExceeded, run_in_thread
 from crdkit.meta.types import JsonObject

@@ -15,7 +15,7 @@ from crdkit.cel.interpreter.calls import call, dispatcher, runtime_cost
 from crdkit.cel.interpreter.comprehensions import Loop, accumulator_initializer
 from crdkit.cel.interpreter.plans import UNSET, Attribute, Constant, Evaluator, Frame, Plan, Qualifier, with_cost
 from crdkit.cel.interpreter.special_forms import SPECIAL_FORMS, set_membership
-from crdkit.cel.limits import ELEMENT_BYTES, reserve
+from crdkit.cel.limits import ELEMENT_BYTES, PER_CALL_LIMIT, reserve, run_limited
 from crdkit.cel.types import Kind, Type
 from crdkit.cel.values import MISSING, NONE, GenericMap, Optional, Value, make_map
 from crdkit.cel.well_known_types import MESSAGES
@@ -23,8 +23,8 @@ from crdkit.meta.records import record
 
 
 @record
-class Interpretable:
-    """A CEL expression converted to nested Python closures, ready to be evaluated.
+class Program:
+    """A CEL expression converted to nested Python closures, ready to be evaluated in any thread.
 
     During evaluation, the values of CEL variables are kept in a list of length ``slot_count``. ``variables`` maps
     the name of each input, such as ``self``, to its index in that list.
@@ -34,16 +34,18 @@ class Interpretable:
     slot_count: int
     variables: Mapping[str, int]
 
-    def evaluate(self, activation: Mapping[str, Value], limit: int) -> tuple[Value, int]:
+    def evaluate(self, activation: Mapping[str, Value], limit: int = PER_CALL_LIMIT) -> tuple[Value, int]:
         """Evaluate the CEL expression and return its value and cost. ``activation`` maps variable names to values.
 
-        Raises `CelError` if evaluation fails or the cost exceeds ``limit``.
+        Raises `EvaluationError` or `Panic` if evaluation fails, and `CostLimitExceeded` if the cost exceeds
+        ``limit``. Any ``limit`` below the default also selects the much lower CPU time and memory limits for the
+        event loop.
         """
         frame = Frame([UNSET] * self.slot_count, limit)
         for name, slot in self.variables.items():
             frame.slots[slot] = activation.get(name, UNSET)
         try:
-            return self.root(frame), frame.cost
+            return run_limited(limit, self.root, frame), frame.cost
         except CelError as error:
             error.cost = frame.cost
             raise
@@ -53,7 +55,7 @@ class Interpretable:
             raise failure from error
 
 
-def plan(checked: Checked, functions: Mapping[str, Function]) -> Interpretable:
+def plan(checked: Checked, functions: Mapping[str, Function]) -> Program:
     """Convert a type-checked CEL expression into a form that the interpreter can evaluate.
 
     Constant parts are computed now. Raises `ProgramError` if one fails, as ``int('x')`` does.
@@ -63,7 +65,7 @@ def plan(checked: Checked, functions: Mapping[str, Function]) -> Interpretable:
         root = planner.evaluator(checked.root)
     except EvaluationError as error:
         raise ProgramError(str(error)) from error
-    return Interpretable(root, planner.slot_count, planner.globals)
+    return Program(root, planner.slot_count, planner.globals)
 
 
 class _Planner:

@@ -9,8 +9,7 @@ from typing import Any, Final
 
 from crdkit.cel.costs import Interval
 from crdkit.cel.openapi.adapters import with_resource_fields
-from crdkit.cel.openapi.escaping import escape, unescape
-from crdkit.cel.openapi.unstructured import underlying_json
+from crdkit.cel.openapi.escaping import escape
 from crdkit.cel.parser.tokens import RESERVED
 from crdkit.cel.types import (
     BOOL,
@@ -27,9 +26,8 @@ from crdkit.cel.types import (
     map_of,
     object_type,
 )
-from crdkit.cel.values import Value
 from crdkit.meta.records import record
-from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.types import JsonObject
 
 MAX_REQUEST_BYTES: Final = 3 * 1024 * 1024
 """kube-apiserver's request size limit, which bounds values whose schema sets no maximum."""
@@ -176,7 +174,7 @@ _TYPE_ALIASES: Final = {"timestamp": TIMESTAMP, "duration": DURATION}
 
 
 class DeclTypeProvider:
-    """Answers the CEL compiler's questions about a schema: the types, JSON names and maximum sizes of its fields."""
+    """Answers the CEL compiler's questions about a schema: the types and maximum sizes of its fields."""
 
     def __init__(self, root: DeclType) -> None:
         self._root = root
@@ -203,23 +201,6 @@ class DeclTypeProvider:
         if child is None and field in RESERVED:
             child = found.fields.get(f"__{field}__")
         return None if child is None else child.type
-
-    def json_name(self, type_name: str, field: str) -> str | None:
-        """Return the JSON name of a field from its escaped CEL name, such as ``a-b`` for ``a__dash__b``.
-
-        Returns None if the schema has no object type called ``type_name``.
-        """
-        found = self._objects.get(type_name)
-        if found is None:
-            return None
-        return unescape(field if field in found.fields else f"__{field}__")
-
-    def json_of(self, value: Value) -> Json:
-        """If a CEL value is a view of a JSON dict or list, return that dict or list.
-
-        Otherwise return the value itself.
-        """
-        return underlying_json(value)
 
     def size_of(self, path: tuple[str, ...]) -> Interval | None:
         """Return the range of possible lengths of the field at a path like ``("self", "ports")``, or None if unknown.

@@ -11,7 +11,7 @@ from crdkit.cel.declarations import Library, Overload
 from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.limits import ELEMENT_BYTES, reserve
 from crdkit.cel.time_values import checked_timestamp
-from crdkit.cel.types import BYTES, DOUBLE, DURATION, INT, STRING, TIMESTAMP, UINT, Type, list_of, parameter
+from crdkit.cel.types import BYTES, DOUBLE, DURATION, INT, STRING, TIMESTAMP, UINT, list_of, parameter
 from crdkit.cel.values import (
     LISTS,
     MAX_INT,
@@ -33,10 +33,6 @@ LIBRARY: Final = Library("arithmetic")
 _LIST_OF_A: Final = list_of(parameter("A"))
 
 
-def _overload(left: Type, right: Type, result: Type, inline: str | None = None) -> Overload:
-    return Overload((left, right), result, inline=inline)
-
-
 def checked_int(value: int) -> int:
     """Return the value, or raise `EvaluationError` if it overflows an int."""
     if MIN_INT <= value <= MAX_INT:
@@ -55,22 +51,20 @@ def _combined_size(site: CallSite) -> Interval:
     return site[0].size.plus(site[1].size)
 
 
-_CONCATENATION: Final[Cost] = by_sizes(
-    lambda left, right: string_cost(saturating_add(left, right)), dynamic=False, inline="STRING_COSTS[{0} + {1}]"
-)
+_CONCATENATION: Final[Cost] = by_sizes(lambda left, right: string_cost(saturating_add(left, right)), dynamic=False)
 
 
 @LIBRARY.operator(
     "_+_",
     Overload((BYTES, BYTES), BYTES, cost=_CONCATENATION, size=_combined_size),
-    _overload(DOUBLE, DOUBLE, DOUBLE),
-    _overload(DURATION, DURATION, DURATION),
-    _overload(DURATION, TIMESTAMP, TIMESTAMP),
-    _overload(TIMESTAMP, DURATION, TIMESTAMP),
-    _overload(INT, INT, INT, "{0} + {1}"),
+    Overload((DOUBLE, DOUBLE), DOUBLE),
+    Overload((DURATION, DURATION), DURATION),
+    Overload((DURATION, TIMESTAMP), TIMESTAMP),
+    Overload((TIMESTAMP, DURATION), TIMESTAMP),
+    Overload((INT, INT), INT),
     Overload((_LIST_OF_A, _LIST_OF_A), _LIST_OF_A, size=_combined_size),
-    Overload((STRING, STRING), STRING, cost=_CONCATENATION, size=_combined_size, inline="{0} + {1}"),
-    _overload(UINT, UINT, UINT),
+    Overload((STRING, STRING), STRING, cost=_CONCATENATION, size=_combined_size),
+    Overload((UINT, UINT), UINT),
 )
 def add(left: Value, right: Value) -> Value:
     """Implement CEL's ``+``: add numbers, add a duration to a duration or timestamp, or concatenate two sequences."""
@@ -120,12 +114,12 @@ def _add_times(left: Value, right: Value) -> Value:
 
 @LIBRARY.operator(
     "_-_",
-    _overload(DOUBLE, DOUBLE, DOUBLE),
-    _overload(DURATION, DURATION, DURATION),
-    _overload(INT, INT, INT, "{0} - {1}"),
-    _overload(TIMESTAMP, DURATION, TIMESTAMP),
-    _overload(TIMESTAMP, TIMESTAMP, DURATION),
-    _overload(UINT, UINT, UINT),
+    Overload((DOUBLE, DOUBLE), DOUBLE),
+    Overload((DURATION, DURATION), DURATION),
+    Overload((INT, INT), INT),
+    Overload((TIMESTAMP, DURATION), TIMESTAMP),
+    Overload((TIMESTAMP, TIMESTAMP), DURATION),
+    Overload((UINT, UINT), UINT),
 )
 def subtract(left: Value, right: Value) -> Value:
     """Implement CEL's ``-`` for numbers, timestamps and durations."""
@@ -155,9 +149,7 @@ def _integer_operation(function: str, operation: Callable[[int, int], int], left
     raise no_such_overload() if kind in _NUMBERS else unknown_operator(function, left)
 
 
-@LIBRARY.operator(
-    "_*_", _overload(DOUBLE, DOUBLE, DOUBLE), _overload(INT, INT, INT, "{0} * {1}"), _overload(UINT, UINT, UINT)
-)
+@LIBRARY.operator("_*_", Overload((DOUBLE, DOUBLE), DOUBLE), Overload((INT, INT), INT), Overload((UINT, UINT), UINT))
 def multiply(left: Value, right: Value) -> Value:
     """Multiply two numbers."""
     if left.__class__ is float and right.__class__ is float:
@@ -165,7 +157,7 @@ def multiply(left: Value, right: Value) -> Value:
     return _integer_operation("_*_", lambda first, second: first * second, left, right)
 
 
-@LIBRARY.operator("_/_", _overload(DOUBLE, DOUBLE, DOUBLE), _overload(INT, INT, INT), _overload(UINT, UINT, UINT))
+@LIBRARY.operator("_/_", Overload((DOUBLE, DOUBLE), DOUBLE), Overload((INT, INT), INT), Overload((UINT, UINT), UINT))
 def divide(left: Value, right: Value) -> Value:
     """Divide two numbers; integer division truncates toward zero."""
     if left.__class__ is float and right.__class__ is float:
@@ -188,7 +180,7 @@ def _quotient(left: int, right: int) -> int:
     return quotient if (left < 0) is (right < 0) else -quotient
 
 
-@LIBRARY.operator("_%_", _overload(INT, INT, INT), _overload(UINT, UINT, UINT))
+@LIBRARY.operator("_%_", Overload((INT, INT), INT), Overload((UINT, UINT), UINT))
 def modulo(left: Value, right: Value) -> Value:
     """Return the remainder, which has the sign of the dividend."""
     if left.__class__ is float:

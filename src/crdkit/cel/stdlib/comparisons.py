@@ -26,28 +26,27 @@ def _actual(arguments: Sequence[Value], _result: Value) -> int:
     return string_cost(min(size_of(arguments[0]), size_of(arguments[1])))
 
 
-_BY_SIZE: Final = Cost(_estimate, _actual, dynamic=False, inline="STRING_COSTS[min({0}, {1})]")
+_BY_SIZE: Final = Cost(_estimate, _actual, dynamic=False)
 
 
-LIBRARY.operator("_==_", Overload((_A, _A), BOOL, cost=_BY_SIZE, inline="{0} == {1}"))(equal)
+LIBRARY.operator("_==_", Overload((_A, _A), BOOL, cost=_BY_SIZE))(equal)
 
 
-@LIBRARY.operator("_!=_", Overload((_A, _A), BOOL, cost=_BY_SIZE, inline="{0} != {1}"))
+@LIBRARY.operator("_!=_", Overload((_A, _A), BOOL, cost=_BY_SIZE))
 def not_equals(left: Value, right: Value) -> bool:
     """Return whether two values differ. Values that cannot be compared count as different."""
     return not equal_or_false(left, right)
 
 
-def _ordering_overload(left: Type, right: Type, symbol: str) -> Overload:
+def _ordering_overload(left: Type, right: Type) -> Overload:
     cost = _BY_SIZE if left in (STRING, BYTES) else CONSTANT
-    inline = f"{{0}} {symbol} {{1}}" if left is right and left in (INT, STRING) else None
-    return Overload((left, right), BOOL, cost=cost, inline=inline)
+    return Overload((left, right), BOOL, cost=cost)
 
 
 def _declare_ordering(function: str, predicate: Callable[[int], bool]) -> None:
     pairs = [*((type_, type_) for type_ in PRIMITIVES.values()), *permutations((INT, UINT, DOUBLE), 2)]
 
-    @LIBRARY.operator(function, *(_ordering_overload(left, right, function.strip("_")) for left, right in pairs))
+    @LIBRARY.operator(function, *(_ordering_overload(left, right) for left, right in pairs))
     def ordered(left: Value, right: Value) -> bool:
         if left.__class__ not in COMPARABLE:
             raise EvaluationError(f"no such overload: {function}")

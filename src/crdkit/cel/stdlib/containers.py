@@ -46,11 +46,7 @@ LIBRARY.declare("_[_]", Overload((_LIST, INT), _A, id="index_list"), Overload((_
 
 @LIBRARY.operator(
     "size",
-    *(
-        Overload((type_,), INT, member, inline="len({0})")
-        for type_ in (BYTES, _LIST, _MAP, STRING)
-        for member in (False, True)
-    ),
+    *(Overload((type_,), INT, member) for type_ in (BYTES, _LIST, _MAP, STRING) for member in (False, True)),
 )
 def size(value: Value) -> int:
     """Implement CEL's ``size()``: the length of a string (in code points), bytes, list or map."""

@@ -19,7 +19,7 @@ _A: Final = parameter("A")
 _TWO: Final = (BOOL, BOOL)
 
 
-@LIBRARY.operator("!_", Overload((BOOL,), BOOL, inline="not {0}"))
+@LIBRARY.operator("!_", Overload((BOOL,), BOOL))
 def logical_not(value: Value) -> bool:
     """Negate a boolean."""
     if value is True:

@@ -14,31 +14,23 @@ from crdkit.cel.types import BOOL, STRING, Type
 from crdkit.cel.values import Value
 
 LIBRARY: Final = Library("strings of the base language")
-_MATCH_COST: Final = by_sizes(
-    lambda string, pattern: string_cost(string + 1) * regex_cost(pattern),
-    dynamic=False,
-    inline="STRING_COSTS[{0} + 1] * REGEX_COSTS[{1}]",
-)
-_CONTAINS_COST: Final = by_sizes(
-    lambda string, substring: string_cost(string) * string_cost(substring),
-    dynamic=False,
-    inline="STRING_COSTS[{0}] * STRING_COSTS[{1}]",
-)
-_AFFIX_COST: Final = Cost(traversal(1).estimate, traversal(0).actual, dynamic=False, inline=traversal(0).inline)
+_MATCH_COST: Final = by_sizes(lambda string, pattern: string_cost(string + 1) * regex_cost(pattern), dynamic=False)
+_CONTAINS_COST: Final = by_sizes(lambda string, substring: string_cost(string) * string_cost(substring), dynamic=False)
+_AFFIX_COST: Final = Cost(traversal(1).estimate, traversal(0).actual, dynamic=False)
 """cel-go estimates by the length of the affix but charges by the length of the string."""
 
 
-def _declare_predicate(name: str, cost: Cost, inline: str, predicate: Callable[[str, str], bool]) -> None:
-    @LIBRARY.operator(name, Overload((STRING, STRING), BOOL, member=True, cost=cost, inline=inline))
+def _declare_predicate(name: str, cost: Cost, predicate: Callable[[str, str], bool]) -> None:
+    @LIBRARY.operator(name, Overload((STRING, STRING), BOOL, member=True, cost=cost))
     def impl(string: Value, other: Value) -> bool:
         if string.__class__ is str and other.__class__ is str:
             return predicate(string, other)
         raise no_such_overload()
 
 
-_declare_predicate("contains", _CONTAINS_COST, "{1} in {0}", lambda string, substring: substring in string)
-_declare_predicate("startsWith", _AFFIX_COST, "{0}.startswith({1})", str.startswith)
-_declare_predicate("endsWith", _AFFIX_COST, "{0}.endswith({1})", str.endswith)
+_declare_predicate("contains", _CONTAINS_COST, lambda string, substring: substring in string)
+_declare_predicate("startsWith", _AFFIX_COST, str.startswith)
+_declare_predicate("endsWith", _AFFIX_COST, str.endswith)
 
 
 @LIBRARY.operator(

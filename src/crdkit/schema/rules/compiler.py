@@ -11,8 +11,8 @@ from typing import Final, NamedTuple
 from crdkit.cel.ast import Ident, walk
 from crdkit.cel.environment import Environment, Expression, environment
 from crdkit.cel.errors import CompileError, ProgramError
+from crdkit.cel.interpreter.planner import Program
 from crdkit.cel.openapi.decl_types import DeclType, DeclTypeProvider, schema_decl_type
-from crdkit.cel.program import Program
 from crdkit.cel.types import BOOL, STRING, Type, optional_of
 from crdkit.gocompat import json
 from crdkit.gocompat.lru import LRUCache

@@ -9,8 +9,8 @@ from hashlib import blake2b
 from typing import Final, TypeAlias
 
 from crdkit.cel.errors import CelError, CostLimitExceeded, EvaluationError
-from crdkit.cel.limits import InlineTimer
-from crdkit.cel.program import PER_CALL_LIMIT, Program
+from crdkit.cel.interpreter.planner import Program
+from crdkit.cel.limits import PER_CALL_LIMIT, InlineTimer
 from crdkit.cel.values import NONE, Optional, Value
 from crdkit.gocompat import fmt
 from crdkit.gocompat.lru import LRUCache
@@ -218,17 +218,9 @@ class RuleRunner:
             self._timer.check()
             if node.needs_compiling:
                 raise BudgetExceeded
-        outcome = None if self._observer else node.run_generated(value, correlation.old)
-        if outcome is not None and outcome[0] <= self._results.budget - self._reserve:
-            cost, failed = outcome
-            self._results.budget -= cost
-            for index in failed:
-                self._report_violation(node.rules[index], _Subject(node, value, at, correlation))
-            return
-        subject, budget = _Subject(node, value, at, correlation), self._results.budget
+        subject = _Subject(node, value, at, correlation)
         for rule in node.rules:
             self._run_rule(rule, subject)
-        node.count_interpreted_run(budget - self._results.budget)
 
     def _run_rule(self, rule: Rule, subject: _Subject) -> None:
         compiled = rule.compiled

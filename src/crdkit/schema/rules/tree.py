@@ -13,19 +13,11 @@ from typing import Final, NamedTuple
 from crdkit.cel.openapi.adapters import value_adapter
 from crdkit.cel.openapi.escaping import escape
 from crdkit.cel.values import Value
-from crdkit.meta import codegen
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.rules.cel_schema import as_resource, element_schema, is_visible, to_cel_schema
 from crdkit.schema.rules.compiler import OLD_SELF, CompiledRule, compile_rule, types_of
-from crdkit.schema.rules.generator import GeneratedRules, Outcome, generate_rules
 from crdkit.schema.structural import Structural
-
-# A node's rules are translated to Python once interpreting them has taken as long as translating will. These are
-# times, measured on public CRDs, in the unit of interpreting one point of CEL cost.
-_INTERPRETER_OVERHEAD: Final = 15
-_TRANSLATION_OVERHEAD: Final = 500
-_TRANSLATION_PER_CHARACTER: Final = 4
 
 _serials: Final = itertools.count()
 
@@ -53,8 +45,6 @@ class RuleNode:
         """Identifies this node in cache keys."""
         self._kube = kube
         self._is_root = is_root
-        length = sum(len(rule.get("rule") or "") for rule in schema.validations)
-        self._cost_until_codegen = codegen.threshold(_TRANSLATION_OVERHEAD + _TRANSLATION_PER_CHARACTER * length)
         element = self.view and element_schema(self.view)
         self.items: RuleNode | None = self._child(schema.items, element)
         self.values: RuleNode | None = self._child(schema.values, element)
@@ -87,8 +77,8 @@ class RuleNode:
 
     @property
     def needs_compiling(self) -> bool:
-        """Whether this node's CEL rules must be compiled or translated to Python before they next run."""
-        return ("rules" if self._cost_until_codegen > 0 else "_generated") not in self.__dict__
+        """Whether this node's CEL rules must be compiled before they next run."""
+        return "rules" not in self.__dict__
 
     @cached_property
     def to_cel(self) -> Callable[[Json], Value]:
@@ -109,23 +99,3 @@ class RuleNode:
     def uses_old_self(self) -> bool:
         """Whether any CEL rule on this schema node refers to ``oldSelf``, not counting messageExpressions."""
         return any(rule.compiled.uses_old_self for rule in self.rules)
-
-    @cached_property
-    def _generated(self) -> GeneratedRules | None:
-        return generate_rules([rule.compiled for rule in self.rules], self.to_cel)
-
-    def run_generated(self, value: Json, old: Json) -> Outcome | None:
-        """Evaluate this node's CEL rules through their fast Python translation; return the cost and the failed rules.
-
-        Returns None if there is no translation yet or it cannot handle ``value``. Use the CEL interpreter then.
-        """
-        if self._cost_until_codegen > 0 or self._generated is None:
-            return None
-        return self._generated(value, old)
-
-    def count_interpreted_run(self, cost: int) -> None:
-        """Record that this node's CEL rules ran in the interpreter, at the given ``cost``.
-
-        Once the total is high enough, the rules are translated to Python to make later runs faster.
-        """
-        self._cost_until_codegen -= _INTERPRETER_OVERHEAD + cost
