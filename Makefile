@@ -14,7 +14,7 @@ INTEGRATION := tests/clients tests/compat tests/console tests/docs tests/e2e tes
 # The core packages, whose tests need no server process.
 QUICK := tests/registry tests/resources tests/crd tests/auth tests/patch tests/meta
 
-.PHONY: help run test check lint types docs quick-starts console console-check coverage test-lowest fuzz soak compat compat-accept compat-sync bench bench-parts lock clean
+.PHONY: help run test check lint types docs quick-starts console console-check coverage test-lowest test-newest fuzz soak compat compat-accept compat-sync bench bench-parts lock clean
 
 run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 	$(BIN)/crdkit serve
@@ -57,6 +57,11 @@ test-lowest: $(STAMP) ## Run the unit tests on the oldest dependency versions th
 	$(BIN)/uv venv --quiet --clear --python 3.11 .venv-lowest
 	$(BIN)/uv pip install --quiet --python .venv-lowest --resolution lowest-direct --editable '.[etcd]' --group test
 	.venv-lowest/bin/$(PYTEST) -q $(addprefix --ignore=,$(INTEGRATION))
+
+test-newest: $(STAMP) ## Run the unit tests on the newest dependency versions; the HTTP code relies on uvicorn's and aiohttp's internals
+	$(BIN)/uv venv --quiet --clear --python $(BIN)/python .venv-newest
+	$(BIN)/uv pip install --quiet --python .venv-newest --upgrade --editable '.[etcd]' --group test
+	.venv-newest/bin/$(PYTEST) -q $(addprefix --ignore=,$(INTEGRATION))
 
 fuzz: $(STAMP) ## Send mutated requests for five minutes; pass options as FUZZ="--seconds 60 --seed 1"
 	$(BIN)/python -m tests.fuzz $(FUZZ)
@@ -103,7 +108,7 @@ lock: ## Update the lock file after changing dependencies in pyproject.toml
 		pyproject.toml --all-extras --group dev --group clients --group docs --output-file $(LOCK)
 
 clean: ## Remove virtual environments and caches
-	rm -rf $(VENV) .venv-lowest .tools dist .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov console/node_modules
+	rm -rf $(VENV) .venv-lowest .venv-newest .tools dist .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov console/node_modules
 
 console/node_modules: console/package-lock.json
 	cd console && npm ci --no-audit --no-fund

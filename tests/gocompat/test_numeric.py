@@ -70,7 +70,7 @@ def test_long_numbers_select_nothing() -> None:
 )
 def test_invalid_json_patch_index(token: str, reason: str) -> None:
     with pytest.raises(json_patch.PatchFailed) as failed:
-        json_patch.apply_patch({"l": [1]}, [{"op": "add", "path": f"/l/{token}", "value": 1}])
+        json_patch.apply_patch({"l": [1]}, [{"op": "add", "path": f"/l/{token}", "value": 1}], V1_36)
     assert reason in str(failed.value)
 
 

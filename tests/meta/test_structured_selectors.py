@@ -33,7 +33,8 @@ from crdkit.meta.version import V1_36
 )
 def test_label_selector_validation(requirement: dict[str, Any], expected: list[str]) -> None:
     assert [
-        error.text() for error in structured_selectors.validate({"matchExpressions": [requirement]}, ROOT / "s", V1_36)
+        error.text(V1_36)
+        for error in structured_selectors.validate({"matchExpressions": [requirement]}, ROOT / "s", V1_36)
     ] == expected
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.gocompat import json
+from crdkit.meta.version import V1_36
 from crdkit.patch import json_patch
 from crdkit.patch.duplicate_fields import find_duplicates
 
@@ -44,5 +45,5 @@ def test_duplicate_absent_from_the_result_is_not_reported(patch: bytes) -> None:
 
 def _repeated(patch: bytes) -> list[str]:
     operations, duplicates = json.decode_strict(patch)
-    document = json_patch.apply_patch(json.decode(DOCUMENT), operations)
+    document = json_patch.apply_patch(json.decode(DOCUMENT), operations, V1_36)
     return find_duplicates(document, operations, duplicates)

@@ -6,11 +6,12 @@ from typing import Any
 
 import pytest
 
+from crdkit.meta.version import V1_36
 from crdkit.patch.json_patch import PatchFailed, apply_patch
 
 
 def run(document: Any, *operations: dict[str, Any]) -> Any:
-    return apply_patch(document, list(operations))
+    return apply_patch(document, list(operations), V1_36)
 
 
 @pytest.mark.parametrize(

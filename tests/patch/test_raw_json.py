@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from crdkit.meta.values import deep_copy
+from crdkit.meta.version import V1_36
 from crdkit.patch import json_patch, raw_json
 
 ORIGINAL: Any = {"kind": "Thing", "spec": {"names": {"plural": "b", "kind": "<a>"}, "group": "g"}}
@@ -21,7 +22,12 @@ def json_patched(*operations: str, typed: bool = False) -> str:
     text = "[" + ",".join(operations) + "]"
     found = json.loads(text)
     return raw_json.render_json_patched(
-        text.encode(), found, deep_copy(ORIGINAL), json_patch.apply_patch(deep_copy(ORIGINAL), found), typed=typed
+        text.encode(),
+        found,
+        deep_copy(ORIGINAL),
+        json_patch.apply_patch(deep_copy(ORIGINAL), found, V1_36),
+        V1_36,
+        typed=typed,
     )
 
 
@@ -86,7 +92,7 @@ def test_literals_are_compared_with_earlier_operations(value: str, matches: bool
 
 def passes(patch: str, original: Any) -> bool:
     try:
-        raw_json.check_tests(patch.encode(), json.loads(patch), original)
+        raw_json.check_tests(patch.encode(), json.loads(patch), original, V1_36)
     except json_patch.TestFailed:
         return False
     return True

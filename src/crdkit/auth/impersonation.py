@@ -57,7 +57,7 @@ def impersonate(
     denials = []
     for mode in _constrained_modes(user, target) if kube.has(Feature.CONSTRAINED_IMPERSONATION) else ():
         try:
-            _authorize_constrained(authorizer, user, target, request, mode)
+            _authorize_constrained(authorizer, user, target, request, mode, kube)
         except StatusError as error:
             denials.append(error)
         else:
@@ -131,7 +131,7 @@ def _authorize_legacy(authorizer: Authorizer, user: User, target: User) -> None:
 
 
 def _authorize_constrained(
-    authorizer: Authorizer, user: User, target: User, request: RequestAttributes, mode: str
+    authorizer: Authorizer, user: User, target: User, request: RequestAttributes, mode: str, kube: KubeVersion
 ) -> None:
     """Raise `StatusError` (403) unless constrained impersonation (KEP-5284) lets ``user`` act as ``target``.
 
@@ -146,7 +146,7 @@ def _authorize_constrained(
         return
     for resource, checks in _identity_checks(target, verb, _AUTHENTICATION).items():
         base = RequestAttributes(verb, _AUTHENTICATION, resource)
-        for name, reason in _prohibited_values(target, resource):
+        for name, reason in _prohibited_values(target, resource, kube):
             raise forbidden_error(user, replace(base, name=name), Decision(False, f"impersonating {reason}"))
         wildcard = replace(base, name="*", subresource="*" if resource == "userextras" else "")
         if len(checks) < _WILDCARD_THRESHOLD or not authorizer.authorize(user, wildcard).allowed:
@@ -154,7 +154,7 @@ def _authorize_constrained(
                 require(authorizer, user, check)
 
 
-def _prohibited_values(target: User, resource: str) -> Iterator[tuple[str, str]]:
+def _prohibited_values(target: User, resource: str, kube: KubeVersion) -> Iterator[tuple[str, str]]:
     """Find the groups or extras of ``target`` that constrained impersonation never allows, such as system:masters.
 
     If ``resource`` is ``groups``, yield ``(group, reason)`` for each such group. If it is ``userextras``, yield
@@ -169,7 +169,7 @@ def _prohibited_values(target: User, resource: str) -> Iterator[tuple[str, str]]
             if not key:
                 yield "", "the empty string key in extra is not allowed"
             elif key_errors := list(validate_domain_prefixed_path(key, "extra.key")):
-                yield "", f"an invalid key in extra is not allowed: {errors.aggregate(key_errors)}"
+                yield "", f"an invalid key in extra is not allowed: {errors.aggregate(key_errors, kube)}"
             elif key != key.lower():
                 yield "", f"a non-lowercase key in extra is not allowed: {fmt.quote(key)}"
             elif "" in values:

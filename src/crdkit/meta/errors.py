@@ -14,7 +14,7 @@ from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import DEFAULT, KubeVersion
+from crdkit.meta.version import KubeVersion
 
 
 class ErrorKind(enum.Enum):
@@ -58,18 +58,18 @@ class FieldError:
     value: Any
     detail: str
 
-    def body(self, kube: KubeVersion = DEFAULT) -> str:
+    def body(self, kube: KubeVersion) -> str:
         """Return the message without the field path, such as ``Invalid value: "x": must be shorter``."""
         message = self.kind.label
         if self.kind not in _WITHOUT_VALUE and self.value is not OMITTED:
             message = f"{message}: {format_value(self.value, kube)}"
         return f"{message}: {self.detail}" if self.detail else message
 
-    def text(self, kube: KubeVersion = DEFAULT) -> str:
+    def text(self, kube: KubeVersion) -> str:
         """Return the message, prefixed with the field path."""
         return f"{self.path}: {self.body(kube)}"
 
-    def cause(self, kube: KubeVersion = DEFAULT) -> JsonObject:
+    def cause(self, kube: KubeVersion) -> JsonObject:
         """Return the error as a StatusCause."""
         return {"reason": self.kind.reason, "message": self.body(kube), "field": self.path}
 
@@ -86,7 +86,7 @@ def format_value(value: Any, kube: KubeVersion) -> str:
     return '"null"' if value is None else fmt.go_syntax(value)
 
 
-def aggregate(errors: Iterable[FieldError], kube: KubeVersion = DEFAULT) -> str:
+def aggregate(errors: Iterable[FieldError], kube: KubeVersion) -> str:
     """Format several field errors as one message."""
     return join_messages(error.text(kube) for error in errors)
 

@@ -14,7 +14,7 @@ from crdkit.gocompat.fmt import Rendered, to_json
 from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy
-from crdkit.meta.version import DEFAULT, KubeVersion
+from crdkit.meta.version import KubeVersion
 from crdkit.scheme.decode_errors import json_type_name
 from crdkit.scheme.type_meta import not_an_object
 
@@ -55,7 +55,7 @@ def decode_patch(value: Json) -> list[JsonObject]:
     return [operation or {} for operation in value]
 
 
-def apply_patch(document: JsonObject, operations: list[JsonObject], kube: KubeVersion = DEFAULT) -> JsonObject:
+def apply_patch(document: JsonObject, operations: list[JsonObject], kube: KubeVersion) -> JsonObject:
     """Apply the operations in order and return the result. The document may be modified. Raises `PatchFailed`."""
     patcher = _Patcher(document, kube)
     for operation in operations:

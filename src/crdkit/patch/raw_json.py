@@ -17,6 +17,7 @@ from crdkit.gocompat import fmt
 from crdkit.gocompat.fmt import Ordered, Rendered
 from crdkit.gocompat.json import decode_utf8
 from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
 from crdkit.patch import json_patch, merge_patch
 
 _PathTree: TypeAlias = dict[str, "_PathTree"]
@@ -43,7 +44,13 @@ def render_merge_patched(body: bytes, patch: JsonObject, original: JsonObject, *
 
 
 def render_json_patched(
-    body: bytes, operations: list[JsonObject], original: JsonObject, patched: JsonObject, *, typed: bool
+    body: bytes,
+    operations: list[JsonObject],
+    original: JsonObject,
+    patched: JsonObject,
+    kube: KubeVersion,
+    *,
+    typed: bool,
 ) -> str:
     """Format ``patched``, the result of a JSON Patch, as kube-apiserver would quote it in an error message.
 
@@ -58,11 +65,11 @@ def render_json_patched(
             for operation, raw_operation in zip(operations, raw, strict=True)
         ]
         with suppress(json_patch.PatchFailed):  # an operation descends into a value added by another
-            patched = json_patch.apply_patch(original, raw_operations)
+            patched = json_patch.apply_patch(original, raw_operations, kube)
     return fmt.to_json(_order_unvisited(patched, _visited_paths(operations)) if typed else patched)
 
 
-def check_tests(body: bytes, operations: list[JsonObject], original: JsonObject) -> None:
+def check_tests(body: bytes, operations: list[JsonObject], original: JsonObject, kube: KubeVersion) -> None:
     """Run a JSON Patch's ``test`` operations on the text of the values, so that ``1.50`` differs from ``1.5``.
 
     This is how kube-apiserver compares them. ``body`` is the unparsed patch. May modify ``original``. Raises
@@ -76,7 +83,7 @@ def check_tests(body: bytes, operations: list[JsonObject], original: JsonObject)
             {**operation, "value": raw_operation["value"]} if "value" in operation else operation
             for operation, raw_operation in zip(operations, raw, strict=True)
         ]
-        json_patch.apply_patch(original, raw_operations)
+        json_patch.apply_patch(original, raw_operations, kube)
 
 
 def _visited_paths(operations: list[JsonObject]) -> _PathTree:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from typing import Final
 
 from crdkit.gocompat import fmt, json, numeric
@@ -82,7 +83,7 @@ def set_managed_fields(obj: JsonObject, entries: list[JsonObject] | None) -> Non
 
 def generate_name(prefix: str) -> str:
     """Return a name of at most 63 bytes made of ``prefix`` and a random suffix."""
-    suffix = uids.random_bytes()[:_SUFFIX_LENGTH].translate(_BYTE_TO_SUFFIX).decode()
+    suffix = os.urandom(_SUFFIX_LENGTH).translate(_BYTE_TO_SUFFIX).decode()
     return prefix.encode()[:_MAX_PREFIX_BYTES].decode(errors="replace") + suffix
 
 

@@ -380,7 +380,7 @@ def test_status_validation_checks_only_accepted_names():
         "conditions": [{"type": "", "status": "x"}],
     }
     found = validation.validate_status_update(new, old, kube=V1_36)
-    assert [error.text() for error in found] == [f'status.acceptedNames.plural: Invalid value: "W": {LABEL}']
+    assert [error.text(V1_36) for error in found] == [f'status.acceptedNames.plural: Invalid value: "W": {LABEL}']
 
 
 def test_schema_errors_use_internal_paths():

@@ -95,6 +95,6 @@ def test_an_embedded_resource_is_an_object_with_fields() -> None:
 
 def test_structural_errors_are_sorted_by_message() -> None:
     schema = {"properties": {"b": {}, "a": {"type": "array"}}}
-    messages = [error.text() for error in check_structure(build(schema), ROOT / "S", kube=V1_36)]
+    messages = [error.text(V1_36) for error in check_structure(build(schema), ROOT / "S", kube=V1_36)]
     assert messages == sorted(messages)
     assert len(messages) == 3

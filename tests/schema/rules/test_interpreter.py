@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from crdkit.meta.offload import BudgetExceeded
-from crdkit.meta.version import V1_33
+from crdkit.meta.version import V1_33, V1_36
 from tests.schema.rules.helpers import Schema, failures, rules_of, run_rules, spec_schema, with_rules
 
 STRING = {"type": "string"}
@@ -147,7 +147,7 @@ class TestTransitions:
 class TestRatcheting:
     def schema_errors(self, schema: Schema, spec: Any, old: Any) -> tuple[list[str], list[str]]:
         found = run_rules(schema, spec, old)
-        return [error.text() for error in found.errors], [error.text() for error in found.warnings]
+        return [error.text(V1_36) for error in found.errors], [error.text(V1_36) for error in found.warnings]
 
     def test_ratcheted_failure_becomes_a_warning(self) -> None:
         schema = spec_schema(v=with_rules(NUMBER, {"rule": "self < 5", "message": "five at most"}), w=NUMBER)

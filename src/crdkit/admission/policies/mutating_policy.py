@@ -19,6 +19,7 @@ from crdkit.managedfields.typed.schema import Type
 from crdkit.managedfields.typed.validate import ValidationErrors, find_errors, validate
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy
+from crdkit.meta.version import KubeVersion
 from crdkit.patch import json_patch
 from crdkit.patch.json_patch import PatchFailed, TestFailed
 
@@ -62,18 +63,18 @@ class MutatingPolicy(Policy):
             raise MutationFailed(str(error)) from error
         converter = GoValueConverter(evaluator.bindings.values())
         if mutation.patch_type == "JSONPatch":
-            return _apply_json_patch(value, activation.obj, converter)
+            return _apply_json_patch(value, activation.obj, converter, self._kube)
         return _apply_configuration(value, activation.obj, merge_type, converter)
 
 
-def _apply_json_patch(value: Value, obj: JsonObject, converter: GoValueConverter) -> JsonObject:
+def _apply_json_patch(value: Value, obj: JsonObject, converter: GoValueConverter, kube: KubeVersion) -> JsonObject:
     """Return a copy of ``obj`` patched with ``value``, the JSON Patch that a policy's CEL expression returned.
 
     If a ``test`` operation fails, ``obj`` is returned unchanged. Other failures raise `MutationFailed`.
     """
     operations = [_encode_operation(operation, converter) for operation in value]
     try:
-        return json_patch.apply_patch(deep_copy(obj), operations)
+        return json_patch.apply_patch(deep_copy(obj), operations, kube)
     except TestFailed:
         return obj
     except PatchFailed as error:

@@ -116,7 +116,7 @@ class _JsonPatcher(Patcher):
         operations = self._parse()
         patched = self._run(operations, original)
         return raw_json.render_json_patched(
-            self._request.body, operations, deep_copy(original), patched, typed=bool(self._codec.go_type)
+            self._request.body, operations, deep_copy(original), patched, self._kube, typed=bool(self._codec.go_type)
         )
 
     def _parse(self) -> list[JsonObject]:
@@ -135,7 +135,7 @@ class _JsonPatcher(Patcher):
     def _run(self, operations: list[JsonObject], original: JsonObject) -> JsonObject:
         try:
             if any(operation.get("op") == "test" for operation in operations):
-                raw_json.check_tests(self._request.body, operations, deep_copy(original))
+                raw_json.check_tests(self._request.body, operations, deep_copy(original), self._kube)
             return json_patch.apply_patch(json.decode(json.encode(original)), operations, self._kube)
         except PatchFailed as error:
             message = "the server rejected our request due to an error in our request"

@@ -36,15 +36,17 @@ def twice(field_errors: Iterable[FieldError]) -> list[FieldError]:
     return list(field_errors) * 2
 
 
-def without_existing(found: Iterable[FieldError], existing: Iterable[FieldError]) -> list[FieldError]:
+def without_existing(
+    found: Iterable[FieldError], existing: Iterable[FieldError], kube: KubeVersion
+) -> list[FieldError]:
     """Return the errors ``found`` in an updated object, leaving out those that the stored object already had.
 
     A stored object can be invalid if another Kubernetes release wrote it. Pass its errors, ``existing``, as a
     generator: they are computed only if ``found`` is not empty.
     """
     field_errors = list(found)
-    messages = {error.text() for error in existing} if field_errors else ()
-    return [error for error in field_errors if error.text() not in messages]
+    messages = {error.text(kube) for error in existing} if field_errors else ()
+    return [error for error in field_errors if error.text(kube) not in messages]
 
 
 def unless_stored(stored: Collection[Json], check: Check) -> Check:

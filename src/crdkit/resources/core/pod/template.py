@@ -31,4 +31,6 @@ def validate_template(
     by another Kubernetes release can still be updated.
     """
     existing = TEMPLATE(old, path, PodScope(kube, old["spec"])) if old else ()
-    return without_existing(TEMPLATE(template, path, PodScope(kube, template["spec"], allow_privileged)), existing)
+    return without_existing(
+        TEMPLATE(template, path, PodScope(kube, template["spec"], allow_privileged)), existing, kube
+    )

@@ -48,7 +48,7 @@ class PodStatusStrategy(StatusStrategy):
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         status, old_status, scope = new["status"], old["status"], PodScope(self.kube, new["spec"])
         yield from validate_annotation_update(new, old, scope)
-        yield from without_existing(_STATUS(status, STATUS, scope), _STATUS(old_status, STATUS, scope))
+        yield from without_existing(_STATUS(status, STATUS, scope), _STATUS(old_status, STATUS, scope), scope.kube)
         nominates = status.get("nominatedNodeName") not in (None, old_status.get("nominatedNodeName"))
         if nominates and "nodeName" in scope.spec and self.kube.has(Feature.BINDING_CLEARS_NOMINATION):
             yield errors.forbidden(

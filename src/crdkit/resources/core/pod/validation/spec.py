@@ -114,4 +114,6 @@ def validate_pod(
     """Validate a Pod's spec and annotations. On update, errors that the stored Pod ``old`` already has are ignored."""
     name = pod["metadata"].get("name", "")
     field_errors = (_POD if old else _NEW_POD)(pod, ROOT, PodScope(kube, pod["spec"], allow_privileged, name))
-    return without_existing(field_errors, _POD(old, ROOT, PodScope(kube, old["spec"], pod_name=name)) if old else ())
+    return without_existing(
+        field_errors, _POD(old, ROOT, PodScope(kube, old["spec"], pod_name=name)) if old else (), kube
+    )
