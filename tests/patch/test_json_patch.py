@@ -21,6 +21,7 @@ def run(document: Any, *operations: dict[str, Any]) -> Any:
         ({"a": [1, 3]}, {"op": "add", "path": "/a/1", "value": 2}, {"a": [1, 2, 3]}),
         ({"a": [1]}, {"op": "add", "path": "/a/-", "value": 2}, {"a": [1, 2]}),
         ({"a": {"b~/c": 1}}, {"op": "remove", "path": "/a/b~0~1c"}, {"a": {}}),
+        ({"~1": 1, "/": 2}, {"op": "remove", "path": "/~01"}, {"/": 2}),
         ({"a": [1, 2]}, {"op": "remove", "path": "/a/-1"}, {"a": [1]}),
         ({"a": 1}, {"op": "replace", "path": "/a", "value": None}, {"a": None}),
         ({"a": {"b": 1}}, {"op": "move", "from": "/a/b", "path": "/c"}, {"a": {}, "c": 1}),

@@ -60,3 +60,10 @@ def test_defaults_in_embedded_metadata_are_pruned(metadata: Any, expected: Any) 
         "properties": {"metadata": {"type": "object", **metadata}},
     }
     assert defaulted(schema, {"apiVersion": "v1", "kind": "K"})["metadata"] == expected
+
+
+def test_each_object_gets_its_own_copy_of_a_default() -> None:
+    lists = {"type": "array", "items": KNOWN, "default": [{"a": 1}]}
+    first, second = defaulted({"type": "array", "items": {"type": "object", "properties": {"l": lists}}}, [{}, {}])
+    first["l"][0]["a"] = 2
+    assert second == {"l": [{"a": 1}]}

@@ -285,6 +285,14 @@ async def test_untrusted_ca(caller, context, bundle, reason):
     assert message == f'Post "{server.url}/?timeout=5s": {UNTRUSTED}{reason}'
 
 
+async def test_system_cas_are_trusted_only_without_a_bundle(caller, authority, context, tmp_path, monkeypatch):
+    (tmp_path / "system.pem").write_bytes(authority.bundle)
+    monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "system.pem"))
+    async with webhook_server(OK, context) as server:
+        assert (await caller.post(config_for(server, None), b"{}", timeout_seconds=30)).status == 200
+        assert UNTRUSTED in await failure(caller, config_for(server, CertificateAuthority("other")), 30)
+
+
 async def test_invalid_bundle_entries_are_skipped(caller, authority, context):
     broken = b"-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
     async with webhook_server(OK, context) as server:

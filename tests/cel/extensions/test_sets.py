@@ -13,6 +13,7 @@ from tests.cel.helpers import cost, evaluated, failure
         ("sets.contains([dyn(1), dyn('a')], [dyn(1.0)])", True),
         ("sets.equivalent([1, 2, 1], [2, 1])", True),
         ("sets.equivalent([1], [1, 2])", False),
+        ("sets.equivalent([1, 2], [1])", False),
         ("sets.intersects([[1], [2]], [[2]])", True),
         ("sets.intersects([], [1])", False),
     ],

@@ -403,3 +403,18 @@ async def test_orphaning_waits_until_the_dependents_are_served_again(cluster: Cl
     await set_served(True)
     assert await cluster.remaining(of=CONFIG_MAPS, namespace="default") == []
     assert "ownerReferences" not in await cluster.metadata("b")
+
+
+async def test_object_adopted_just_before_its_deletion_is_kept(cluster: Cluster, monkeypatch) -> None:
+    old, new = await cluster.create("old"), await cluster.create("new")
+    await cluster.create("child", old)
+    delete = cluster.collector.client.delete
+
+    async def adopt_and_delete(*arguments: Any, **options: Any) -> Any:
+        await cluster.patch("child", ownerReferences=[new])
+        return await delete(*arguments, **options)
+
+    monkeypatch.setattr(cluster.collector.client, "delete", adopt_and_delete)
+    await cluster.delete("old")
+    assert await cluster.remaining() == ["child", "new"]
+    assert (await cluster.metadata("child"))["ownerReferences"] == [new]

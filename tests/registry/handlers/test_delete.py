@@ -163,3 +163,12 @@ async def test_removing_the_last_finalizer_returns_fields_that_the_storage_versi
     response = await api.request("patch", "a", {"metadata": {"finalizers": None}}, type=MERGE, version="v2")
     assert (response.body["apiVersion"], response.body.get("fuel")) == (f"{GROUP}/v2", "gas")
     assert (await api.request("get", "a")).code == 404
+
+
+@pytest.mark.parametrize(("verb", "name"), [("delete", "a"), ("deletecollection", "")])
+@pytest.mark.parametrize("metadata", [{}, HOLD])
+async def test_dry_run_changes_nothing(api: Api, verb: str, name: str, metadata: JsonObject) -> None:
+    await api.create_crd()
+    created = await api.request("create", body=kiln(metadata=metadata))
+    assert (await api.request(verb, name, query="dryRun=All")).code == 200
+    assert (await api.request("get", "a")).body == created.body

@@ -79,3 +79,17 @@ async def test_rejects_a_malformed_template_generation(api: Api) -> None:
     assert (await client.request("create", workload() | {"metadata": metadata})).code == 400
     await client.create(workload())
     assert "strconv.ParseInt" in (await client.patch(metadata=metadata)).message
+
+
+@pytest.mark.parametrize(
+    ("patch", "generation"),
+    [
+        ({"spec": {"replicas": 2}}, 2),
+        ({"metadata": {"annotations": {"a": "b"}}}, 2),
+        ({"metadata": {"labels": {"a": "b"}}}, 1),
+    ],
+)
+async def test_spec_and_annotations_change_the_generation_of_a_deployment(api: Api, patch, generation) -> None:
+    client = ObjectClient(api, "apps/v1/deployments")
+    await client.create(workload())
+    assert (await client.patch(**patch)).body["metadata"]["generation"] == generation

@@ -13,11 +13,14 @@ from tests.resources.helpers import create_errors
 KIND = "CertificateSigningRequest"
 
 
+def request_for(subject):
+    builder = x509.CertificateSigningRequestBuilder().subject_name(x509.Name.from_rfc4514_string(subject))
+    return base64.b64encode(builder.sign(Ed25519PrivateKey.generate(), None).public_bytes(Encoding.PEM)).decode()
+
+
 @pytest.fixture
 def spec():
-    builder = x509.CertificateSigningRequestBuilder().subject_name(x509.Name.from_rfc4514_string("CN=a"))
-    pem = builder.sign(Ed25519PrivateKey.generate(), None).public_bytes(Encoding.PEM)
-    return {"request": base64.b64encode(pem).decode(), "signerName": "example.com/a", "usages": ["client auth"]}
+    return {"request": request_for("CN=a"), "signerName": "example.com/a", "usages": ["client auth"]}
 
 
 @pytest.mark.parametrize(
@@ -43,3 +46,10 @@ async def test_a_decision_needs_the_approval_subresource_and_is_final(objects, s
         await objects.request("patch", KIND, "a", {"status": status}, type=MERGE, subresource="approval")
     ).code == 200
     assert "may not remove a condition" in (await objects.patch(KIND, status={"conditions": []})).message
+
+
+async def test_client_certificates_for_masters_cannot_be_requested(objects, spec):
+    masters = {"request": request_for("CN=a,O=system:masters"), "signerName": "kubernetes.io/kube-apiserver-client"}
+    assert "system:masters group is not allowed" in (await objects.dry_run(KIND, spec=spec | masters)).message
+    created = await objects.create(KIND, spec=spec)
+    assert (await objects.patch(KIND, spec=masters)).body["spec"] == created["spec"]

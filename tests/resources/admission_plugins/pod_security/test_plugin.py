@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.registry.conftest import MERGE
 from tests.support.objects import pod_spec
 
 
@@ -42,3 +43,12 @@ async def test_controls_follow_the_version(objects, spec, allowed_in, rejected_i
     assert (await objects.dry_run("Pod", spec=spec)).code == 201
     await enforce(objects, "baseline", rejected_in)
     assert f'"baseline:{rejected_in}": {reason}' in (await objects.dry_run("Pod", spec=spec)).message
+
+
+async def test_ephemeral_containers_are_checked(objects):
+    await enforce(objects, "baseline")
+    await objects.create("Pod", spec=pod_spec())
+    debug = {"name": "debug", "image": "a", "securityContext": {"capabilities": {"add": ["SYS_ADMIN"]}}}
+    patch = {"spec": {"ephemeralContainers": [debug]}}
+    response = await objects.request("patch", "Pod", "a", patch, type=MERGE, subresource="ephemeralcontainers")
+    assert (response.code, "violates PodSecurity" in response.message) == (403, True)
