@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Final
 
 MAX_BYTES: Final = 3_000_000
+REQUIRED: Final = ("src/crdkit/", "LICENSE", "NOTICE")
 
 
 def check_archives(version: str) -> Iterator[str]:
@@ -23,12 +24,13 @@ def check_archives(version: str) -> Iterator[str]:
     tracked = set(subprocess.check_output(["git", "ls-files", "-z"], encoding="utf-8").split("\0"))  # noqa: S607
     with zipfile.ZipFile(wheel) as archive:
         in_wheel = {f"src/{name}" for name in archive.namelist() if ".dist-info/" not in name}
+        in_wheel |= {name.rpartition("/")[2] for name in archive.namelist() if ".dist-info/licenses/" in name}
     with tarfile.open(sdist) as archive:
         in_sdist = {member.name.partition("/")[2] for member in archive if member.isfile()} - {"PKG-INFO"}
     for path, names in ((wheel, in_wheel), (sdist, in_sdist)):
         size = path.stat().st_size
         print(f"{path}: {len(names)} files, {size:,} bytes")
-        yield from (f"{path} lacks {name}" for name in sorted(tracked - names) if name.startswith("src/crdkit/"))
+        yield from (f"{path} lacks {name}" for name in sorted(tracked - names) if name.startswith(REQUIRED))
         yield from (f"{path} contains the untracked file {name}" for name in sorted(names - tracked))
         if size > MAX_BYTES:
             yield f"{path} is larger than {MAX_BYTES:,} bytes"

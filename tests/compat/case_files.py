@@ -11,7 +11,7 @@ from typing import Any
 
 import yaml
 
-from tests.compat.comparison import Result, first_mismatch
+from tests.compat.comparison import Mismatch, Result, first_mismatch, mask_descriptions
 
 CASES = Path(__file__).resolve().with_name("cases")
 BASE_VERSION = "1.36"
@@ -49,9 +49,12 @@ class Case:
         """Return whether the case has results for a Kubernetes version, either its own or the base version's."""
         return kube in self.recorded or BASE_VERSION in self.recorded
 
-    def expected(self, kube: str) -> list[Result]:
-        """Return the recorded results for a Kubernetes version."""
-        return self.recorded[kube if kube in self.recorded else BASE_VERSION]
+    def mismatch(self, kube: str, actual: list[Result]) -> Mismatch | None:
+        """Return the first step whose result differs from the recording for a Kubernetes version, if there is one."""
+        expected = self.recorded[kube if kube in self.recorded else BASE_VERSION]
+        return first_mismatch(expected, actual) and first_mismatch(
+            *mask_descriptions([expected, actual], json.dumps(self.spec))
+        )
 
 
 def load_cases(directory: Path, areas: str = "", only: str = "") -> Iterator[Case]:

@@ -39,6 +39,10 @@ _KUBECTL_PLACEHOLDERS = (
     (re.compile(r" {2,}"), "  "),
     (re.compile(r"https?://127\.0\.0\.1:\d+"), "<server>"),
 )
+_PARAMETER_HASH = re.compile(r"^(#/parameters/\w+)-[\w-]{8}$")
+_EXPLAIN_PROSE = re.compile(r"(?m)(?:^  (?!enum: |<empty>|<no description>)[^\t\n]+\n+)+")
+"""The description of a type or field in ``kubectl explain``, whose other indented lines have a tab."""
+_DEFAULT_COLUMN_DESCRIPTION = "Custom resource definition column"
 
 
 @dataclass
@@ -105,6 +109,31 @@ def redact(value: Any, step: Mapping[str, Any], masks: Mapping[str, Any]) -> Any
         elif value == masked:
             value = f"${{{name}}}"
     return re.sub(step["elide"], "<...>", value) if isinstance(value, str) and "elide" in step else value
+
+
+def mask_descriptions(value: Any, sent: str, field: str = "") -> Any:
+    """Replace the server's own API documentation in results, and the parameter hashes that depend on it.
+
+    crdkit describes built-in fields in its own words. Descriptions that occur in ``sent``, the JSON of the case,
+    are kept. ``field`` is the value's key in the enclosing object.
+    """
+    if isinstance(value, dict):
+        return {key: mask_descriptions(item, sent, key) for key, item in value.items()}
+    if isinstance(value, list):
+        return [mask_descriptions(item, sent, field) for item in value]
+    if not isinstance(value, str):
+        return value
+    if field == "stdout":
+        head, heading, body = value.partition("\nDESCRIPTION:\n")
+        masked = _EXPLAIN_PROSE.sub(lambda run: f"  {_mask_unless_sent(' '.join(run[0].split()), sent)}\n", body)
+        return head + heading + masked
+    if field.rpartition(".")[2] == "description" and not value.startswith(_DEFAULT_COLUMN_DESCRIPTION):
+        return _mask_unless_sent(value, sent)
+    return _PARAMETER_HASH.sub(r"\1-<hash>", value)
+
+
+def _mask_unless_sent(description: str, sent: str) -> str:
+    return description if json.dumps(description)[1:-1] in sent else "<description>"
 
 
 def sort_errors(result: Result | None) -> Result | None:

@@ -9,7 +9,6 @@ import argparse
 import json
 
 from tests.compat.case_files import BASE_VERSION, CASES, load_cases
-from tests.compat.comparison import first_mismatch
 from tests.compat.runner import Target, run_cases
 
 NOT_RECORDED = {("1.34", "controllers", "migration")}
@@ -35,7 +34,7 @@ def main() -> None:
     target = Target(options.url, "admintoken", options.kubeconfig, kubectl=options.kubectl)
     matches: dict[str, bool | None] = {case.key: None for case in cases}
     for case, actual in run_cases(target, selected).items():
-        matches[case.key] = not first_mismatch(case.expected(options.kube), actual)
+        matches[case.key] = not case.mismatch(options.kube, actual)
     print(json.dumps(matches))
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from crdkit.testing import Server
 from tests.compat import replay
-from tests.compat.comparison import first_mismatch
+from tests.compat.comparison import first_mismatch, mask_descriptions
 
 TOPIC = """
 cases:
@@ -108,3 +108,16 @@ def test_case_without_the_base_version_is_compared_only_where_recorded(run, case
     assert "1 of 1 " in capsys.readouterr().out
     run("--cases", tmp_path)
     assert "not recorded: area/topic/case" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    "result",
+    [
+        lambda text: {"description": text},
+        lambda text: {"stdout": f"\nDESCRIPTION:\n  {text}\n\nFIELDS:\n  a\t<string>\n"},
+    ],
+)
+def test_only_descriptions_that_the_case_did_not_send_are_masked(result):
+    ours, theirs, sent, empty = mask_descriptions([result(text) for text in ("Ours.", "Theirs.", "Sent.", "")], "Sent.")
+    assert ours == theirs
+    assert ours not in (sent, empty)

@@ -59,16 +59,7 @@ class PrinterColumn(NamedTuple):
 
 
 AGE_COLUMN: Final = PrinterColumn(
-    name="Age",
-    type="date",
-    json_path=".metadata.creationTimestamp",
-    description=(
-        "CreationTimestamp is a timestamp representing the server time when this object was created. It is not"
-        " guaranteed to be set in happens-before order across separate operations. Clients may not set this value."
-        " It is represented in RFC3339 form and is in UTC.\n\nPopulated by the system. Read-only. Null for lists."
-        " More info:"
-        " https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#metadata"
-    ),
+    "Age", "date", ".metadata.creationTimestamp", description="When the object was created."
 )
 """The default column for versions without additionalPrinterColumns."""
 

@@ -20,8 +20,8 @@ from crdkit.registry.tables.printer_columns import custom_table
 
 _SCALE_METADATA: Final = ("name", "namespace", "uid", "resourceVersion", "creationTimestamp")
 _COLUMNS: Final = (
-    PrinterColumn("Desired", "integer", ".spec.replicas", description="Number of desired replicas"),
-    PrinterColumn("Available", "integer", ".status.replicas", description="Number of actual replicas"),
+    PrinterColumn("Desired", "integer", ".spec.replicas", description="How many replicas should run."),
+    PrinterColumn("Available", "integer", ".status.replicas", description="How many replicas exist."),
     AGE_COLUMN,
 )
 

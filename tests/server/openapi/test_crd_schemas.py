@@ -89,9 +89,7 @@ def test_embedded_root_gets_the_embedded_descriptions() -> None:
         )
     )
     for result in (crd_schemas.object_schema_v3(crd.versions[0]), crd_schemas.object_schema_v2(crd.versions[0])):
-        assert result["properties"]["kind"]["description"].startswith(
-            "kind is a string value representing the type of this object."
-        )
+        assert result["properties"]["kind"]["description"] == "The type of the embedded object."
         assert result["required"] == ["kind", "apiVersion"]
 
 
@@ -114,7 +112,7 @@ def test_metadata_schema_is_replaced() -> None:
     }
     properties = crd_schemas.object_schema_v3(kite(version(schema=own)).versions[0])["properties"]
     assert properties["metadata"]["allOf"] == [{"$ref": f"{REF_PREFIX}{META}ObjectMeta"}]
-    assert properties["kind"]["description"].startswith("Kind is a string value")
+    assert properties["kind"]["description"].startswith("The type of the object")
 
 
 def test_selectable_fields_are_published() -> None:

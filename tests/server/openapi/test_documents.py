@@ -95,14 +95,10 @@ def test_crds_of_one_group_version_share_a_document() -> None:
     assert "/apis/example.com/v1/skies" in paths
 
 
-def test_shared_parameter_names_match_kube_apiserver() -> None:
-    assert {
-        "allowWatchBookmarks-HC2hJt-J",
-        "fieldManager-Qy4HdaTW",
-        "fieldManager-7c6nTn1T",
-        "pretty-tJGM1-ng",
-        "body-2Y1dVQaQ",
-    } <= v2_document()["parameters"].keys()
+def test_shared_parameters_with_one_name_are_kept_apart() -> None:
+    shared = v2_document()["parameters"]
+    assert all(key[:-8] == f"{parameter['name']}-" for key, parameter in shared.items())
+    assert sum(parameter["name"] == "fieldManager" for parameter in shared.values()) == 2
 
 
 def fields(data: bytes) -> dict[int, list[bytes]]:

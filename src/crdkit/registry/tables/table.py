@@ -8,13 +8,6 @@ from typing import Final
 from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 
-NAME_DESCRIPTION: Final = (
-    "Name must be unique within a namespace. Is required when creating resources, although some resources may allow a"
-    " client to request the generation of an appropriate name automatically. Name is primarily intended for creation "
-    "idempotence and configuration definition. Cannot be updated. More info: "
-    "https://kubernetes.io/docs/concepts/overview/working-with-objects/names#names"
-)
-
 
 @record
 class Column:
@@ -37,15 +30,8 @@ class Column:
         }
 
 
-CREATED_DESCRIPTION: Final = (
-    "CreationTimestamp is a timestamp representing the server time when this object was created. It is not guaranteed"
-    " to be set in happens-before order across separate operations. Clients may not set this value. It is represented"
-    " in RFC3339 form and is in UTC.\n\nPopulated by the system. Read-only. Null for lists. More info: "
-    "https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#metadata"
-)
-NAME: Final = Column("Name", "string", "name", NAME_DESCRIPTION)
-
-
+CREATED_DESCRIPTION: Final = "When the object was created."
+NAME: Final = Column("Name", "string", "name", "The name of the object.")
 AGE: Final = Column("Age", "string", "", CREATED_DESCRIPTION)
 
 

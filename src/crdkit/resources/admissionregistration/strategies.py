@@ -80,7 +80,7 @@ class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
     def table(self) -> Table:
         count = column(
             "Webhooks",
-            "Webhooks indicates the number of webhooks registered in this configuration",
+            "The number of webhooks.",
             lambda obj: len(obj.get("webhooks", ())),
             cell_type="integer",
         )
@@ -124,15 +124,11 @@ class _PolicyStrategy(_ConfigurationStrategy):
             NAME_COLUMN,
             column(
                 field.capitalize(),
-                f"{field.capitalize()} indicates the number of {field[:-1]} rules defined in this configuration",
+                f"The number of {field}.",
                 lambda obj: len(obj["spec"].get(field, ())),
                 cell_type="integer",
             ),
-            column(
-                "ParamKind",
-                "ParamKind specifies the kind of resources used to parameterize this policy",
-                _param_kind_cell,
-            ),
+            column("ParamKind", "The kind of the policy's parameters.", _param_kind_cell),
             AGE_COLUMN,
         )
 
@@ -169,14 +165,8 @@ class _BindingStrategy(_ConfigurationStrategy):
     def table(self) -> Table:
         return build_table(
             NAME_COLUMN,
-            column(
-                "PolicyName",
-                "PolicyName indicates the policy definition which the policy binding binded to",
-                string_field("spec.policyName"),
-            ),
-            column(
-                "ParamRef", "ParamRef indicates the param resource which sets the configration param", _param_ref_cell
-            ),
+            column("PolicyName", "The bound policy.", string_field("spec.policyName")),
+            column("ParamRef", "The objects that supply the policy's parameters.", _param_ref_cell),
             AGE_COLUMN,
         )
 

@@ -18,10 +18,6 @@ from crdkit.resources.builtin.rules import struct
 from crdkit.resources.builtin.strategy import BuiltinStrategy
 
 _SPEC: Final = struct(leaseDurationSeconds=GREATER_THAN_0, leaseTransitions=NON_NEGATIVE)
-_HOLDER_DESCRIPTION: Final = (
-    "holderIdentity contains the identity of the holder of a current lease. If Coordinated Leader Election is used, "
-    "the holder identity must be equal to the elected LeaseCandidate.metadata.name field."
-)
 
 
 class LeaseStrategy(BuiltinStrategy):
@@ -45,5 +41,5 @@ class LeaseStrategy(BuiltinStrategy):
 
     @override
     def table(self) -> Table:
-        holder = column("Holder", _HOLDER_DESCRIPTION, string_field("spec.holderIdentity"))
+        holder = column("Holder", "Who holds the lease.", string_field("spec.holderIdentity"))
         return build_table(NAME_COLUMN, holder, AGE_COLUMN)

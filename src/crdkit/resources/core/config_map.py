@@ -18,11 +18,6 @@ from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrate
 
 MAX_DATA_BYTES: Final = 1024 * 1024
 """The limit on the total size of the values of a ConfigMap or Secret."""
-_DATA_DESCRIPTION: Final = (
-    "Data contains the configuration data. Each key must consist of alphanumeric characters, '-', '_' or '.'. "
-    "Values with non-UTF-8 byte sequences must use the BinaryData field. The keys stored in Data must not overlap "
-    "with the keys in the BinaryData field, this is enforced during validation process."
-)
 
 
 class ConfigMapStrategy(BuiltinStrategy):
@@ -61,7 +56,9 @@ class ConfigMapStrategy(BuiltinStrategy):
 
     @override
     def table(self) -> Table:
-        keys = column("Data", _DATA_DESCRIPTION, lambda obj: len(obj.get("data", ())) + len(obj.get("binaryData", ())))
+        keys = column(
+            "Data", "The number of keys.", lambda obj: len(obj.get("data", ())) + len(obj.get("binaryData", ()))
+        )
         return build_table(NAME_COLUMN, keys, AGE_COLUMN)
 
 

@@ -78,49 +78,22 @@ class EventStrategy(BuiltinStrategy):
     @override
     def table(self) -> Table:
         return build_table(
-            column("Last Seen", "The time at which the most recent occurrence of this event was recorded.", _last_seen),
+            column("Last Seen", "The time since it last happened.", _last_seen),
+            column("Type", "Normal or Warning.", string_field("type")),
+            column("Reason", "A short code for what happened.", string_field("reason")),
+            column("Object", "The kind and name of the affected object.", _involved_object),
             column(
-                "Type",
-                "Type of this event (Normal, Warning), new types could be added in the future",
-                string_field("type"),
-            ),
-            column("Reason", _REASON_DESCRIPTION, string_field("reason")),
-            column("Object", "The object that this event is about.", _involved_object),
-            column("Subobject", _SUBOBJECT_DESCRIPTION, string_field("involvedObject.fieldPath"), wide=True),
-            column(
-                "Source",
-                "The component reporting this event. Should be a short machine understandable string.",
-                _source,
+                "Subobject",
+                "The part of the object, such as a container.",
+                string_field("involvedObject.fieldPath"),
                 wide=True,
             ),
-            column(
-                "Message",
-                "A human-readable description of the status of this operation.",
-                lambda event: event.get("message", "").strip(),
-            ),
-            column(
-                "First Seen",
-                "The time at which the event was first recorded. (Time of server receipt is in TypeMeta.)",
-                _first_seen,
-                wide=True,
-            ),
-            column("Count", "The number of times this event has occurred.", _count, wide=True),
+            column("Source", "Who reported it.", _source, wide=True),
+            column("Message", "An explanation for users.", lambda event: event.get("message", "").strip()),
+            column("First Seen", "The time since it first happened.", _first_seen, wide=True),
+            column("Count", "How often it happened.", _count, wide=True),
             (replace(NAME, priority=1), object_name),
         )
-
-
-_REASON_DESCRIPTION: Final = (
-    "This should be a short, machine understandable string that gives the reason for the transition into the object's "
-    "current status."
-)
-_SUBOBJECT_DESCRIPTION: Final = (
-    "If referring to a piece of an object instead of an entire object, this string should contain a valid JSON/Go "
-    "field access statement, such as desiredState.manifest.containers[2]. For example, if the object reference is to "
-    'a container within a pod, this would take on a value like: "spec.containers{name}" (where "name" refers to the '
-    'name of the container that triggered the event) or if no container name is specified "spec.containers[2]" '
-    "(container with index 2 in this pod). This syntax is chosen only to have some well-defined way of referencing a "
-    "part of an object."
-)
 
 
 def _first_seen(event: JsonObject) -> str:

@@ -111,7 +111,7 @@ class NamespaceStrategy(BuiltinStrategy):
 
     @override
     def table(self) -> Table:
-        phase = column("Status", "The status of the namespace", string_field("status.phase"))
+        phase = column("Status", "Active or Terminating.", string_field("status.phase"))
         return build_table(NAME_COLUMN, phase, AGE_COLUMN)
 
 

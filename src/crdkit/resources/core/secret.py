@@ -30,15 +30,6 @@ _TLS_KEYS: Final = ("tls.crt", "tls.key")
 _REDACTED: Final = "<secret contents redacted>"
 _DOCKER_KEYS: Final = {"kubernetes.io/dockercfg": ".dockercfg", "kubernetes.io/dockerconfigjson": ".dockerconfigjson"}
 _DATA: Final = ROOT / "data"
-_TYPE_DESCRIPTION: Final = (
-    "Used to facilitate programmatic handling of secret data. "
-    "More info: https://kubernetes.io/docs/concepts/configuration/secret/#secret-types"
-)
-_DATA_DESCRIPTION: Final = (
-    "Data contains the secret data. Each key must consist of alphanumeric characters, '-', '_' or '.'. The serialized "
-    "form of the secret data is a base64 encoded string, representing the arbitrary (possibly non-string) data value "
-    "here. Described in https://tools.ietf.org/html/rfc4648#section-4"
-)
 
 
 class SecretStrategy(BuiltinStrategy):
@@ -89,8 +80,8 @@ class SecretStrategy(BuiltinStrategy):
     def table(self) -> Table:
         return build_table(
             NAME_COLUMN,
-            column("Type", _TYPE_DESCRIPTION, string_field("type")),
-            column("Data", _DATA_DESCRIPTION, lambda obj: len(obj.get("data", ()))),
+            column("Type", "What the secret is for.", string_field("type")),
+            column("Data", "The number of keys.", lambda obj: len(obj.get("data", ()))),
             AGE_COLUMN,
         )
 

@@ -16,16 +16,6 @@ from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrate
 from crdkit.resources.core.token_request import create_token
 
 _ENFORCE_MOUNTABLE: Final = "kubernetes.io/enforce-mountable-secrets"
-_SECRETS_DESCRIPTION: Final = (
-    "Secrets is a list of the secrets in the same namespace that pods running using this ServiceAccount are allowed"
-    " to use. Pods are only limited to this list if this service account has a "
-    '"kubernetes.io/enforce-mountable-secrets" annotation set to "true". The '
-    '"kubernetes.io/enforce-mountable-secrets" annotation is deprecated since v1.32. Prefer separate namespaces to '
-    "isolate access to mounted secrets. This field should not be used to find auto-generated service account token "
-    "secrets for use outside of pods. Instead, tokens can be requested directly using the TokenRequest API, or "
-    "service account token secrets can be manually created. More info: "
-    "https://kubernetes.io/docs/concepts/configuration/secret"
-)
 
 
 class ServiceAccountStrategy(BuiltinStrategy):
@@ -59,7 +49,7 @@ class ServiceAccountStrategy(BuiltinStrategy):
     def table(self) -> Table:
         if self.kube.has(Feature.NO_SERVICE_ACCOUNT_SECRETS_COLUMN):
             return build_table(NAME_COLUMN, AGE_COLUMN)
-        secrets = column("Secrets", _SECRETS_DESCRIPTION, lambda obj: len(obj.get("secrets", ())))
+        secrets = column("Secrets", "The number of listed secrets.", lambda obj: len(obj.get("secrets", ())))
         return build_table(NAME_COLUMN, secrets, AGE_COLUMN)
 
 

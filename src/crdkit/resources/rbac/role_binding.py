@@ -26,8 +26,6 @@ _GROUP: Final = "rbac.authorization.k8s.io"
 class RoleBindingStrategy(RbacStrategy):
     """Defaults and validates RoleBindings, and defines their ``kubectl get`` columns."""
 
-    role_scope = "reference a Role in the current namespace or"
-
     @override
     def set_defaults(self, obj: JsonObject) -> None:
         obj["roleRef"]["apiGroup"] = obj["roleRef"]["apiGroup"] or _GROUP
@@ -56,22 +54,16 @@ class RoleBindingStrategy(RbacStrategy):
 
     @override
     def table(self) -> Table:
-        description = (
-            f"RoleRef can {self.role_scope} a ClusterRole in the global namespace. "
-            "If the RoleRef cannot be resolved, the Authorizer must return an error. This field is immutable."
-        )
-        role = column("Role", description, lambda obj: "{kind}/{name}".format_map(obj["roleRef"]))
-        subjects = (_subjects_column(kind, self.info.kind) for kind in ("User", "Group", "ServiceAccount"))
+        role = column("Role", "The granted role.", lambda obj: "{kind}/{name}".format_map(obj["roleRef"]))
+        subjects = (_subjects_column(kind) for kind in ("User", "Group", "ServiceAccount"))
         return build_table(NAME_COLUMN, role, AGE_COLUMN, *subjects)
 
 
 class ClusterRoleBindingStrategy(RoleBindingStrategy):
     """Defaults and validates ClusterRoleBindings, and defines their ``kubectl get`` columns."""
 
-    role_scope = "only reference"
 
-
-def _subjects_column(kind: str, binding_kind: str) -> TableColumn:
+def _subjects_column(kind: str) -> TableColumn:
     def cell(binding: JsonObject) -> str:
         return ", ".join(
             f"{subject.get('namespace', '')}/{subject['name']}" if kind == "ServiceAccount" else subject["name"]
@@ -79,7 +71,7 @@ def _subjects_column(kind: str, binding_kind: str) -> TableColumn:
             if subject["kind"] == kind
         )
 
-    return column(f"{kind}s", f"{kind}s in the {binding_kind[0].lower()}{binding_kind[1:]}", cell, wide=True)
+    return column(f"{kind}s", f"The subjects of kind {kind}.", cell, wide=True)
 
 
 def _validate_subject(subject: JsonObject, path: FieldPath, scope: Scope) -> Iterable[FieldError]:

@@ -63,8 +63,10 @@ class StorageVersionMigrationStrategy(BuiltinStrategy):
     def table(self) -> Table:
         return build_table(
             column("Name", NAME.description, object_name),
-            column("Resource", "GroupResource to migrate", lambda obj: str(GroupResource(**obj["spec"]["resource"]))),
-            column("Status", "Status of the migration", lambda obj: ["Unknown", *_true_conditions(obj)][-1]),
+            column(
+                "Resource", "The resource being rewritten.", lambda obj: str(GroupResource(**obj["spec"]["resource"]))
+            ),
+            column("Status", "The latest true condition.", lambda obj: ["Unknown", *_true_conditions(obj)][-1]),
         )
 
 

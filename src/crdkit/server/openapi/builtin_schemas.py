@@ -20,11 +20,7 @@ def descriptions() -> Mapping[str, Mapping[str, str]]:
     The field ``_`` describes the type itself. Two keys are not types: ``common`` has the fields that all kinds
     share, and ``parameters`` has the request parameters.
     """
-    merged: dict[str, dict[str, str]] = {}
-    for name in ("descriptions.toml", "fixed_descriptions.toml"):
-        for section, entries in tomllib.loads(Path(__file__).with_name(name).read_text(encoding="utf-8")).items():
-            merged.setdefault(section, {}).update(entries)
-    return merged
+    return tomllib.loads(Path(__file__).with_name("descriptions.toml").read_text(encoding="utf-8"))
 
 
 def collect(names: Iterable[str], kube: KubeVersion) -> dict[str, JsonObject]:

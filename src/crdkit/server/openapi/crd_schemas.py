@@ -94,12 +94,11 @@ def object_schema_v2(version: CRDVersion) -> JsonObject:
 def list_schema(version: CRDVersion) -> JsonObject:
     """Return the schema of a list of custom resources."""
     names = version.crd.spec_names
-    conventions = "https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md"
     properties = _standard_properties("apiVersion", "kind")
     properties["metadata"] = _describe(reference(f"{META}ListMeta"), "listMetadata")
     properties["items"] = {
         "type": "array",
-        "description": f"List of {names.plural}. More info: {conventions}",
+        "description": f"The {names.plural} in the list.",
         "items": reference(schema_name(version, names.kind)),
     }
     return {

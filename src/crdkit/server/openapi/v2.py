@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from base64 import urlsafe_b64encode
 from collections.abc import Sequence
+from hashlib import sha256
 from http import HTTPStatus
 from typing import Final
 
@@ -27,8 +28,6 @@ _BEARER_TOKEN: Final = {
 }
 # The description of "name" differs by kind, and older kubectl versions look for the other two in each operation.
 _INLINE_PARAMETERS: Final = frozenset({"name", "fieldValidation", "dryRun"})
-_FNV_OFFSET_BASIS: Final = 0xCBF29CE484222325
-_FNV_PRIME: Final = 0x100000001B3
 
 
 def build_document(kinds: Sequence[BuiltinKind], versions: Sequence[CRDVersion], kube: KubeVersion) -> JsonObject:
@@ -103,14 +102,8 @@ class _SharedParameters:
 
 
 def _short_hash(data: bytes) -> str:
-    """Hash an OpenAPI parameter's JSON to get the suffix of its unique name, as in ``pretty-tJGM1-ng``.
-
-    The algorithm, FNV-1 cut to 48 bits, is kube-apiserver's, so that the names match.
-    """
-    value = _FNV_OFFSET_BASIS
-    for byte in data:
-        value = (value * _FNV_PRIME % 2**64) ^ byte
-    return urlsafe_b64encode(value.to_bytes(8, "big")[:6]).decode()
+    """Hash an OpenAPI parameter's JSON to get the eight characters that make its name unique."""
+    return urlsafe_b64encode(sha256(data).digest()[:6]).decode()
 
 
 def _path_item(route: Route, shared: _SharedParameters) -> JsonObject:
@@ -145,7 +138,6 @@ def _body_parameter(body: RequestBody) -> JsonObject:
 
 
 def _parameter(parameter: Parameter) -> JsonObject:
-    # The key order affects the hash in a shared parameter's name.
     return {
         "uniqueItems": True,
         "type": parameter.type,
