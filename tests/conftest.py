@@ -3,12 +3,19 @@
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Iterator
 
 import pytest
 from hypothesis import HealthCheck, settings
 
 from tests.support.etcd import Etcd, running
+
+# Many container images turn bytecode caching off. Each of the hundreds of subprocesses would then compile crdkit again.
+os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+sys.dont_write_bytecode = False
+# kubectl and Helm run briefly and often, and spend much of that time on garbage collection.
+os.environ.setdefault("GOGC", "400")
 
 collect_ignore = [] if os.name == "posix" else ["envtest", "cli/test_envtest.py"]
 

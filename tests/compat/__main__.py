@@ -17,7 +17,7 @@ def main() -> None:
     for run in recorded.runs():
         if (options.area and run.area not in options.area.split(",")) or options.kube not in (None, run.kube):
             continue
-        results = recorded.replay(run)
+        results = {f"{run.kube} {case}": matched for case, matched in recorded.replay(run).items()}
         passed = {case for case, matched in results.items() if matched}
         regressed = {case for case in passing if results.get(case) is False}
         skipped = sum(matched is None for matched in results.values())

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -57,16 +57,24 @@ class Case:
         )
 
 
-def load_cases(directory: Path, areas: str = "", only: str = "") -> Iterator[Case]:
-    """Yield the cases whose key contains ``only``, from the comma-separated areas or else from all."""
+def load_cases(directory: Path, areas: str = "", only: str = "", keys: Collection[str] | None = None) -> Iterator[Case]:
+    """Yield the cases whose key contains ``only`` and is among ``keys``, from the comma-separated areas or from all."""
     for topic in sorted(directory.glob("*/*.yaml")):
         if areas and topic.parent.name not in areas.split(","):
+            continue
+        if keys is not None and not any(key.startswith(f"{topic.parent.name}/{topic.stem}/") for key in keys):
             continue
         recordings = _read_recordings(topic)
         for spec in yaml.load(topic.read_bytes(), yaml.CSafeLoader)["cases"]:
             case = Case(topic, spec, recordings.get(spec["name"], {}))
-            if only in case.key:
+            if only in case.key and (keys is None or case.key in keys):
                 yield case
+
+
+def recordings_by_key(directory: Path, area: str) -> Recordings:
+    """Return the recordings of an area by `Case.key`, without parsing its cases, which is much slower."""
+    topics = {topic.stem: _read_recordings(topic) for topic in (directory / area).glob("*.yaml")}
+    return {f"{area}/{topic}/{name}": results for topic, cases in topics.items() for name, results in cases.items()}
 
 
 def _read_recordings(topic: Path) -> Recordings:

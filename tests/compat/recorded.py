@@ -6,19 +6,20 @@ import json
 import subprocess
 import sys
 import tempfile
+from collections.abc import Collection
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from tests.compat.case_files import CASES
+from tests.compat.case_files import BASE_VERSION, CASES, load_cases, recordings_by_key
 from tests.support.programs import KUBECTL_VERSIONS
 from tests.support.server_process import server_process
 
 HERE: Final = Path(__file__).parent
 PASSING: Final = HERE / "passing.txt"
-KUBE_VERSIONS: Final = ("1.36", "1.33", "1.34")
-RETRIES: Final = 3
-MAX_RETRIED_CASES: Final = 2
+KUBE_VERSIONS: Final = ("1.36", "1.34", "1.33")
+"""The recorded versions, newest first."""
+KUBECTL_RETRIES: Final = 2
 WITH_CONTROLLERS: Final = "controllers"
 """The only area recorded with kube-controller-manager running. It was not recorded for 1.33."""
 
@@ -29,11 +30,6 @@ class Run:
 
     kube: str
     area: str
-
-    @property
-    def repeats_base(self) -> bool:
-        """Whether the run of the first version already covers the cases that are the same in all versions."""
-        return self.kube != KUBE_VERSIONS[0]
 
     @property
     def kubectl_version(self) -> str:
@@ -55,11 +51,30 @@ def passing() -> frozenset[str]:
     return frozenset(PASSING.read_text().splitlines())
 
 
-def replay(run: Run, *, only: str = "", differing: bool = False) -> dict[str, bool | None]:
-    """Replay an area on a new server, and return whether each case matches, keyed as in `passing`.
+def required_cases(run: Run) -> set[str]:
+    """Return the cases that the test suite replays, in the form ``values/numbers/float``.
 
-    ``differing`` skips the cases whose responses are the same in all versions. Cases that use kubectl are skipped
-    if the recorded version of it is not installed. The result of a skipped case is None.
+    For the base version, these are all that must pass. Another version adds those that must pass only there, and
+    those whose responses differ from the next older or newer version's. That tests both sides of each difference.
+    """
+    required, index = passing(), KUBE_VERSIONS.index(run.kube)
+    neighbours = KUBE_VERSIONS[max(index - 1, 0) : index + 2]
+    cases = {case.partition(" ")[2] for case in required if case.startswith(f"{run.kube} {run.area}/")}
+    if run.kube == BASE_VERSION:
+        return cases
+    repeated = {
+        key
+        for key, recorded in recordings_by_key(CASES, run.area).items()
+        if f"{BASE_VERSION} {key}" in required
+        and len({json.dumps(recorded.get(kube, recorded[BASE_VERSION])) for kube in neighbours}) == 1
+    }
+    return cases - repeated
+
+
+def replay(run: Run, cases: Collection[str] = ()) -> dict[str, bool | None]:
+    """Replay the given cases, or else the whole area, on a new server. Return whether each matches, by its key.
+
+    Cases that use kubectl are skipped if the recorded version of it is not installed. Their result is None.
     """
     options = ["--memory", "--kube-version", run.kube, "--token-file", str(HERE / "tokens.csv")]
     # The recorded kube-controller-manager ran without its root CA publisher.
@@ -70,7 +85,8 @@ def replay(run: Run, *, only: str = "", differing: bool = False) -> dict[str, bo
         command = [sys.executable, "-m", "tests.compat.replay_area", server.url, server.kubeconfig, run.kube, run.area]
         command += ["--kubectl", str(KUBECTL_VERSIONS.get(run.kubectl_version, ""))]
         result = subprocess.run(
-            [*command, "--only", only, *(["--differing"] if differing else [])],
+            command,
+            input="\n".join(cases),
             cwd=HERE.parents[1],
             capture_output=True,
             text=True,
@@ -78,17 +94,22 @@ def replay(run: Run, *, only: str = "", differing: bool = False) -> dict[str, bo
             check=False,
         )
     assert result.returncode == 0, result.stderr[-4000:]
-    return {f"{run.kube} {case}": matched for case, matched in json.loads(result.stdout).items()}
+    return json.loads(result.stdout)
 
 
 def regressions(run: Run) -> list[str]:
-    """Return the cases of an area that are listed in ``passing.txt`` but fail.
+    """Return the required cases of an area that fail.
 
-    Some kubectl output depends on the wall clock, so isolated failures are retried individually.
+    kubectl has timeouts of its own, so a case that uses it is retried. Retrying any other case could hide a race.
     """
-    expected = {case for case in passing() if case.startswith(f"{run.kube} {run.area}/")}
-    results = replay(run, differing=run.repeats_base)
-    failed = sorted(case for case in expected if results.get(case, False) is False)
-    for _ in range(RETRIES if len(failed) <= MAX_RETRIED_CASES else 0):
-        failed = [case for case in failed if not replay(run, only=case.partition(" ")[2]).get(case)]
-    return failed
+    failed = _failures(run, required_cases(run))
+    retried = {case.key for case in load_cases(CASES, run.area, keys=failed) if case.uses_kubectl}
+    failed -= retried
+    for _ in range(KUBECTL_RETRIES):
+        retried = _failures(run, retried)
+    return sorted(failed | retried)
+
+
+def _failures(run: Run, cases: set[str]) -> set[str]:
+    results = replay(run, cases) if cases else {}
+    return {case for case in cases if results.get(case, False) is False}

@@ -1,5 +1,6 @@
 """Replay one area for the test suite, and print as JSON whether each case matches, or null if it was skipped.
 
+Standard input lists the cases to replay; if it is empty, all are replayed.
 Use ``replay.py -v`` to see how a case differs.
 """
 
@@ -7,8 +8,9 @@ from __future__ import annotations
 
 import argparse
 import json
+import sys
 
-from tests.compat.case_files import BASE_VERSION, CASES, load_cases
+from tests.compat.case_files import CASES, load_cases
 from tests.compat.runner import Target, run_cases
 
 NOT_RECORDED = {("1.34", "controllers", "migration")}
@@ -19,18 +21,14 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     for name in ("url", "kubeconfig", "kube", "area"):
         parser.add_argument(name)
-    parser.add_argument("--only", default="")
-    parser.add_argument("--differing", action="store_true", help="skip cases that are the same in all versions")
     parser.add_argument("--kubectl", default="", help="the executable; without it, cases that use kubectl are skipped")
     options = parser.parse_args()
     cases = [
         case
-        for case in load_cases(CASES, options.area, options.only)
+        for case in load_cases(CASES, options.area, keys=set(sys.stdin.read().splitlines()) or None)
         if case.is_recorded(options.kube) and (options.kube, case.area, case.topic.stem) not in NOT_RECORDED
     ]
-    selected = [case for case in cases if case.recorded.keys() != {BASE_VERSION} or not options.differing]
-    if not options.kubectl:
-        selected = [case for case in selected if not case.uses_kubectl]
+    selected = [case for case in cases if options.kubectl or not case.uses_kubectl]
     target = Target(options.url, "admintoken", options.kubeconfig, kubectl=options.kubectl)
     matches: dict[str, bool | None] = {case.key: None for case in cases}
     for case, actual in run_cases(target, selected).items():

@@ -37,6 +37,7 @@ _CLEANED_UP_KINDS = (
     "ValidatingAdmissionPolicyBinding",
 )
 _FINAL_CRD_CONDITIONS = {("Established", "True"), ("NamesAccepted", "False"), ("Terminating", "True")}
+_KUBECTL_TIMEOUT = re.compile(r"(?<=timeout=)\d+(?=s)")
 _case_numbers = itertools.count(os.getpid() * 7919 + 1)
 """Depends on the process ID, so that successive runs against one server use different names."""
 
@@ -110,7 +111,7 @@ class _CaseRun:
         return ["kubectl", "--kubeconfig", self._target.kubeconfig, "--cache-dir", cache]
 
     def _run_kubectl(self, step: Step) -> Result:
-        command = [*self._kubectl, *shlex.split(step["kubectl"])]
+        command = [*self._kubectl, *shlex.split(_KUBECTL_TIMEOUT.sub(_longer_timeout, step["kubectl"]))]
         process = subprocess.run(
             command,
             executable=self._target.kubectl,  # The first argument stays "kubectl", which names the field manager.
@@ -181,6 +182,11 @@ class _CaseRun:
         if names := step.get("headersShown"):
             result["headers"] = {name: response.headers.get(name) for name in names}
         return result
+
+
+def _longer_timeout(seconds: re.Match[str]) -> str:
+    """Stretch a kubectl timeout, so that on a busy machine it still expires while kubectl waits, or not at all."""
+    return str(min(5 * int(seconds[0]), 55))
 
 
 def _headers(step: Step) -> dict[str, str]:
