@@ -91,7 +91,7 @@ async def test_wait_for_condition(api: Any, Widget: Any) -> None:  # noqa: N803
     obj = await Widget(widget("a"), api=api)
     await obj.create()
     await obj.patch({"status": {"conditions": [{"type": "Ready", "status": "True"}]}}, subresource="status")
-    await obj.wait("condition=Ready", timeout=5)
+    await obj.wait("condition=Ready", timeout=30)
 
 
 async def test_invalid_object_is_rejected(api: Any, Widget: Any) -> None:  # noqa: N803

@@ -19,7 +19,7 @@ from crdkit.registry.request import Query, Request, Response, ResponseFormat, Wa
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
-from tests.support.waiting import eventually
+from tests.support.waiting import TIMEOUT, eventually
 
 Json = Any
 GROUP = "example.com"
@@ -144,7 +144,7 @@ class Api:
 
 async def take(events: AsyncIterator[bytes], count: int) -> list[Json]:
     taken: list[Json] = []
-    async with asyncio.timeout(5):
+    async with asyncio.timeout(TIMEOUT):
         async for chunk in events:
             taken += [json.loads(line) for line in chunk.splitlines()]
             if len(taken) >= count:

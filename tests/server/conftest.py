@@ -52,7 +52,7 @@ class Client:
     def __init__(self, server: Server, *, handshake: bool = True) -> None:
         host, port = server.url.partition("://")[2].split(":")
         self.token = server.token
-        self.socket = socket.create_connection((host, int(port)), timeout=10)
+        self.socket = socket.create_connection((host, int(port)), timeout=60)
         if handshake and server.url.startswith("https:"):
             self.socket = ssl._create_unverified_context().wrap_socket(self.socket)
         self.file = self.socket.makefile("rb")

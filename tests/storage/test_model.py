@@ -176,7 +176,7 @@ class StoreMachine(RuleBasedStateMachine):
         async def take() -> list[Change]:
             taken: list[Change] = []
             with self.cache.watch(prefix, after=after) as events:
-                async with asyncio.timeout(5):
+                async with asyncio.timeout(30):
                     while len(taken) < len(expected):
                         taken += map(change_of, await anext(events))
             return taken

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Iterator
 
 import httpx2
 import pytest
@@ -30,13 +30,16 @@ def test_decodes_protobuf_bodies(server: Server, http: httpx2.Client) -> None:
     assert server.requests(verb="update")[0].body["metadata"]["name"] == "default"
 
 
-def test_detects_a_hot_loop(server: Server, http: httpx2.Client) -> None:
-    with ThreadPoolExecutor() as pool:
-        waiting = pool.submit(server.wait_until_idle, 1, timeout=0)
-        while not waiting.done():
+def test_detects_a_hot_loop(server: Server, http: httpx2.Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    def write_before_each_check(_seconds: float) -> Iterator[None]:
+        for _ in range(3):
             http.post(KITES, json=kite())
-    with pytest.raises(WaitTimeout, match=f"409 create {KITES} by admin"):
-        waiting.result()
+            yield
+
+    with monkeypatch.context() as patch:
+        patch.setattr("crdkit.testing.waiting.attempts", write_before_each_check)
+        with pytest.raises(WaitTimeout, match=f"409 create {KITES} by admin"):
+            server.wait_until_idle(0)
     server.wait_until_idle(0.05)
 
 

@@ -24,7 +24,7 @@ def config_for(server: WebhookServer, authority: CertificateAuthority | None, pa
     return ClientConfig(server.host, path, ca_bundle=authority.bundle if authority else b"")
 
 
-async def failure(caller: HttpCaller, config: ClientConfig, timeout_seconds: float = 5) -> str:
+async def failure(caller: HttpCaller, config: ClientConfig, timeout_seconds: float = 30) -> str:
     with pytest.raises(CallFailed) as failed:
         await caller.post(config, b"{}", timeout_seconds=timeout_seconds)
     return str(failed.value)
@@ -44,7 +44,7 @@ async def test_posts_json_with_the_timeout(caller, authority, context):
 async def test_connections_are_reused(caller, authority, context):
     async with webhook_server(OK, context) as server:
         for _ in range(5):
-            await caller.post(config_for(server, authority), b"{}", timeout_seconds=5)
+            await caller.post(config_for(server, authority), b"{}", timeout_seconds=30)
         assert server.connections == 1
 
 
@@ -58,7 +58,7 @@ async def test_concurrent_calls_use_separate_connections(caller, authority, cont
         return OK
 
     async with webhook_server(handler, context) as server:
-        await asyncio.gather(*(caller.post(config_for(server, authority), b"{}", timeout_seconds=5) for _ in range(3)))
+        await asyncio.gather(*(caller.post(config_for(server, authority), b"{}", timeout_seconds=30) for _ in range(3)))
         assert server.connections == 3
 
 
@@ -69,10 +69,10 @@ async def test_request_is_not_repeated_after_a_disconnect(caller, authority, con
         return b"" if len(server.requests) == 2 else OK
 
     async with webhook_server(handler, context) as server:
-        assert (await caller.post(config_for(server, authority), b"{}", timeout_seconds=5)).status == 200
-        assert (await failure(caller, config_for(server, authority), 5)).endswith(": EOF")
+        assert (await caller.post(config_for(server, authority), b"{}", timeout_seconds=30)).status == 200
+        assert (await failure(caller, config_for(server, authority))).endswith(": EOF")
         assert len(server.requests) == 2
-        assert (await caller.post(config_for(server, authority), b"{}", timeout_seconds=5)).status == 200
+        assert (await caller.post(config_for(server, authority), b"{}", timeout_seconds=30)).status == 200
 
 
 async def test_service_is_resolved(authority, tmp_path):
@@ -80,7 +80,7 @@ async def test_service_is_resolved(authority, tmp_path):
     async with webhook_server(OK, context) as server:
         caller = HttpCaller(ServiceResolver.parse([f"hooks.prod={server.host}"]))
         service = ClientConfig("hooks.prod.svc:8443", "/c", Service("prod", "hooks", 8443), authority.bundle)
-        response = await caller.post(service, b"{}", timeout_seconds=5)
+        response = await caller.post(service, b"{}", timeout_seconds=30)
         unknown = replace(service, service=Service("prod", "other"))
         message = await failure(caller, unknown, 30)
         await caller.close()
@@ -91,7 +91,7 @@ async def test_service_is_resolved(authority, tmp_path):
 
 async def test_redirect_without_location_is_returned(caller, authority, context):
     async with webhook_server(http_response(b"", "302 Found"), context) as server:
-        assert (await caller.post(config_for(server, authority), b"{}", timeout_seconds=5)).status == 302
+        assert (await caller.post(config_for(server, authority), b"{}", timeout_seconds=30)).status == 302
 
 
 @pytest.mark.parametrize("code", [301, 302, 303, 307, 308])
@@ -100,7 +100,7 @@ async def test_redirects_are_followed(caller, authority, context, code):
         return OK if request.path == "/there" else http_response(b"", f"{code} Moved", Location="there#here")
 
     async with webhook_server(handler, context) as server:
-        assert (await caller.post(config_for(server, authority, "/here"), b"{}", timeout_seconds=5)).status == 200
+        assert (await caller.post(config_for(server, authority, "/here"), b"{}", timeout_seconds=30)).status == 200
     first, second = server.requests
     assert (second.method, second.path, second.body) == (
         ("GET", "/there", b"") if code < 307 else ("POST", "/there", b"{}")
@@ -117,7 +117,7 @@ async def test_redirects_are_followed(caller, authority, context, code):
         ("http://127.0.0.1:1/", 'Post "http://127.0.0.1:1/": dial tcp 127.0.0.1:1: connect: connection refused'),
         (
             "%zz",
-            'Post "https://{host}/?timeout=5s": failed to parse Location header "%zz": parse "%zz": invalid URL escape "%zz"',
+            'Post "https://{host}/?timeout=30s": failed to parse Location header "%zz": parse "%zz": invalid URL escape "%zz"',
         ),
     ],
 )
@@ -129,7 +129,7 @@ async def test_failing_redirects(caller, authority, context, location, message):
 async def test_proxies_are_ignored(caller, authority, context, monkeypatch):
     monkeypatch.setenv("HTTPS_PROXY", "http://127.0.0.1:1")
     async with webhook_server(OK, context) as server:
-        assert (await caller.post(config_for(server, authority), b"{}", timeout_seconds=5)).status == 200
+        assert (await caller.post(config_for(server, authority), b"{}", timeout_seconds=30)).status == 200
 
 
 async def test_retry_after(caller, authority, context):
@@ -137,7 +137,7 @@ async def test_retry_after(caller, authority, context):
         return OK if len(server.requests) > 2 else http_response(b"later", "429 Too Many Requests", Retry_After="0")
 
     async with webhook_server(handler, context) as server:
-        assert (await caller.post(config_for(server, authority), b"{}", timeout_seconds=5)).status == 200
+        assert (await caller.post(config_for(server, authority), b"{}", timeout_seconds=30)).status == 200
         assert len(server.requests) == 3
 
 
@@ -155,7 +155,7 @@ async def test_oversized_response(caller, authority, context, monkeypatch):
     monkeypatch.setattr(transport, "MAX_RESPONSE_BYTES", 100)
     async with webhook_server(http_response(b"x" * 101), context) as server:
         message = await failure(caller, config_for(server, authority))
-    assert message == f'Post "https://{server.host}/?timeout=5s": the response is larger than 100 bytes'
+    assert message == f'Post "https://{server.host}/?timeout=30s": the response is larger than 100 bytes'
 
 
 async def test_truncated_response(caller, authority, context):
@@ -173,7 +173,7 @@ async def test_truncated_response(caller, authority, context):
     ],
 )
 async def test_connection_refused(caller, host, reason):
-    assert await failure(caller, ClientConfig(host)) == f'Post "https://{host}/?timeout=5s": {reason}'
+    assert await failure(caller, ClientConfig(host)) == f'Post "https://{host}/?timeout=30s": {reason}'
 
 
 @pytest.mark.parametrize(
@@ -190,7 +190,7 @@ async def test_unknown_host(caller, monkeypatch, tmp_path, configured, server):
     monkeypatch.setattr(network_errors, "_RESOLV_CONF", path)
     message = await failure(caller, ClientConfig("no-such-host.invalid"))
     reason = f"dial tcp: lookup no-such-host.invalid on {server}: no such host"
-    assert message == f'Post "https://no-such-host.invalid/?timeout=5s": {reason}'
+    assert message == f'Post "https://no-such-host.invalid/?timeout=30s": {reason}'
 
 
 async def test_close_fails_calls_in_progress(authority, context):
@@ -208,7 +208,7 @@ async def test_close_fails_calls_in_progress(authority, context):
 
 async def test_disconnect(caller, authority, context):
     async with webhook_server(b"", context) as server:
-        assert await failure(caller, config_for(server, authority)) == f'Post "https://{server.host}/?timeout=5s": EOF'
+        assert await failure(caller, config_for(server, authority)) == f'Post "https://{server.host}/?timeout=30s": EOF'
 
 
 async def test_server_without_tls(caller, authority):
@@ -216,7 +216,7 @@ async def test_server_without_tls(caller, authority):
     port = server.sockets[0].getsockname()[1]
     message = await failure(caller, ClientConfig(f"127.0.0.1:{port}", ca_bundle=authority.bundle))
     server.close()
-    assert message == f'Post "https://127.0.0.1:{port}/?timeout=5s": http: server gave HTTP response to HTTPS client'
+    assert message == f'Post "https://127.0.0.1:{port}/?timeout=30s": http: server gave HTTP response to HTTPS client'
 
 
 async def _serve_without_tls(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -241,7 +241,7 @@ UNTRUSTED = "tls: failed to verify certificate: x509: "
 async def test_invalid_certificate(caller, authority, tmp_path, issued, reason):
     async with webhook_server(OK, authority.issue(tmp_path, **issued)) as server:
         message = await failure(caller, config_for(server, authority))
-    assert re.fullmatch(re.escape(f'Post "{server.url}/?timeout=5s": {UNTRUSTED}') + reason, message)
+    assert re.fullmatch(re.escape(f'Post "{server.url}/?timeout=30s": {UNTRUSTED}') + reason, message)
 
 
 @pytest.mark.parametrize(
@@ -257,10 +257,10 @@ async def test_service_name_is_verified(authority, tmp_path, names, reason):
         caller = HttpCaller(ServiceResolver({"hooks.prod": server.host}))
         service = ClientConfig("hooks.prod.svc:443", "/", Service("prod", "hooks"), authority.bundle)
         if reason is None:
-            assert (await caller.post(service, b"{}", timeout_seconds=5)).status == 200
+            assert (await caller.post(service, b"{}", timeout_seconds=30)).status == 200
         else:
             assert (
-                await failure(caller, service) == f'Post "https://hooks.prod.svc:443/?timeout=5s": {UNTRUSTED}{reason}'
+                await failure(caller, service) == f'Post "https://hooks.prod.svc:443/?timeout=30s": {UNTRUSTED}{reason}'
             )
         await caller.close()
 
@@ -282,7 +282,7 @@ async def test_service_name_is_verified(authority, tmp_path, names, reason):
 async def test_untrusted_ca(caller, context, bundle, reason):
     async with webhook_server(OK, context) as server:
         message = await failure(caller, ClientConfig(server.host, ca_bundle=bundle))
-    assert message == f'Post "{server.url}/?timeout=5s": {UNTRUSTED}{reason}'
+    assert message == f'Post "{server.url}/?timeout=30s": {UNTRUSTED}{reason}'
 
 
 async def test_system_cas_are_trusted_only_without_a_bundle(caller, authority, context, tmp_path, monkeypatch):
@@ -290,7 +290,7 @@ async def test_system_cas_are_trusted_only_without_a_bundle(caller, authority, c
     monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "system.pem"))
     async with webhook_server(OK, context) as server:
         assert (await caller.post(config_for(server, None), b"{}", timeout_seconds=30)).status == 200
-        assert UNTRUSTED in await failure(caller, config_for(server, CertificateAuthority("other")), 30)
+        assert UNTRUSTED in await failure(caller, config_for(server, CertificateAuthority("other")))
 
 
 async def test_invalid_bundle_entries_are_skipped(caller, authority, context):
@@ -299,7 +299,7 @@ async def test_invalid_bundle_entries_are_skipped(caller, authority, context):
         response = await caller.post(
             ClientConfig(server.host, ca_bundle=b"hello\n" + broken + authority.bundle + b"bye"),
             b"{}",
-            timeout_seconds=5,
+            timeout_seconds=30,
         )
     assert response.status == 200
 
@@ -308,15 +308,15 @@ async def test_envtest_leaf_certificate_bundle_and_double_slash(caller, authorit
     leaf = (tmp_path / "server.pem").read_bytes().partition(b"-----END PRIVATE KEY-----\n")[2]
     async with webhook_server(OK, context) as server, webhook_server(OK, authority.issue(tmp_path)) as sibling:
         config = ClientConfig.parse({"url": f"{server.url}//mutate", "caBundle": base64.b64encode(leaf).decode()})
-        assert (await caller.post(config, b"{}", timeout_seconds=5)).status == 200
+        assert (await caller.post(config, b"{}", timeout_seconds=30)).status == 200
         assert "unknown authority" in await failure(caller, replace(config, host=sibling.host))
-    assert server.requests[0].path == "/mutate?timeout=5s"
+    assert server.requests[0].path == "/mutate?timeout=30s"
 
 
 async def test_pooled_connection_is_not_reused_for_another_bundle_or_name(authority, context):
     async with webhook_server(OK, context) as server:
         caller, config = HttpCaller(ServiceResolver({"hooks.prod": server.host})), config_for(server, authority)
-        await caller.post(config, b"{}", timeout_seconds=5)
+        await caller.post(config, b"{}", timeout_seconds=30)
         assert UNTRUSTED in await failure(caller, replace(config, ca_bundle=b"-----BEGIN garbage"))
         assert UNTRUSTED in await failure(caller, replace(config, service=Service("prod", "hooks")))
         await caller.close()

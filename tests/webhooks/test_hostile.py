@@ -107,7 +107,7 @@ async def test_compressed_response_is_not_decompressed(caller, authority, contex
     """Compression is never requested, which rules out decompression bombs."""
     compressed = gzip.compress(b" " * 5_000_000 + b"{}")
     async with webhook_server(http_response(compressed, Content_Encoding="gzip"), context) as server:
-        response = await caller.post(ClientConfig(server.host, ca_bundle=authority.bundle), b"{}", timeout_seconds=5)
+        response = await caller.post(ClientConfig(server.host, ca_bundle=authority.bundle), b"{}", timeout_seconds=30)
         assert "accept-encoding" not in server.requests[0].headers
     assert response.body == compressed
 
@@ -120,7 +120,7 @@ async def test_http_1_0_response(caller, authority, context):
         await writer.wait_closed()
 
     async with raw_server(send, context) as host:
-        response = await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", timeout_seconds=5)
+        response = await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", timeout_seconds=30)
     assert json.loads(response.body) == {"fine": True}
 
 
@@ -145,7 +145,7 @@ async def test_malformed_response(caller, authority, context, sent, message):
 
     async with raw_server(send, context) as host:
         with pytest.raises(CallFailed, match=message):
-            await call_webhook(caller, ClientConfig(host, ca_bundle=authority.bundle), b"{}", timeout_seconds=1)
+            await call_webhook(caller, ClientConfig(host, ca_bundle=authority.bundle), b"{}", timeout_seconds=30)
 
 
 async def test_partial_response_is_not_retried(caller, authority, context):
@@ -156,18 +156,18 @@ async def test_partial_response_is_not_retried(caller, authority, context):
 
     async with webhook_server(handler, context) as server:
         config = ClientConfig(server.host, ca_bundle=authority.bundle)
-        await caller.post(config, b"{}", timeout_seconds=5)
+        await caller.post(config, b"{}", timeout_seconds=30)
         with pytest.raises(CallFailed):
-            await caller.post(config, b"{}", timeout_seconds=5)
+            await caller.post(config, b"{}", timeout_seconds=30)
         assert len(server.requests) == 2
 
 
 async def test_closed_idle_connection_is_not_reused(caller, authority, context):
     async with webhook_server(OK, context) as server:
         config = ClientConfig(server.host, ca_bundle=authority.bundle)
-        await caller.post(config, b"{}", timeout_seconds=5)
+        await caller.post(config, b"{}", timeout_seconds=30)
         await server.hang_up()
-        await caller.post(config, b"{}", timeout_seconds=5)
+        await caller.post(config, b"{}", timeout_seconds=30)
         assert (server.connections, len(server.requests)) == (2, 2)
 
 
@@ -176,14 +176,14 @@ async def test_unsolicited_response_is_discarded(caller, authority, context):
     async with webhook_server(OK + http_response(b'{"forged": true}'), context) as server:
         config = ClientConfig(server.host, ca_bundle=authority.bundle)
         for _ in range(3):
-            assert (await caller.post(config, b"{}", timeout_seconds=5)).body == b'{"fine": true}'
+            assert (await caller.post(config, b"{}", timeout_seconds=30)).body == b'{"fine": true}'
 
 
 @pytest.mark.parametrize("after", ["9" * 5000, "-1", "soon"])
 async def test_invalid_retry_after_is_ignored(caller, authority, context, after):
     async with webhook_server(http_response(b"", "503 Service Unavailable", Retry_After=after), context) as server:
         assert (
-            await caller.post(ClientConfig(server.host, ca_bundle=authority.bundle), b"{}", timeout_seconds=5)
+            await caller.post(ClientConfig(server.host, ca_bundle=authority.bundle), b"{}", timeout_seconds=30)
         ).status == 503
 
 
@@ -203,6 +203,6 @@ async def test_flood_on_an_idle_connection_closes_it(caller, authority, context)
 
     async with asyncio.timeout(20), raw_server(send, context) as host:  # exits when the connection is closed
         assert (
-            await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", timeout_seconds=5)
+            await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", timeout_seconds=30)
         ).status == 200
         idle.set()

@@ -38,10 +38,10 @@ async def test_initial_events_end_with_a_bookmark(api: Api) -> None:
 
 
 async def test_bookmark_is_sent_before_the_timeout(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(watching, "LAST_BOOKMARK", 4.9)
+    monkeypatch.setattr(watching, "LAST_BOOKMARK", 599.9)
     await api.create_crd()
     version = (await api.request("create", body=kiln())).body["metadata"]["resourceVersion"]
-    (event,) = await api.watch(f"allowWatchBookmarks=true&timeoutSeconds=5&resourceVersion={version}", count=1)
+    (event,) = await api.watch(f"allowWatchBookmarks=true&timeoutSeconds=600&resourceVersion={version}", count=1)
     assert (event["type"], event["object"]["metadata"]) == ("BOOKMARK", {"resourceVersion": version})
 
 
@@ -82,7 +82,7 @@ async def test_only_the_first_table_event_has_column_definitions(api: Api) -> No
 async def test_watch_ends_shortly_after_its_crd_spec_changes(
     api: Api, registry: Registry, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("crdkit.resources.apiextensions.crd_index.WATCH_GRACE_SECONDS", 0.1)
+    monkeypatch.setattr("crdkit.resources.apiextensions.crd_index.WATCH_GRACE_SECONDS", 600)
     await api.create_crd()
     watching = await start_watch(api, registry)
     await api.request("create", body=kiln())
@@ -92,16 +92,17 @@ async def test_watch_ends_shortly_after_its_crd_spec_changes(
     assert not watching.done()
     await api.request("patch", f"kilns.{GROUP}", {"spec": {"names": {"shortNames": ["kn"]}}}, type=MERGE, of=CRDS)
     await api.request("create", body=kiln("b"))
+    asyncio.get_running_loop().call_later(0.01, registry.crds._closing[resource]._run)  # ends the grace period
     assert summarize(await watching) == [("ADDED", "a"), ("ADDED", "b")]
 
 
-async def test_watch_ends_when_the_server_stops(api: Api, registry: Registry) -> None:
+async def test_watch_ends_when_the_server_stops(api: Api, registry: Registry, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("crdkit.resources.apiextensions.crd_index.WATCH_GRACE_SECONDS", 600)
     await api.create_crd()
     watching = await start_watch(api, registry)
     await api.request("patch", f"kilns.{GROUP}", {"spec": {"names": {"shortNames": ["kn"]}}}, type=MERGE, of=CRDS)
     registry.crds.stop()
-    async with asyncio.timeout(0.5):
-        assert await watching == []
+    assert await watching == []
 
 
 async def test_watch_ends_before_an_object_in_an_unknown_version(api: Api, registry: Registry) -> None:

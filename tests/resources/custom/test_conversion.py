@@ -20,7 +20,7 @@ from crdkit.webhooks.client import HttpCaller
 from tests.conversion.doubles import FakeWebhook, conversion, review_response
 from tests.registry.conftest import CRDS, MERGE, Api, kiln, kiln_crd
 from tests.support.threads import threads_of
-from tests.support.waiting import eventually
+from tests.support.waiting import TIMEOUT, eventually
 from tests.webhooks.servers import CertificateAuthority, ReceivedRequest, WebhookServer, http_response, webhook_server
 
 Json = Any
@@ -394,7 +394,7 @@ async def test_hung_https_webhook_does_not_delay_other_requests(tmp_path, monkey
                 for n in range(30)
             ]
             await eventually(lambda: hung.in_flight == 20)
-            async with asyncio.timeout(3):
+            async with asyncio.timeout(TIMEOUT):
                 assert len((await api.request("list", of=("example.com", "v1", "pots"))).body["items"]) == 2
                 assert [
                     event["object"]["metadata"]["name"] for event in await api.watch(count=2, version="v1beta1")

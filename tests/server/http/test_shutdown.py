@@ -6,8 +6,8 @@ import json
 import socket
 import ssl
 import threading
-import time
 from collections.abc import Iterator
+from functools import partial
 
 import pytest
 
@@ -20,8 +20,9 @@ LARGE = 700 * 1024
 
 @pytest.fixture(params=[True, False], ids=["tls", "plain"])
 def server(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Iterator[Server]:
-    """A server with the production grace period."""
-    monkeypatch.setattr(backend, "SHUTDOWN_SECONDS", 30.0)
+    """A server whose grace periods are so long that a test times out if the shutdown waits for one."""
+    monkeypatch.setattr(backend, "SHUTDOWN_SECONDS", 600)
+    monkeypatch.setattr("crdkit.server.http.listener.SHUTDOWN_WRITE_TIMEOUT", 600)
     with Server(tls=request.param) as server:
         yield server
 
@@ -53,16 +54,16 @@ def wait_until_not_listening(server: Server) -> None:
             return
 
 
-def test_idle_connections_do_not_delay_shutdown(server: Server) -> None:
+def test_idle_connections_do_not_delay_shutdown(server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("crdkit.server.http.listener.TLS_CLOSE_TIMEOUT", 600)
     idle = [connected(server) for _ in range(10)]
     for connection in idle:
         send_request(connection, server, "/readyz")
         assert connection.recv(12) == b"HTTP/1.1 200"
-    started = time.monotonic()
     server.stop()
-    assert time.monotonic() - started < 1
     for connection in idle:
-        connection.close()
+        with connection:
+            assert b"".join(iter(partial(connection.recv, 4096), b"")).endswith(b"ok")
 
 
 @pytest.mark.parametrize("count", [1, 8], ids=["all-written", "being-written"])
@@ -91,9 +92,7 @@ def test_watches_and_silent_connections_do_not_delay_shutdown(server: Server) ->
     with socket.create_connection(host_port(server)), connected(server) as watch:
         send_request(watch, server, f"{CONFIG_MAPS}?watch=1")
         assert watch.recv(12) == b"HTTP/1.1 200"
-        started = time.monotonic()
         server.stop()
-        assert time.monotonic() - started < 5
         assert b"".join(iter(lambda: watch.recv(4096), b"")).endswith(b"0\r\n\r\n")
 
 
@@ -103,6 +102,5 @@ def test_stalled_watch_is_aborted(server: Server, monkeypatch: pytest.MonkeyPatc
         send_request(watch, server, f"{CONFIG_MAPS}?watch=1")
         for number in range(12):
             server.request("POST", CONFIG_MAPS, {"metadata": {"name": f"a{number}"}, "data": {"a": "x" * LARGE}})
-        started = time.monotonic()
         server.stop()
-        assert time.monotonic() - started < 5
+        assert not b"".join(iter(lambda: watch.recv(1 << 20), b"")).endswith(b"0\r\n\r\n")
