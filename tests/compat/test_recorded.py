@@ -43,7 +43,7 @@ def test_only_kubectl_cases_are_retried(monkeypatch: pytest.MonkeyPatch) -> None
     monkeypatch.setattr(recorded, "replay", lambda *_: next(attempts))
     assert recorded.regressions(recorded.Run("1.36", "kubectl")) == ["kubectl/get/wide"]
 
-    case = next(case.key for case in load_cases(CASES, "basics") if not case.uses_kubectl)
+    case = next(case.key for case in load_cases(CASES, "protocol") if not case.uses_kubectl)
     attempts = iter([{case: False}, {case: True}])
     monkeypatch.setattr(recorded, "required_cases", lambda _: {case})
-    assert recorded.regressions(recorded.Run("1.36", "basics")) == [case]
+    assert recorded.regressions(recorded.Run("1.36", "protocol")) == [case]
