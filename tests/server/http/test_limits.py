@@ -46,6 +46,17 @@ def test_long_url_returns_414(client: Client) -> None:
     assert client.read_head()[0] == 414
 
 
+def test_rejected_request_is_freed_without_a_garbage_collection(client: Client) -> None:
+    gc.collect()
+    gc.disable()
+    try:
+        client.request("GET /" + "x" * 66_000)
+        assert client.read_head()[0] == 414
+        wait_until(lambda: not any(isinstance(each, protocol._ProtocolError) for each in gc.get_objects()))
+    finally:
+        gc.enable()
+
+
 def test_too_many_headers_return_431(client: Client) -> None:
     client.request("GET /version", *["ab:"] * protocol.MAX_HEADER_FIELDS)
     assert client.read_head()[0] == 431

@@ -59,6 +59,10 @@ class _ProtocolError(Exception):
         self.status = status
 
 
+def _status_for(cause: BaseException | None) -> HTTPStatus:
+    return cause.status if isinstance(cause, _ProtocolError) else HTTPStatus.BAD_REQUEST
+
+
 class _ResponseWriter:
     """Wraps a transport to send a response's headers and body in one write, which is faster than two.
 
@@ -188,8 +192,8 @@ class HttpProtocol(HttpToolsProtocol):
                 return b"OPTIONS" + data[method.end() :]
             self._reject(HTTPStatus.BAD_REQUEST)
         except httptools.HttpParserError as error:
-            cause = error.__context__
-            self._reject(cause.status if isinstance(cause, _ProtocolError) else HTTPStatus.BAD_REQUEST)
+            # A local variable for the cause would form a cycle through its traceback, and keep ``data`` in memory.
+            self._reject(_status_for(error.__context__))
         return b""
 
     def _decline_upgrade(self) -> None:
