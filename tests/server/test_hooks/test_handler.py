@@ -70,3 +70,13 @@ def test_rejects_invalid_faults(apiserver: Server, body: object, message: str) -
     response = apiserver.request("POST", "/crdkit/faults", body)
     assert response.code == 400
     assert message in response.body["message"]
+
+
+@pytest.mark.parametrize("headers", [{}, {"Authorization": "Bearer guess"}], ids=["anonymous", "wrong token"])
+def test_requests_without_credentials_are_not_recorded(apiserver: Server, headers: dict[str, str]) -> None:
+    with connect(apiserver) as http, connect(apiserver) as stranger:
+        stranger.headers = httpx2.Headers(headers)
+        for path in (PODS, "/healthz", "/" + "x" * 1000):
+            stranger.get(path)
+        http.get(PODS)
+    assert [(request.user, request.info.path) for request in apiserver.requests()] == [("admin", PODS)]

@@ -6,6 +6,7 @@ from collections import deque
 from dataclasses import dataclass
 from typing import Any, Final
 
+from crdkit.auth.user import ANONYMOUS
 from crdkit.gocompat import json, yaml
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.protobuf import envelope
@@ -71,8 +72,11 @@ class RequestRecorder:
         """Record a finished request.
 
         The test's own in-process GETs are skipped, because polling would push everything else out of the recording.
+        So are requests without valid credentials, which anyone can send, unless they were allowed to use a resource.
         """
         if request.in_process and request.method == "GET":
+            return
+        if request.authenticated_user in (None, ANONYMOUS) and not request.routed:
             return
         recorded = RecordedRequest(
             info=request.info,
@@ -107,12 +111,6 @@ class RequestRecorder:
 
 
 def _size_of(request: RecordedRequest) -> int:
-    parts = (
-        request.raw_body,
-        request.content_type,
-        request.message,
-        request.user,
-        request.info.path,
-        request.info.name,
-    )
-    return _RECORD_OVERHEAD + sum(map(len, parts))
+    parts = (request.raw_body, request.content_type, request.message, request.user, request.info.name)
+    # The segments of the path are kept a second time, as the group, namespace and so on.
+    return _RECORD_OVERHEAD + sum(map(len, parts)) + 2 * len(request.info.path)
