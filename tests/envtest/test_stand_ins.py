@@ -121,6 +121,23 @@ def test_missing_kubectl_is_reported(plane: ControlPlane) -> None:
     assert "not found on PATH" in plane.messages()
 
 
+def test_damaged_cache_directory_is_repaired(tmp_path: Path) -> None:
+    def contents() -> dict[Path, tuple[bytes, int]]:
+        return {path: (path.read_bytes(), path.stat().st_mode) for path in tmp_path.rglob("*") if path.is_file()}
+
+    directory = Assets("1.36").install(tmp_path)
+    intact = contents()
+    for damage in (
+        (directory / "etcd").unlink,
+        next(directory.glob("k8s/*/kube-apiserver")).unlink,
+        lambda: (directory / "kube-apiserver").write_text(""),
+        lambda: (directory / "kubectl").chmod(0o644),
+    ):
+        damage()
+        assert Assets("1.36").install(tmp_path) == directory
+        assert contents() == intact
+
+
 @pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
 def test_without_a_run_log_messages_go_to_the_test_process(tmp_path: Path) -> None:
     program = Assets("1.36").install(tmp_path) / "kube-apiserver"

@@ -45,23 +45,30 @@ class Assets:
             (versioned / name).symlink_to(f"../../{name}")
 
     def install(self, cache: Path) -> Path:
-        """Return a permanent directory for ``KUBEBUILDER_ASSETS``, creating it atomically in ``cache`` on first use.
+        """Return a permanent directory for ``KUBEBUILDER_ASSETS``, creating it in ``cache`` on first use.
 
         Its name depends on the options and on crdkit's version, so changing either invalidates Go's cached test
-        results.
+        results. Files that are missing or damaged, for example by a cache cleaner, are written again.
         """
         identity = repr((self._scripts(None), self._versioned_name(), metadata.version("crdkit")))
         directory = cache / hashlib.sha256(identity.encode()).hexdigest()[:16]
-        if not directory.exists():
-            cache.mkdir(parents=True, exist_ok=True)
+        if not self._is_intact(directory):
+            versioned = Path("k8s", self._versioned_name())
+            (directory / versioned).mkdir(parents=True, exist_ok=True)
             with tempfile.TemporaryDirectory(dir=cache) as temporary:
-                self.write(Path(temporary, "assets"))
-                try:
-                    Path(temporary, "assets").rename(directory)
-                except OSError:
-                    if not directory.exists():  # otherwise another process has just created it
-                        raise
+                self.write(Path(temporary))
+                # Each file appears atomically, since other processes may be installing or running them.
+                for name in self._scripts(None):
+                    for path in (Path(name), versioned / name):
+                        Path(temporary, path).replace(directory / path)
         return directory
+
+    def _is_intact(self, directory: Path) -> bool:
+        return all(
+            path.is_file() and os.access(path, os.R_OK | os.X_OK) and path.read_bytes() == os.fsencode(script)
+            for name, script in self._scripts(None).items()
+            for path in (directory / name, directory / "k8s" / self._versioned_name() / name)
+        )
 
     def _versioned_name(self) -> str:
         release = re.search(r"[0-9]{1,3}\.[0-9]{1,3}\.[0-9]{1,3}", self.version)
