@@ -42,7 +42,8 @@ def needs_thread(request: Request, stored: bytes = b"", default_growth: int = 1)
         return True
     max_values = min(MAX_INLINE_VALUES - stored.count(b","), MAX_INLINE_DEFAULTS // default_growth)
     if "protobuf" in request.content_type:
-        return len(body) // 4 > max_values
+        # A value takes at least four bytes, except an empty one, which is a tag and the length zero.
+        return len(body) // 4 + body.count(0) > max_values
     # A value takes at least two bytes, so a short body need not be scanned.
     return len(body) // 2 > max_values and max(map(body.count, b",[{")) > max_values
 
