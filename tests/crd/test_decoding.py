@@ -4,6 +4,7 @@ import pytest
 
 from crdkit.crd import decoding
 from crdkit.crd.decoding import DecodeError
+from crdkit.gocompat import json
 from crdkit.meta.version import V1_33, V1_36
 from tests.crd.widgets import version, widget
 
@@ -50,8 +51,10 @@ def test_unknown_fields_below_items_and_additional_properties_are_dropped_silent
 
 
 def test_duplicate_struct_fields_are_reported():
-    duplicates = ['duplicate field "spec.scope"', 'duplicate field "spec.versions[0].schema.openAPIV3Schema.default.a"']
-    sent = widget(version(schema={"openAPIV3Schema": {"type": "object", "default": {"a": 1}}}))
+    crd = widget(version(schema={"openAPIV3Schema": {"type": "object", "default": {"a": 1}}}))
+    body = json.encode(crd).replace(b'"scope":', b'"scope":"","scope":').replace(b'"a":', b'"a":0,"a":')
+    sent, duplicates = json.decode_strict(body)
+    assert len(duplicates) == 2
     assert decoding.decode(sent, kube=V1_36, duplicates=duplicates).strict_errors == ['duplicate field "spec.scope"']
 
 

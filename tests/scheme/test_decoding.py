@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from crdkit.gocompat import json
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.scheme.decode_errors import DecodeError
 from crdkit.scheme.decoding import decode, normalize
@@ -124,7 +125,10 @@ def test_strict_errors_are_limited_to_one_hundred():
 
 
 def test_duplicates_are_reported_only_for_known_fields_and_map_keys():
-    value = {"volumes": [{"name": "a"}, {"name": "b"}], "nodeSelector": {"a": "", 'a."b': ""}, "x": 1}
+    value, found = json.decode_strict(
+        rb"""{"volumes": [], "volumes": [{"name": "a"}, {"name": "b", "name": "b"}],
+        "nodeSelector": {"a": "", "a.\"b": "", "a.\"b": ""}, "x": 1, "x": 1}"""
+    )
     duplicates = [f'duplicate field "{path}"' for path in ("volumes", "volumes[1].name", r"nodeSelector.a.\"b", "x")]
-    result = decode("core.v1.PodSpec", value, kube=DEFAULT, duplicates=duplicates)
+    result = decode("core.v1.PodSpec", value, kube=DEFAULT, duplicates=found)
     assert result.strict_errors == [*duplicates[:3], 'unknown field "x"']

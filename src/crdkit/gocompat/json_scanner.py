@@ -38,6 +38,15 @@ class NumberError(JsonError):
         self.value = value
 
 
+class DuplicateField(str):
+    """A message such as ``duplicate field "spec.a"``, which also knows where in its object the key was repeated."""
+
+    __slots__ = ("position",)
+
+    position: tuple[int, int]
+    """The number of distinct keys that precede the repetition in its object, and its offset in the document."""
+
+
 def scan(source: str) -> tuple[Any, list[str]]:
     """Parse JSON and detect keys that occur twice in one object. Raises `JsonError`.
 
@@ -103,18 +112,20 @@ class _Scanner:
             self._expect('"', "looking for beginning of object key string")
             key = self._path[-1] = self._string()
             if key in fields:
-                self._add_duplicate()
+                self._add_duplicate(len(fields))
             self._skip_whitespace()
             self._expect(":", "after object key")
             fields[key] = self._value()
         self._position += 1
         return fields
 
-    def _add_duplicate(self) -> None:
+    def _add_duplicate(self, preceding_keys: int) -> None:
         if len(self._duplicates) < MAX_DUPLICATES and self._duplicate_bytes < _MAX_DUPLICATE_BYTES:
             path = "".join(f"[{step}]" if type(step) is int else f".{step}" for step in self._path)
             self._duplicate_bytes += len(path)
-            self._duplicates[f"duplicate field {fmt.quote(path.removeprefix('.'))}"] = None
+            message = DuplicateField(f"duplicate field {fmt.quote(path.removeprefix('.'))}")
+            message.position = preceding_keys, self._position
+            self._duplicates.setdefault(message)
 
     def _number(self) -> int | float:
         start = self._position

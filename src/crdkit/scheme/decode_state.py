@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import math
 from abc import ABC, abstractmethod
-from collections.abc import Iterable
+from collections.abc import Container, Iterable, Iterator
 from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.gocompat import fmt
+from crdkit.gocompat.json_scanner import DuplicateField
 from crdkit.meta.features import Feature
-from crdkit.meta.types import Json
+from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.decode_errors import DecodeError, TypeMismatch, converter_mismatch, json_type_name
 
@@ -121,8 +123,23 @@ class DecodeState:
             without_map_keys = _format_path([step for step in self.path if type(step) is not str], name)
             self.converter_errors.append(f'unknown field "{without_map_keys}"')
 
-    def add_duplicate_fields(self, names: Iterable[str]) -> None:
-        """Record a "duplicate field" error for each of ``names`` that the JSON object being decoded repeats."""
+    def items_with_duplicates(self, obj: JsonObject, known: Container[str]) -> Iterator[tuple[str, Json]]:
+        """Yield the items of the JSON object being decoded, recording a "duplicate field" error before a repeated one.
+
+        That item comes where its key was repeated, so that all errors are in document order. Only ``known`` keys
+        count, since the others are reported as unknown.
+        """
+        repeated = dict(self._find_duplicates(name for name in obj if name in known))
+        positions = {
+            name: repeated[name].position if name in repeated else (index, math.inf) for index, name in enumerate(obj)
+        }
+        for name in sorted(obj, key=positions.__getitem__):
+            if name in repeated and len(self.strict_errors) < _MAX_STRICT_ERRORS:
+                self.strict_errors[str(repeated[name])] = _format_path(self.path, name)
+            yield name, obj[name]
+
+    def _find_duplicates(self, names: Iterable[str]) -> Iterator[tuple[str, DuplicateField]]:
+        """Yield each of ``names`` that the JSON object being decoded repeats, with the parser's message."""
         # Formatting the path of every key would take quadratic time below a long map key, so match step by step.
         offset, candidates = _DUPLICATE_PATH_OFFSET, self.duplicates
         for step in self.path:
@@ -133,8 +150,8 @@ class DecodeState:
         for name in names:
             end, messages = _match_step(offset, candidates, name)
             for message in messages:
-                if len(message) == end + 1 and len(self.strict_errors) < _MAX_STRICT_ERRORS:
-                    self.strict_errors[message] = _format_path(self.path, name)
+                if len(message) == end + 1 and isinstance(message, DuplicateField):
+                    yield name, message
 
     def _error_context(self) -> tuple[str, tuple[str, ...]]:
         """Return the Go struct name and field path of the value being decoded, for a "cannot unmarshal" message."""

@@ -134,11 +134,9 @@ class MapDecoder(Decoder):
     def decode(self, value: Json, state: DecodeState) -> Json:
         if type(value) is not dict:
             return state.mismatch(value, self)
-        if state.duplicates:
-            state.add_duplicate_fields(value)
         path, element = state.path, self._element
         result = dict(sorted(value.items())) if len(value) > 1 else value.copy()
-        for key, item in value.items():
+        for key, item in state.items_with_duplicates(value, value) if state.duplicates else value.items():
             if type(item) is not element.passthrough:
                 path.append(key)
                 result[key] = element.zero() if item is None else element.decode(item, state)
@@ -173,12 +171,10 @@ class StructDecoder(Decoder):
     def decode(self, value: Json, state: DecodeState) -> Json:
         if type(value) is not dict:
             return state.mismatch(value, self)
-        if state.duplicates:
-            state.add_duplicate_fields(filter(self._fields.__contains__, value))
         plans, path = self._plans, state.path
         result: JsonObject = {}
         ordered, previous = True, -1
-        for name, item in value.items():
+        for name, item in state.items_with_duplicates(value, self._fields) if state.duplicates else value.items():
             if name not in plans and not self._plan(name):
                 state.add_unknown_field(name)
                 continue
