@@ -65,6 +65,7 @@ class Payload(enum.IntEnum):
     CUSTOM = enum.auto()
     """The response formats of custom resources. Protobuf is available only for their metadata."""
     BUILTIN = enum.auto()
+    BUILTIN_WITHOUT_TABLE = enum.auto()
     STATUS = enum.auto()
 
 
@@ -124,6 +125,8 @@ def _apply_parameters(parameters: Mapping[str, str], media_type: str, payload: P
     if kind not in _TRANSFORMS or version not in ("v1", "v1beta1") or parameters.get("g") != "meta.k8s.io":
         return None
     if payload is Payload.STATUS or (kind == "Table" and media_type == PROTOBUF):
+        return None
+    if kind == "Table" and payload is Payload.BUILTIN_WITHOUT_TABLE:
         return None
     return Media(media_type, ResponseFormat(kind, version), pretty)
 

@@ -21,6 +21,10 @@ from crdkit.server.endpoints.request_info import PATH_VERBS, RequestInfo
 _LIST_VERBS: Final = frozenset({"list", "watch"})
 _COLLECTION_VERBS: Final = _LIST_VERBS | {"create", "deletecollection"}
 _OBJECT_VERBS: Final = frozenset({"get", "update", "patch", "delete"})
+_SUBRESOURCES_WITHOUT_TABLE: Final = frozenset(
+    {"approval", "binding", "ephemeralcontainers", "eviction", "finalize", "log", "resize", "token"}
+)
+_STATUS_WITHOUT_TABLE: Final = frozenset({"apiservices", "customresourcedefinitions", "resourceclaims"})
 
 
 def method_not_allowed() -> StatusError:
@@ -38,15 +42,15 @@ class Router:
         self._builtin_groups = frozenset(kind.group for kind in registry.kinds() if kind.group)
 
     def route(self, request: HttpRequest, api_request: Request) -> Payload:
-        """Check a request's path, method and patch type, and return `Payload.BUILTIN` or `Payload.CUSTOM`.
+        """Check a request's path, method and patch type, and return what its response holds.
 
-        The result says whether the request is for a built-in kind or a custom resource. Raises `StatusError` or
-        `PlainTextError` if a check fails.
+        Raises `StatusError` or `PlainTextError` if a check fails.
         """
         info = request.info
         if (not info.group or info.group in self._builtin_groups) and self._is_builtin(info.path):
             self._route_builtin(request)
-            return Payload.BUILTIN
+            kind = self._builtin[info.group, info.version, info.resource]
+            return Payload.BUILTIN if _has_table(kind, info.subresource) else Payload.BUILTIN_WITHOUT_TABLE
         self._route_custom(request, api_request)
         return Payload.CUSTOM
 
@@ -97,6 +101,13 @@ class Router:
             check_patch_type(request.headers.get(b"content-type"), resource.patch_types)
         if info.verb in _OBJECT_VERBS and not info.name:
             raise bad_request("name must be provided")
+
+
+def _has_table(kind: BuiltinKind, subresource: str) -> bool:
+    """Return whether kube-apiserver can respond with a Table. It cannot for reviews and for some subresources."""
+    if subresource == "status":
+        return kind.plural not in _STATUS_WITHOUT_TABLE
+    return "list" in kind.verbs and subresource not in _SUBRESOURCES_WITHOUT_TABLE
 
 
 def _verbs_at(kind: BuiltinKind, info: RequestInfo, segments: list[str]) -> frozenset[str]:
