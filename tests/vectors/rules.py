@@ -42,7 +42,7 @@ def rule_result(vector: Result, kube: KubeVersion) -> Result:
     """Return the compilation result of a rule at the schema's root, and its result for a value at ``spec``."""
     rule = {field: vector[field] for field in _RULE_FIELDS if field in vector}
     node = build({**vector["schema"], "x-kubernetes-validations": [rule]})
-    types = RuleTypes(to_cel_schema(node))
+    types = RuleTypes(to_cel_schema(node, kube))
     compiled = compile_rule(rule, node, types, kube)
     result: Result = {"usesOldSelf": compiled.uses_old_self}
     if compiled.error:

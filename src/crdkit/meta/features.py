@@ -39,6 +39,7 @@ class Feature(enum.Enum):
     MIGRATION_UPDATES_CRD = "1.36", "A storage version migration updates the CRD's conditions and storedVersions."
     MIGRATION_API_BY_DEFAULT = "1.37", "StorageVersionMigration is served without being enabled."
     TERMINATING_CRD_FORBIDS_CREATE = "1.34", "Creating under a terminating CRD is 403 instead of 405, even by apply."
+    BLANK_CA_BUNDLE_IS_SERVED = "1.34", "A CRD whose conversion caBundle is only white space accepts requests."
     DELETED_CRD_IS_TERMINATING = "1.37", "A CRD with a deletionTimestamp rejects creates even after its cleanup."
 
     # CEL
@@ -46,6 +47,7 @@ class Feature(enum.Enum):
     CEL_LIST_EXTENSIONS = "1.34", "The extended list library is available."
     CEL_INCLUDES = "1.37", "The includes function is available."
     CEL_BOUNDED_NAMES = "1.37", "Cost estimates assume that metadata.name has at most 253 characters."
+    CEL_BOUNDED_INT_OR_STRING = "1.34", "Cost estimates use the maxLength of an int-or-string field."
     CEL_EMPTY_LAST_INDEX_OF = "1.34", "lastIndexOf on an empty string returns -1 instead of failing."
     CEL_NULL_PROPERTY_EQUALITY = "1.34", "An object with a null property can equal another object."
     STRICT_URL_PORTS = "1.36", "A URL's host may contain only one colon (Go 1.26)."

@@ -143,7 +143,7 @@ class CompiledExpression:
             if not is_visible(inputs.field.node):
                 msg = "this field's type is not accessible from CEL"
                 raise FieldPathError(msg)
-            self._schema = to_cel_schema(as_resource(inputs.field.node, kube, is_root=inputs.field.is_root))
+            self._schema = to_cel_schema(as_resource(inputs.field.node, kube, is_root=inputs.field.is_root), kube)
             types = RuleTypes(self._schema, _ROOT_TYPE)
         self_type = types.declared.type if types else DYN
         old_type = optional_of(self_type) if inputs.optional_old_self else self_type

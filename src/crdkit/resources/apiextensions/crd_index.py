@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from crdkit.conversion.converter import Converter
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.conversion.metrics import ConversionMetrics
-from crdkit.crd.ca_bundle import has_valid_ca_bundle
+from crdkit.crd.ca_bundle import has_usable_ca_bundle
 from crdkit.meta.status import internal_error
 from crdkit.meta.values import deep_equal
 from crdkit.resources.apiextensions.crd_resource import CRDResource
@@ -98,7 +98,7 @@ class CRDIndex:
             from crdkit.resources.custom.resource import CustomResource  # noqa: PLC0415 (start-up time)
 
             state.resources[version] = CustomResource(crd_version, self.get, state.converter)
-        if not (crd.fully_named and (crd.established or has_valid_ca_bundle(crd.conversion))):
+        if not (crd.fully_named and (crd.established or has_usable_ca_bundle(crd.conversion, crd.kube))):
             raise internal_error("error resolving resource")
         return state.resources[version]
 

@@ -20,13 +20,14 @@ _STRING: Final = Structural(type="string")
 _MAX_NAME_LENGTHS: Final = {"name": 253, "generateName": 252}
 
 
-def to_cel_schema(node: Structural) -> JsonObject:
+def to_cel_schema(node: Structural, kube: KubeVersion) -> JsonObject:
     """Convert a parsed CRD schema to the OpenAPI dict that the CEL compiler takes.
 
     Only keywords that matter to CEL are included: ``type`` and ``maxItems``, for example, but not ``pattern``.
     """
     if node.unconstrained and not node.format:
         return {"type": node.type}
+    ignores_length = node.int_or_string and not kube.has(Feature.CEL_BOUNDED_INT_OR_STRING)
     keywords = {
         "type": node.type or None,
         "format": node.format or None,
@@ -34,12 +35,12 @@ def to_cel_schema(node: Structural) -> JsonObject:
         "default": node.default if node.has_default else None,
         "enum": node.enum or None,
         "required": node.required or None,
-        "maxLength": node.max_length,
+        "maxLength": None if ignores_length else node.max_length,
         "maxItems": node.max_items,
         "maxProperties": node.max_properties,
-        "properties": {name: to_cel_schema(child) for name, child in node.properties.items()} or None,
-        "additionalProperties": node.values and to_cel_schema(node.values),
-        "items": node.items and to_cel_schema(node.items),
+        "properties": {name: to_cel_schema(child, kube) for name, child in node.properties.items()} or None,
+        "additionalProperties": node.values and to_cel_schema(node.values, kube),
+        "items": node.items and to_cel_schema(node.items, kube),
         "x-kubernetes-list-type": node.list_type,
         "x-kubernetes-list-map-keys": node.list_type and node.list_map_keys,
         "x-kubernetes-int-or-string": node.int_or_string or None,
@@ -58,7 +59,7 @@ def as_resource(node: Structural, kube: KubeVersion, *, is_root: bool = False) -
     if not is_root and not node.embedded_resource:
         return node
     properties = node.properties
-    declared = {name: to_cel_schema(properties[name]) for name in RESOURCE_FIELDS if name in properties}
+    declared = {name: to_cel_schema(properties[name], kube) for name in RESOURCE_FIELDS if name in properties}
     if declares_resource_fields(declared):
         return node
     metadata = properties.get("metadata")

@@ -56,7 +56,7 @@ class RuleChecker:
         elif _is_item_of_non_list(site) and any(ancestor.node.validations for ancestor in site.ancestors()):
             yield internal(at, NO_CEL_TYPE)
         else:
-            types = types_of(to_cel_schema(view))
+            types = types_of(to_cel_schema(view, self._kube))
             for index, rule in enumerate(site.node.validations):
                 yield from self._check_rule(rule, at.index(index), site, types)
 

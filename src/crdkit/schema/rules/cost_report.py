@@ -93,7 +93,7 @@ def estimate_rules(schema: JsonObject, at: FieldPath, kube: KubeVersion) -> list
 
 
 def _estimate_site(site: RuleSite, view: Structural, kube: KubeVersion) -> Iterator[CostEstimate]:
-    types = types_of(to_cel_schema(view))
+    types = types_of(to_cel_schema(view, kube))
     for index, rule in enumerate(site.node.validations):
         compiled = compile_rule(rule, site.node, types, kube)
         for field, expression, error, containers in (
@@ -104,13 +104,13 @@ def _estimate_site(site: RuleSite, view: Structural, kube: KubeVersion) -> Itera
             if error:
                 yield CostEstimate(at, rule[field], error=error)
             elif expression is not None:
-                estimator = _Estimator(expression, view, types, containers)
+                estimator = _Estimator(expression, view, types, containers, kube)
                 estimate = _add_suggestions(CostEstimate(at, rule[field], *estimator.factors()), estimator, site)
                 if estimate.is_unbounded:
                     source = rewrite(rule[field], expression)
                     changed = compile_rule({**rule, field: source}, site.node, types, kube)
                     result = changed.expression if field == "rule" else changed.message_expression
-                    if result and _Estimator(result, view, types, containers).cost() <= EXPRESSION_LIMIT:
+                    if result and _Estimator(result, view, types, containers, kube).cost() <= EXPRESSION_LIMIT:
                         estimate = replace(estimate, rewrite=source)
                 yield estimate
 
@@ -153,6 +153,7 @@ class _Estimator:
     view: Structural
     types: RuleTypes
     containers: Sequence[Bound]
+    kube: KubeVersion
 
     def factors(self, candidates: Sequence[_Candidate] = (), value: int = 1) -> tuple[int, int]:
         """Estimate ``(cost of one evaluation, most evaluations per object)`` for the CEL expression.
@@ -163,7 +164,7 @@ class _Estimator:
         for candidate in candidates:
             if candidate.path is not None:
                 view = _with_limit(view, candidate.path, value)
-        types = self.types if view is self.view else RuleTypes(to_cel_schema(view))
+        types = self.types if view is self.view else RuleTypes(to_cel_schema(view, self.kube))
         changed = {bound for candidate in candidates for bound in candidate.bounds}
         limits = (value if bound in changed else bound.current for bound in self.containers)
         return self.expression.estimate(types.provider).high, cardinality(limits, types.declared.min_size)

@@ -83,13 +83,15 @@ class RuleNode:
     @cached_property
     def to_cel(self) -> Callable[[Json], Value]:
         """A function that converts the JSON value of this schema node's field to the CEL value for ``self``."""
-        return value_adapter(to_cel_schema(as_resource(self.schema, self._kube, is_root=self._is_root)), self._kube)
+        return value_adapter(
+            to_cel_schema(as_resource(self.schema, self._kube, is_root=self._is_root), self._kube), self._kube
+        )
 
     @cached_property
     def rules(self) -> list[Rule]:
         """The compiled CEL rules declared on this schema node itself, without those of its children."""
         assert self.view is not None
-        types = types_of(to_cel_schema(self.view))
+        types = types_of(to_cel_schema(self.view, self._kube))
         return [
             Rule(rule, compile_rule(rule, self.schema, types, self._kube, existing=None))
             for rule in self.schema.validations
