@@ -14,6 +14,7 @@ from click.testing import CliRunner
 from crdkit.cli.main import main
 from crdkit.storage.errors import StorageError
 from tests.cli.commands.test_serve import get
+from tests.storage.etcd.test_secured import write_certificates
 from tests.support.etcd import Etcd, needs_etcd
 from tests.support.server_process import ServerProcess, server_process
 
@@ -68,11 +69,24 @@ def test_conflicting_options() -> None:
         (("--memory", *etcd_flags), "--memory and --etcd-endpoints are mutually exclusive"),
         (("--etcd-shared",), "--etcd-shared needs --etcd-endpoints"),
         (("--etcd-endpoints", "ftp://x"), "'ftp://x' is not a valid etcd endpoint: expected https://host:2379"),
-        (("--etcd-certfile", __file__, *etcd_flags), "--etcd-certfile and --etcd-keyfile must be used together"),
+        (("--etcd-certfile", __file__, "--etcd-endpoints", "x"), "and --etcd-keyfile must be used together"),
+        (("--etcd-cafile", __file__, *etcd_flags), "'http://127.0.0.1:1' would ignore the TLS options"),
+        (("--etcd-cafile", __file__), "the TLS options and credentials for etcd require --etcd-endpoints"),
     ):
-        code, output = crdkit("serve", *arguments)
-        assert code == 2
-        assert message in " ".join(output.split())
+        result = CliRunner().invoke(main, ["serve", *arguments])
+        assert result.exit_code == 2
+        assert message in " ".join(result.output.split())
+
+
+@needs_etcd
+def test_endpoint_without_a_scheme_uses_the_tls_options(etcd: Etcd, tmp_path: Path) -> None:
+    write_certificates(tmp_path)
+    address = etcd.endpoint.removeprefix("http://")
+    options = ("--etcd-endpoints", address, "--etcd-cafile", str(tmp_path / "ca.crt"))
+    code, output = crdkit("backup", str(tmp_path / "backup"), *options)
+    assert code != 0
+    (line,) = output.splitlines()
+    assert f"the TLS handshake with etcd at {address} failed: it may not be serving TLS" in line
 
 
 def test_missing_grpc_library_gives_an_install_hint(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -44,10 +44,10 @@ def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
         etcd_password_file: Path | None,
         **kwargs: Any,
     ) -> Any:
-        etcd = None
+        etcd, tls = None, any((etcd_cafile, etcd_certfile, etcd_keyfile))
         if etcd_endpoints is not None:
             etcd = EtcdSettings(
-                endpoints=_endpoints(etcd_endpoints),
+                endpoints=_endpoints(etcd_endpoints, tls),
                 root=_root(etcd_prefix),
                 ca_file=etcd_cafile,
                 certificate=etcd_certfile,
@@ -57,6 +57,8 @@ def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
             )
         if (etcd_certfile is None) != (etcd_keyfile is None):
             raise click.UsageError("--etcd-certfile and --etcd-keyfile must be used together")
+        if etcd is None and (tls or etcd_username or etcd_password_file):
+            raise click.UsageError("the TLS options and credentials for etcd require --etcd-endpoints")
         return command(etcd=etcd, **kwargs)
 
     for option in reversed(_OPTIONS):
@@ -64,12 +66,12 @@ def etcd_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return wrapper
 
 
-def _endpoints(value: str) -> tuple[Endpoint, ...]:
+def _endpoints(value: str, tls: bool) -> tuple[Endpoint, ...]:
     urls = [url.strip() for url in value.split(",") if url.strip()]
     if not urls:  # An unset shell variable must not make a restore overwrite the data directory instead.
         raise click.BadParameter("expected at least one URL", param_hint="--etcd-endpoints")
     try:
-        return tuple(map(Endpoint.parse, urls))
+        return tuple(Endpoint.parse(url, tls=tls) for url in urls)
     except BadEndpoint as error:
         raise click.BadParameter(str(error), param_hint="--etcd-endpoints") from error
 

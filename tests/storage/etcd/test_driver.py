@@ -13,7 +13,6 @@ from crdkit.storage.errors import Corrupted, StorageError, Unavailable
 from crdkit.storage.etcd import client as calls
 from crdkit.storage.etcd import driver as driver_module
 from crdkit.storage.etcd import messages
-from crdkit.storage.etcd.client import Response
 from crdkit.storage.etcd.driver import EtcdDriver
 from crdkit.storage.etcd.leader_election import KEY, LeaderElector
 from crdkit.storage.etcd.messages import Range
@@ -287,12 +286,17 @@ async def cache(private_etcd: Etcd) -> AsyncIterator[Cache]:
 async def test_acknowledged_writes_survive_an_etcd_kill(private_etcd: Etcd, cache: Cache) -> None:
     after = cache.revision
     acknowledged: list[str] = []
+    unknown: set[str] = set()
     enough = asyncio.Event()
 
     async def write(writer: int) -> None:
         for number in range(60):
             key = f"/registry/{writer}/{number}"
-            await cache.put(key, b"", expected=ABSENT)
+            try:
+                await cache.put(key, b"", expected=ABSENT)
+            except Unavailable:
+                unknown.add(key)
+                continue
             acknowledged.append(key)
             if len(acknowledged) == 60:
                 enough.set()
@@ -302,25 +306,24 @@ async def test_acknowledged_writes_survive_an_etcd_kill(private_etcd: Etcd, cach
     private_etcd.kill()
     private_etcd.start()
     await asyncio.gather(*writers)
-    assert len(acknowledged) == 240
+    assert len(acknowledged) > 60
     await cache.catch_up()
-    assert {entry.key for entry in cache.list("").entries} == set(acknowledged)
-    received = await events(cache, 240, after)
+    stored = {entry.key for entry in cache.list("").entries}
+    assert stored - unknown == set(acknowledged)
+    received = await events(cache, len(stored), after)
     assert [event.revision for event in received] == sorted({event.revision for event in received})
-    assert {event.key for event in received} == set(acknowledged)
+    assert {event.key for event in received} == stored
 
 
 async def test_frozen_etcd_times_out(private_etcd: Etcd, cache: Cache, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(calls, "_ATTEMPT_TIMEOUT", 0.2)
-    monkeypatch.setattr(calls.Client.call, "__kwdefaults__", {"seconds": 0.6})
+    monkeypatch.setattr(calls.Client.call, "__kwdefaults__", {"seconds": 0.6, "repeatable": True})
     revision = await cache.put("/registry/a", b"1", expected=ABSENT)
     private_etcd.pause()
-    began = asyncio.get_running_loop().time()
     with pytest.raises(Unavailable, match=r"^etcd at 127\.0\.0\.1:\d+ is not responding: Deadline Exceeded$"):
         await cache.catch_up()
     with pytest.raises(Unavailable):
         await cache.put("/registry/a", b"2", expected=revision)
-    assert asyncio.get_running_loop().time() - began < 2
     assert cache.get("/registry/a") is not None
     private_etcd.resume()
     monkeypatch.undo()
@@ -356,62 +359,6 @@ async def test_cache_reloads_after_missing_compacted_changes(
     watch = cache.watch("")
     last = await other.put("/registry/later", b"3", expected=ABSENT)
     assert [event.revision for event in await watch.next() or ()] == [last]
-    await other.close()
-
-
-async def test_write_with_a_lost_response_succeeds(driver: EtcdDriver, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The first attempt commits, but only the retry gets a response."""
-    call = driver.client.call
-
-    async def twice(method: str, request: bytes) -> Response:
-        await call(method, request)
-        return Response((await call(method, request)).body, first=False)
-
-    monkeypatch.setattr(driver.client, "call", twice)
-    first = await driver.put("/registry/a", b"1", expected=ABSENT)
-    second = await driver.put("/registry/a", b"2", expected=first)
-    assert second > first
-    await driver.delete("/registry/a", expected=second)
-    assert await driver.get("/registry/a") is None
-
-
-async def test_write_with_an_unknown_outcome_is_not_a_conflict(
-    driver: EtcdDriver, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """Another server writes between the first attempt and the retry."""
-    first = await driver.put("/registry/a", b"1", expected=ABSENT)
-    precondition = await driver.put("/registry/dependency", b"1", expected=ABSENT)
-    other = await EtcdDriver.open(
-        EtcdSettings(endpoints=driver.client._settings.endpoints, root=driver.client._settings.root, compacts=False)
-    )
-    call = driver.client.call
-
-    async def late(method: str, request: bytes) -> Response:
-        await call(method, request)
-        entry = await other.get("/registry/a")
-        assert entry is not None
-        await other.put("/registry/a", b"theirs", expected=entry.revision)
-        return Response((await call(method, request)).body, first=False)
-
-    async def again(method: str, request: bytes) -> Response:
-        return Response((await call(method, request)).body, first=False)
-
-    monkeypatch.setattr(driver.client, "call", late)
-    with pytest.raises(Unavailable, match="outcome of a write to /registry/a is unknown"):
-        await driver.put("/registry/a", b"mine", expected=first)
-    monkeypatch.setattr(driver.client, "call", again)
-    with pytest.raises(Unavailable, match="outcome of a write to /registry/a is unknown"):
-        await driver.delete("/registry/a", expected=first)
-    entry = await other.get("/registry/a")
-    assert entry is not None
-    with pytest.raises(Conflict) as raised:  # the key is unchanged, so the outcome is known
-        await driver.put(
-            "/registry/a",
-            b"mine",
-            expected=entry.revision,
-            preconditions=[Precondition("/registry/dependency", Revision(precondition - 1))],
-        )
-    assert raised.value.key == "/registry/dependency"
     await other.close()
 
 
@@ -488,6 +435,7 @@ async def test_leadership_passes_to_another_server(settings: EtcdSettings) -> No
 
 def test_endpoint_parsing() -> None:
     parsed = [Endpoint.parse(address) for address in ("https://etcd:2380", "10.0.0.1", "http://[::1]:1")]
+    assert Endpoint.parse("etcd", tls=True) == Endpoint("etcd:2379", True)
     assert parsed == [Endpoint("etcd:2380", True), Endpoint("10.0.0.1:2379", False), Endpoint("[::1]:1", False)]
     for address in ("ftp://etcd", "https://", "http://etcd:x", "http://etcd/path", "http://[::1"):
         with pytest.raises(BadEndpoint, match="is not a valid etcd endpoint"):

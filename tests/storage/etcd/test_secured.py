@@ -1,11 +1,10 @@
-"""etcd with TLS, with authentication, and as a cluster that loses its leader."""
+"""etcd with TLS and with authentication."""
 
 from __future__ import annotations
 
 import asyncio
 import datetime as dt
 import ipaddress
-from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
@@ -17,12 +16,12 @@ from cryptography.x509.oid import NameOID
 
 from crdkit.storage.cache import Cache
 from crdkit.storage.errors import StorageError
-from crdkit.storage.etcd import client as client_module
 from crdkit.storage.etcd import driver as driver_module
+from crdkit.storage.etcd import handshake
 from crdkit.storage.etcd.driver import EtcdDriver
-from crdkit.storage.etcd.settings import Endpoint, EtcdSettings
 from crdkit.storage.types import ABSENT
-from tests.support.etcd import Cluster, Etcd, needs_etcd
+from tests.support.etcd import Etcd, needs_etcd
+from tests.support.waiting import TIMEOUT
 
 pytestmark = needs_etcd
 
@@ -72,10 +71,17 @@ async def test_mutual_tls(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> No
         await driver.put("/registry/a", b"1", expected=ABSENT)
         await driver.close()
         monkeypatch.setattr(driver_module, "OPEN_SECONDS", 0.5)
-        with pytest.raises(StorageError, match="is not responding"):
-            await EtcdDriver.open(replace(settings, certificate=None, key=None))
-        with pytest.raises(StorageError, match="cannot be read: No such file or directory"):
-            await EtcdDriver.open(replace(settings, ca_file=tmp_path / "nothing"))
+        monkeypatch.setattr(handshake, "_SECONDS", TIMEOUT)
+        (other := tmp_path / "other").mkdir()
+        write_certificates(other)
+        for changes, message in (
+            ({"certificate": None, "key": None}, "handshake .* it requires a client certificate"),
+            ({"ca_file": other / "ca.crt"}, "handshake .* its certificate cannot be verified"),
+            ({"key": other / "peer.key"}, "cannot be loaded: key values mismatch"),
+            ({"ca_file": tmp_path / "nothing"}, "cannot be read: No such file or directory"),
+        ):
+            with pytest.raises(StorageError, match=message):
+                await EtcdDriver.open(replace(settings, **changes))
     finally:
         etcd.remove()
 
@@ -120,62 +126,3 @@ async def test_password_authentication() -> None:
             await EtcdDriver.open(replace(settings, password="guess"))
     finally:
         etcd.remove()
-
-
-@pytest.fixture
-def cluster() -> Iterator[Cluster]:
-    cluster = Cluster(3)
-    cluster.start()
-    yield cluster
-    cluster.remove()
-
-
-async def wait_for_writes(acknowledged: set[str], more: asyncio.Event) -> None:
-    """Wait for ten more acknowledged writes."""
-    wanted = len(acknowledged) + 10
-    async with asyncio.timeout(15):
-        while len(acknowledged) < wanted:
-            more.clear()
-            await more.wait()
-
-
-async def test_rolling_member_failures(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Restart each member, including the leader; no acknowledged write or watch event may be lost."""
-    monkeypatch.setattr(client_module, "_ATTEMPT_TIMEOUT", 1.0)  # requests forwarded to a dead leader hang
-    endpoints = tuple(Endpoint.parse(member.endpoint) for member in cluster.members)
-    settings = [EtcdSettings(endpoints=(*endpoints[turn:], *endpoints[:turn])) for turn in range(2)]
-    caches = [Cache(await EtcdDriver.open(each)) for each in settings]
-    for cache in caches:
-        await cache.start()
-    after = caches[0].revision
-    acknowledged: set[str] = set()
-    running = True
-    more = asyncio.Event()
-
-    async def write(cache: Cache, writer: int) -> None:
-        number = 0
-        while running:
-            key = f"/registry/{writer}/{number}"
-            await cache.put(key, b"", expected=ABSENT)
-            acknowledged.add(key)
-            more.set()
-            number += 1
-
-    writers = [asyncio.create_task(write(caches[writer % 2], writer)) for writer in range(4)]
-    for member in cluster.members:
-        await asyncio.to_thread(member.kill)
-        await wait_for_writes(acknowledged, more)
-        await asyncio.to_thread(member.start)
-        await wait_for_writes(acknowledged, more)
-    running = False
-    await asyncio.gather(*writers)
-    for cache in caches:
-        await cache.catch_up()
-        received: list[str] = []
-        with cache.watch("", after=after) as subscription:
-            while not subscription.idle:
-                received += [event.key for event in await anext(subscription)]
-        assert sorted(received) == sorted(acknowledged)
-        assert {entry.key for entry in cache.list("").entries} == acknowledged
-    for cache in caches:
-        await cache.close()

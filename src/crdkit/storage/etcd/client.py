@@ -4,10 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import os
 from collections.abc import AsyncGenerator, Coroutine, Sequence
 from functools import cache
 from pathlib import Path
 from typing import Any, Final, NamedTuple, TypeVar
+
+# gRPC would log every failed attempt to connect. The errors that this module raises give the reason once.
+os.environ.setdefault("GRPC_VERBOSITY", "NONE")
 
 try:
     import grpc
@@ -38,6 +42,8 @@ _ATTEMPT_TIMEOUT: Final = 4.0
 _RETRY_DELAY: Final = 0.1
 """Seconds between attempts."""
 _AUTH_EXPIRED: Final = "invalid auth token"
+_NOT_EXECUTED: Final = (_AUTH_EXPIRED, "too many requests", "failed to connect to all addresses")
+"""Parts of the messages of transient errors which prove that etcd has not executed the request."""
 _REQUIRE_LEADER: Final = ("hasleader", "true")
 """Makes a partitioned member end its streams, so that they are reopened on another."""
 
@@ -46,6 +52,7 @@ _CHANNEL_OPTIONS: Final = (
     ("grpc.max_send_message_length", -1),
     ("grpc.keepalive_time_ms", 10_000),
     ("grpc.keepalive_timeout_ms", 5_000),
+    ("grpc.http2.ping_timeout_ms", 5_000),  # newer versions of gRPC use this instead; the default is a minute
     ("grpc.keepalive_permit_without_calls", 1),
     ("grpc.http2.max_pings_without_data", 0),
     ("grpc.initial_reconnect_backoff_ms", 100),
@@ -55,8 +62,14 @@ _CHANNEL_OPTIONS: Final = (
     ("grpc.enable_channelz", 0),
 )
 
-_RETRYABLE: Final = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED, grpc.StatusCode.CANCELLED)
-
+_NO_RESULT: Final = (
+    grpc.StatusCode.UNAVAILABLE,
+    grpc.StatusCode.DEADLINE_EXCEEDED,
+    grpc.StatusCode.CANCELLED,
+    grpc.StatusCode.UNKNOWN,  # etcd's own timeouts
+    grpc.StatusCode.INTERNAL,  # a stream that was reset
+)
+"""The codes of calls that broke off, as opposed to being rejected by etcd."""
 
 T = TypeVar("T")
 
@@ -71,11 +84,11 @@ class OutOfRange(Exception):
 
 
 class Response(NamedTuple):
-    """The protobuf bytes that etcd returned for a request, and whether it took more than one attempt to get them."""
+    """The protobuf bytes that etcd returned for a request."""
 
     body: bytes
-    first: bool
-    """Whether the first attempt got this response. If not, an earlier attempt may also have taken effect."""
+    repeated: bool
+    """Whether an earlier attempt got no result, and so may also have taken effect."""
 
 
 class Client:
@@ -87,43 +100,51 @@ class Client:
         self._channels = [_channel(endpoint, credentials) for endpoint in settings.endpoints]
         self._unary_method = cache(lambda channel, method: channel.unary_unary(method))
         self._member = 0
-        # Wait for the only member to recover; if there are several, fail over instead.
-        self._wait_for_ready = len(self._channels) == 1
         self._token: str | None = None
         self._streams: set[Any] = set()
         self._closed = False
-        self._closing: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._interruption: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._names = ", ".join(endpoint.target for endpoint in settings.endpoints)
 
-    async def call(self, method: str, request: bytes, *, seconds: float = CALL_TIMEOUT) -> Response:
+    async def call(
+        self, method: str, request: bytes, *, seconds: float = CALL_TIMEOUT, repeatable: bool = True
+    ) -> Response:
         """Send a protobuf request to the gRPC ``method`` of etcd, retrying on transient errors for up to ``seconds``.
 
-        Raises `OutOfRange` for a compacted or future revision, and `StorageError` for other failures.
+        Unless it is ``repeatable``, a request that may have reached etcd is not sent again.
+
+        Raises `OutOfRange` for a compacted or future revision, `Unavailable` if the request may have taken effect or
+        etcd is unreachable, and `StorageError` for other failures.
         """
         loop = asyncio.get_running_loop()
         deadline = loop.time() + seconds
-        first = True
+        repeated = False
         while True:
             remaining = deadline - loop.time()
+            timeout = min(remaining, _ATTEMPT_TIMEOUT) if repeatable else remaining
             member = self._member
             try:
-                return Response(await self._attempt(method, request, min(remaining, _ATTEMPT_TIMEOUT)), first)
+                return Response(await self._attempt(method, request, timeout), repeated)
             except grpc.aio.AioRpcError as error:
-                if not self._prepare_retry(error, member) or deadline - loop.time() <= _RETRY_DELAY:
-                    raise self._convert_error(error) from error
-            first = False
+                repeated |= error.code() in _NO_RESULT and not _was_not_executed(error)
+                retry = self._prepare_retry(error, member) and (repeatable or not repeated)
+                if not retry or deadline - loop.time() <= 2 * _RETRY_DELAY:
+                    raise self._convert_error(error, maybe_executed=repeated) from error
             await asyncio.sleep(_RETRY_DELAY)
 
     async def _attempt(self, method: str, request: bytes, seconds: float) -> bytes:
         if self._closed:
             raise StorageClosed
         response: bytes = await self._unary_method(self._channel, method)(
-            request, timeout=seconds, metadata=await self._metadata(), wait_for_ready=self._wait_for_ready
+            request, timeout=seconds, metadata=await self._metadata()
         )
         return response
 
     async def watch(self, request: bytes) -> AsyncGenerator[messages.WatchResponse]:
-        """Yield the responses of a watch until the client closes. Raises `Unavailable` if the stream breaks."""
+        """Yield the responses of a watch until the client closes.
+
+        Raises `Unavailable` if the stream breaks or the client moves to another member.
+        """
         async for response in self._stream(_WATCH, request):
             yield messages.read_watch(response)
 
@@ -148,24 +169,23 @@ class Client:
         member, call = self._member, None
         try:
             metadata = (*await self._metadata(), _REQUIRE_LEADER)
-            call = self._channel.stream_stream(method)(
-                metadata=metadata, timeout=seconds, wait_for_ready=self._wait_for_ready
-            )
+            member, interruption = self._member, self._interruption
+            call = self._channel.stream_stream(method)(metadata=metadata, timeout=seconds)
             self._streams.add(call)
-            await self._unless_closed(call.write(request))
-            response = await self._unless_closed(call.read())
+            await _unless_interrupted(call.write(request), interruption)
+            response = await _unless_interrupted(call.read(), interruption)
             while response is not grpc.aio.EOF:
                 yield response
                 response = await call.read()
         except asyncio.CancelledError:
             task = asyncio.current_task()
-            if not self._closed or (task and task.cancelling()):  # otherwise `close` has cancelled the call
+            if task and task.cancelling():  # otherwise `_interrupt_streams` has cancelled the call
                 raise
+            if not self._closed:
+                raise Unavailable(f"moved to another member of etcd at {self._names}") from None
         except grpc.aio.AioRpcError as error:
             self._prepare_retry(error, member)
             raise self._convert_error(error) from error
-        except StorageClosed:
-            return
         except asyncio.InvalidStateError as error:
             raise Unavailable(f"etcd at {self._names} has ended a stream") from error
         finally:
@@ -173,19 +193,11 @@ class Client:
                 self._streams.discard(call)
                 call.cancel()
 
-    async def _unless_closed(self, operation: Coroutine[Any, Any, T]) -> T:
-        """Await a read or write on a gRPC stream, but raise `StorageClosed` as soon as this client is closed.
-
-        Without this, a read could hang forever, because gRPC may not wake the reader when a new stream is cancelled.
-        """
-        task = asyncio.ensure_future(operation)
-        try:
-            await asyncio.wait((task, self._closing), return_when=asyncio.FIRST_COMPLETED)
-            if self._closed:
-                raise StorageClosed
-            return task.result()
-        finally:
-            task.cancel()
+    def _interrupt_streams(self) -> None:
+        self._interruption.set_result(None)
+        self._interruption = asyncio.get_running_loop().create_future()
+        for call in tuple(self._streams):
+            call.cancel()
 
     def forget_token(self) -> None:
         """Discard the etcd auth token, which may no longer be valid, so that the next call logs in again."""
@@ -194,10 +206,7 @@ class Client:
     async def close(self) -> None:
         """Cancel all streams and close the channels."""
         self._closed = True
-        if not self._closing.done():
-            self._closing.set_result(None)
-        for call in tuple(self._streams):
-            call.cancel()
+        self._interrupt_streams()
         for channel in self._channels:
             await channel.close()
 
@@ -210,9 +219,7 @@ class Client:
             return ()
         if self._token is None:
             request = messages.authenticate(self._settings.username, self._settings.password)
-            response = await self._channel.unary_unary(_AUTHENTICATE)(
-                request, timeout=_ATTEMPT_TIMEOUT, wait_for_ready=self._wait_for_ready
-            )
+            response = await self._channel.unary_unary(_AUTHENTICATE)(request, timeout=_ATTEMPT_TIMEOUT)
             self._token = messages.read_token(response)
         return (("token", self._token),)
 
@@ -220,29 +227,49 @@ class Client:
         """Return whether a failed etcd call is worth retrying, and if so, prepare for the next attempt.
 
         An expired auth token is discarded. If the cluster member with index ``member``, which got the call, is
-        unreachable or overloaded, the client moves on to the next one.
+        unreachable or overloaded, the client moves on to the next one. So do its streams, which would never notice
+        that a member has gone silent.
         """
         if _AUTH_EXPIRED in (error.details() or ""):
             self.forget_token()
-            return True
-        if error.code() in _RETRYABLE or "too many requests" in (error.details() or ""):
-            if self._member == member:
-                self._member += 1
-            return True
-        return False
+        elif _is_transient(error) and self._member == member and len(self._channels) > 1:
+            self._member += 1
+            self._interrupt_streams()
+        return _is_transient(error)
 
-    def _convert_error(self, error: grpc.aio.AioRpcError) -> Exception:
-        """Convert a gRPC error to a storage error."""
+    def _convert_error(self, error: grpc.aio.AioRpcError, *, maybe_executed: bool = False) -> Exception:
+        """Convert a gRPC error to a storage error. ``maybe_executed`` says that an attempt may have taken effect."""
         details = error.details() or str(error.code())
-        match error.code():
-            case grpc.StatusCode.OUT_OF_RANGE:
-                return OutOfRange(details)
-            case code if code in _RETRYABLE or _AUTH_EXPIRED in details:
-                return Unavailable(f"etcd at {self._names} is not responding: {details}")
-            case grpc.StatusCode.RESOURCE_EXHAUSTED if "space" in details:
-                return DiskFull(f"no space left in etcd at {self._names}: {details}")
-            case _:
-                return StorageError(f"etcd at {self._names}: {details}")
+        if error.code() is grpc.StatusCode.OUT_OF_RANGE:
+            return OutOfRange(details)
+        if maybe_executed or _is_transient(error):
+            return Unavailable(f"etcd at {self._names} is not responding: {details}")
+        if error.code() is grpc.StatusCode.RESOURCE_EXHAUSTED and "space" in details:
+            return DiskFull(f"no space left in etcd at {self._names}: {details}")
+        return StorageError(f"etcd at {self._names}: {details}")
+
+
+def _was_not_executed(error: grpc.aio.AioRpcError) -> bool:
+    return any(reason in (error.details() or "") for reason in _NOT_EXECUTED)
+
+
+def _is_transient(error: grpc.aio.AioRpcError) -> bool:
+    return error.code() in _NO_RESULT or _was_not_executed(error)
+
+
+async def _unless_interrupted(operation: Coroutine[Any, Any, T], interruption: asyncio.Future[None]) -> T:
+    """Await a read or write on a new gRPC stream, but raise `CancelledError` as soon as ``interruption`` is done.
+
+    Without this, a read could hang forever, because gRPC may not wake the reader when a new stream is cancelled.
+    """
+    task = asyncio.ensure_future(operation)
+    try:
+        await asyncio.wait((task, interruption), return_when=asyncio.FIRST_COMPLETED)
+        if interruption.done():
+            raise asyncio.CancelledError
+        return task.result()
+    finally:
+        task.cancel()
 
 
 def _channel(endpoint: Endpoint, credentials: grpc.ChannelCredentials | None) -> grpc.aio.Channel:

@@ -14,6 +14,7 @@ from crdkit.storage.errors import StorageClosed, StorageError, Unavailable
 from crdkit.storage.etcd import client as calls
 from crdkit.storage.etcd import messages
 from crdkit.storage.etcd.client import Client, OutOfRange
+from crdkit.storage.etcd.handshake import explain_handshake_failure
 from crdkit.storage.etcd.keyspace import Keyspace, ValueDecoder
 from crdkit.storage.etcd.leases import NO_LEASE, LeasePool
 from crdkit.storage.etcd.messages import KeyValue, Range
@@ -100,6 +101,7 @@ class EtcdDriver(SharedDriver):
         keyspace = Keyspace(settings.root, key_root, decoder)
         driver = cls(settings, keyspace, CompactionSchedule(retention, clock=clock), ttl)
         try:
+            await driver._check_version(settings)
             await driver._initialize()
         except BaseException:
             await driver.client.close()
@@ -107,16 +109,20 @@ class EtcdDriver(SharedDriver):
         return driver
 
     async def _initialize(self) -> None:
-        await self._check_version()
         newest = await self.revision()
         await self._check_permissions()
         if self._compacts:
             await self._advance_revision(newest)
             self._compactor = asyncio.create_task(compact_periodically(self.compact_expired), name="storage compaction")
 
-    async def _check_version(self) -> None:
+    async def _check_version(self, settings: EtcdSettings) -> None:
         """Raise `StorageError` unless etcd responds and its version is supported."""
-        version = messages.read_version((await self.client.call(calls.STATUS, b"", seconds=OPEN_SECONDS)).body)
+        try:
+            version = messages.read_version((await self.client.call(calls.STATUS, b"", seconds=OPEN_SECONDS)).body)
+        except Unavailable as error:
+            if explanation := await asyncio.to_thread(explain_handshake_failure, settings):
+                raise StorageError(explanation) from error
+            raise
         numbers = tuple(int(number) for number in version.split(".")[:2] if number.isdigit())
         if numbers < OLDEST_VERSION:
             wanted = ".".join(map(str, OLDEST_VERSION))
@@ -302,16 +308,17 @@ class EtcdDriver(SharedDriver):
             ),
         ]
         operation = messages.delete(stored) if value is None else messages.put(stored, value, lease=lease)
-        body, first = await self.client.call(calls.TXN, messages.txn(compared, operation))
+        # A revision never recurs, so at most one of several attempts can replace it. Absence does recur: a repeated
+        # create could bring back an object that was deleted in between.
+        body, repeated = await self.client.call(
+            calls.TXN, messages.txn(compared, operation), repeatable=expected != ABSENT
+        )
         response = messages.read_txn(body)
         if response.succeeded:
             return Revision(response.revision)
         target = response.current[0]
-        if not first and (target is None if value is None else target is not None and target.value == value):
-            # An earlier attempt committed, but its response was lost.
-            return Revision(response.revision if target is None else target.revision)
-        if not first and (ABSENT if target is None else target.revision) != expected:
-            # Reporting a conflict would make the caller retry a write that may have committed.
+        if repeated and (target is None or target.revision != expected):
+            # The key was changed by our earlier attempt or by another writer. Even an equal value does not show which.
             raise Unavailable(f"the outcome of a write to {key} is unknown: the response from etcd was lost")
         raise self._conflict([key, *(precondition.key for precondition in preconditions)], compared, response.current)
 
@@ -328,6 +335,7 @@ class EtcdDriver(SharedDriver):
 
     @override
     async def follow(self, *, after: Revision) -> AsyncGenerator[ChangeBatch]:
+        was_open = True
         while not self._closed:
             # Watch all keys, so that the cache's revision also advances on unrelated writes. Start at the last known
             # revision rather than the next, so that etcd reports it if that one is compacted.
@@ -336,6 +344,7 @@ class EtcdDriver(SharedDriver):
                 async with contextlib.aclosing(self.client.watch(request)) as responses:
                     async for response in responses:
                         await self._check_watch(response, after)
+                        was_open = True
                         if events := [event for event in response.events if event.entry.revision > after]:
                             after = Revision(events[-1].entry.revision)
                             yield ChangeBatch(
@@ -347,9 +356,10 @@ class EtcdDriver(SharedDriver):
                                 after,
                             )
             except Unavailable as error:
-                if not self._closed:
+                if was_open and not self._closed:
                     logger.warning("the etcd watch was interrupted, reopening it: %s", error)
-                    await asyncio.sleep(RESUME_DELAY)
+                was_open = False
+                await asyncio.sleep(RESUME_DELAY)
 
     async def _check_watch(self, response: messages.WatchResponse, after: Revision) -> None:
         """Raise an error if a response shows that the watch cannot continue from revision ``after``."""

@@ -26,15 +26,20 @@ class Endpoint:
     encrypted: bool
 
     @classmethod
-    def parse(cls, address: str) -> Endpoint:
-        """Parse ``http://host:port``, ``https://host:port`` or ``host:port``. Raises `BadEndpoint`."""
+    def parse(cls, address: str, *, tls: bool = False) -> Endpoint:
+        """Parse ``http://host:port``, ``https://host:port`` or ``host:port``. Raises `BadEndpoint`.
+
+        ``tls`` says that TLS options were given. Then the scheme defaults to ``https``, and ``http`` is an error.
+        """
         try:
-            url = urlsplit(address if "://" in address else f"http://{address}")
+            url = urlsplit(address if "://" in address else f"{'https' if tls else 'http'}://{address}")
             port = url.port or _PORT
         except ValueError as error:
             raise BadEndpoint(f"{address!r} is not a valid etcd endpoint: {error}") from error
         if url.scheme not in ("http", "https") or not url.hostname or url.path.strip("/"):
             raise BadEndpoint(f"{address!r} is not a valid etcd endpoint: expected https://host:2379")
+        if tls and url.scheme == "http":
+            raise BadEndpoint(f"{address!r} would ignore the TLS options: use https://, or remove them")
         host = f"[{url.hostname}]" if ":" in url.hostname else url.hostname
         return cls(f"{host}:{port}", url.scheme == "https")
 
