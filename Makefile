@@ -67,7 +67,7 @@ fuzz: $(STAMP) ## Send mutated requests for five minutes; pass options as FUZZ="
 	$(BIN)/python -m tests.fuzz $(FUZZ)
 
 soak: $(STAMP) ## Run the long memory, watch and failover tests (about an hour)
-	CRDKIT_SOAK=long $(BIN)/pytest -s tests/soak tests/e2e/test_two_servers.py tests/e2e/test_migration_takeover.py tests/e2e/test_lost_leader.py
+	CRDKIT_SOAK=long $(BIN)/pytest -s tests/soak tests/e2e/test_two_servers.py tests/e2e/test_migration_takeover.py tests/e2e/history
 
 compat: $(STAMP) ## Replay the recorded conversations and print a score for each area
 	$(BIN)/python -m tests.compat

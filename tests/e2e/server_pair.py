@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 import asyncio
-import json
+import re
+from collections.abc import Mapping, Sequence
 from contextlib import ExitStack, aclosing
 from pathlib import Path
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
 import pytest
 
 from crdkit.storage.etcd.driver import EtcdDriver
 from crdkit.storage.types import Change
-from tests.support.connection import Connection, connected
+from tests.support.connection import Connection
 from tests.support.crds import CRDS, build_crd, create_crd
 from tests.support.server_process import ServerProcess, server_process
 
@@ -31,7 +32,7 @@ def kites(version: str = "v1") -> str:
     return f"/apis/example.com/{version}/namespaces/default/kites"
 
 
-def kite(name: str, counter: int, version: str = "v1", **metadata: str) -> dict[str, Any]:
+def kite(name: str, counter: int, version: str = "v1", **metadata: Any) -> dict[str, Any]:
     return {
         "apiVersion": f"example.com/{version}",
         "kind": "Kite",
@@ -40,25 +41,41 @@ def kite(name: str, counter: int, version: str = "v1", **metadata: str) -> dict[
     }
 
 
-class ServerPair:
-    """Two server processes that can be killed and restarted independently."""
+class Servers:
+    """Server processes, with the given options for each name, that can be killed and started independently."""
 
-    def __init__(self, endpoints: str, directory: Path, prefix: str, stack: ExitStack) -> None:
-        self._options = ("--etcd-endpoints", endpoints, "--etcd-prefix", prefix)
-        self._directory, self._stack = directory, stack
-        self.replicas = {replica: self._start(replica) for replica in REPLICAS}
+    def __init__(self, options: Mapping[str, Sequence[str]], directory: Path, stack: ExitStack) -> None:
+        self._options, self._directory, self._stack = options, directory, stack
+        self.replicas: dict[str, ServerProcess] = {}
 
-    def _start(self, replica: str) -> ServerProcess:
-        return self._stack.enter_context(server_process(self._directory / replica, "--http", *self._options))
+    def _start(self, replica: str) -> None:
+        process = server_process(self._directory / replica, "--http", *self._options[replica])
+        self.replicas[replica] = self._stack.enter_context(process)
+
+    async def start(self, replica: str) -> None:
+        """Start a server. Try again if it gives up on etcd, which can lose its leader on a busy machine."""
+        for attempts_left in reversed(range(5)):
+            try:
+                return await asyncio.to_thread(self._start, replica)
+            except AssertionError as error:
+                if not attempts_left or not re.search("is not responding|is unknown|another member", str(error)):
+                    raise
+        return None
 
     def kill(self, replica: str) -> None:
         """Kill a server without letting it shut down."""
         self.replicas[replica].process.kill()
+        self.replicas[replica].process.wait()
 
-    async def restart(self, replica: str) -> None:
-        """Kill a server, and start it again."""
-        self.kill(replica)
-        self.replicas[replica] = await asyncio.to_thread(self._start, replica)
+
+class ServerPair(Servers):
+    """Two running servers on one etcd."""
+
+    def __init__(self, endpoints: str, directory: Path, prefix: str, stack: ExitStack) -> None:
+        options = ("--etcd-endpoints", endpoints, "--etcd-prefix", prefix)
+        super().__init__(dict.fromkeys(REPLICAS, options), directory, stack)
+        for replica in REPLICAS:
+            self._start(replica)
 
 
 def etcd_prefix(request: pytest.FixtureRequest) -> str:
@@ -71,38 +88,6 @@ async def create_kite_crd(connection: Connection) -> None:
 
 def now() -> float:
     return asyncio.get_running_loop().time()
-
-
-class WatchEvent(NamedTuple):
-    """A summary of one watch event."""
-
-    type: str
-    name: str
-    counter: int
-    revision: int
-
-
-async def watch(servers: ServerPair, replica: str, since: str, last: str) -> list[WatchEvent]:
-    """Return all events up to the one for the object named ``last``, reconnecting whenever the watch drops."""
-    events: list[WatchEvent] = []
-    while True:
-        try:
-            async with (
-                connected(servers.replicas[replica]) as connection,
-                aclosing(connection.lines(f"{kites()}?watch=1&resourceVersion={since}")) as lines,
-            ):
-                async for line in lines:
-                    event = json.loads(line)
-                    assert event["type"] != "ERROR", event
-                    metadata = event["object"]["metadata"]
-                    since = metadata["resourceVersion"]
-                    events.append(
-                        WatchEvent(event["type"], metadata["name"], event["object"]["spec"]["counter"], int(since))
-                    )
-                    if metadata["name"] == last:
-                        return events
-        except CONNECTION_ERRORS:
-            await asyncio.sleep(0.02)
 
 
 async def record_changes(driver: EtcdDriver, last: str, changes: list[Change]) -> None:

@@ -11,6 +11,10 @@ from typing import Any
 from tests.support.server_process import ServerProcess
 
 
+class StreamRejected(Exception):
+    """A request for a stream got an error response."""
+
+
 class Connection:
     """A keep-alive connection for sequential requests to a server started with ``--http``."""
 
@@ -38,7 +42,8 @@ class Connection:
         """Yield the lines of a streaming response."""
         await self._send("GET", path, None, "application/json")
         code, _ = await self._head()
-        assert code == 200, path
+        if code != 200:
+            raise StreamRejected(code, path)
         rest = b""
         while (size := await self._chunk_size()) > 0:
             *lines, rest = (rest + await self._reader.readexactly(size)).split(b"\n")

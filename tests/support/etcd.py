@@ -42,7 +42,7 @@ class Etcd:
         self.directory = Path(tempfile.mkdtemp(prefix="crdkit-etcd-", dir=shm if os.access(shm, os.W_OK) else None))
         self._client, self._peer = free_ports(2)
         self.options: tuple[str, ...] = options
-        self.name, self.cluster = "default", f"default={self.peer}"
+        self.name, self.cluster, self.advertised_peer = "default", f"default={self.peer}", self.peer
         self._scheme = scheme
         self._process: subprocess.Popen[bytes] | None = None
 
@@ -69,7 +69,7 @@ class Etcd:
                 f"--advertise-client-urls={self.endpoint}",
                 f"--name={self.name}",
                 f"--listen-peer-urls={self.peer}",
-                f"--initial-advertise-peer-urls={self.peer}",
+                f"--initial-advertise-peer-urls={self.advertised_peer}",
                 f"--initial-cluster={self.cluster}",
                 "--heartbeat-interval=20",
                 "--election-timeout=200",
@@ -119,23 +119,3 @@ def running() -> Iterator[Etcd]:
         yield etcd
     finally:
         etcd.remove()
-
-
-class Cluster:
-    """An etcd cluster of several members."""
-
-    def __init__(self, size: int) -> None:
-        self.members = [Etcd() for _ in range(size)]
-        for number, member in enumerate(self.members):
-            member.name = f"member{number}"
-        known = ",".join(f"{member.name}={member.peer}" for member in self.members)
-        for member in self.members:
-            member.cluster = known
-
-    def start(self) -> None:
-        for member in self.members:
-            member.start()
-
-    def remove(self) -> None:
-        for member in self.members:
-            member.remove()

@@ -22,7 +22,7 @@ def wait_until(condition: Callable[[], Any], *, seconds: float = TIMEOUT) -> Any
     return result
 
 
-async def eventually(condition: Callable[[], Any], *, seconds: float = TIMEOUT) -> Any:
+async def eventually(condition: Callable[[], Any], *, seconds: float = TIMEOUT, interval: float = POLL_INTERVAL) -> Any:
     """Wait like `wait_until`, but let other tasks run. ``condition`` may be a coroutine function."""
     start = time.monotonic()
     async with asyncio.timeout(seconds):
@@ -33,4 +33,4 @@ async def eventually(condition: Callable[[], Any], *, seconds: float = TIMEOUT) 
             if result:
                 return result
             # Most conditions need only a few iterations of the event loop.
-            await asyncio.sleep(0 if time.monotonic() - start < BUSY_POLL_SECONDS else POLL_INTERVAL)
+            await asyncio.sleep(0 if time.monotonic() - start < BUSY_POLL_SECONDS else interval)
