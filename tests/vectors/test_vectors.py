@@ -16,12 +16,15 @@ FILES = sorted(DATA.glob("*.jsonl"))
 HAS_ZONE_HISTORY = bool(datetime(1900, 1, 1, tzinfo=ZoneInfo("Europe/Amsterdam")).utcoffset())
 """Some builds of the time zone database omit most history before 1970. kube-apiserver also depends on its host's."""
 NEEDS_ZONE_HISTORY = {"time/tz-odd/053"}
+BACKPORTED_TO_1_33 = {"cost/size-listeq-ios-max/001", "cost/size-mapv-ios-max/001"}
+"""The build of 1.33 that was recorded used an int-or-string field's maxLength, which no upstream 1.33 release does."""
 
 
 @pytest.mark.parametrize("kube", [V1_33, V1_36], ids=str)
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 def test_results_match_kube_apiserver(path: Path, kube: KubeVersion) -> None:
     vectors = [vector for vector in load(path) if HAS_ZONE_HISTORY or vector["id"] not in NEEDS_ZONE_HISTORY]
+    vectors = [vector for vector in vectors if kube != V1_33 or vector["id"] not in BACKPORTED_TO_1_33]
     assert {vector["id"]: found for vector in vectors if (found := differences(vector, kube))} == {}
 
 
