@@ -22,7 +22,7 @@ _LIST_VERBS: Final = frozenset({"list", "watch"})
 _COLLECTION_VERBS: Final = _LIST_VERBS | {"create", "deletecollection"}
 _OBJECT_VERBS: Final = frozenset({"get", "update", "patch", "delete"})
 _SUBRESOURCES_WITHOUT_TABLE: Final = frozenset(
-    {"approval", "binding", "ephemeralcontainers", "eviction", "finalize", "log", "resize", "token"}
+    {"approval", "binding", "ephemeralcontainers", "eviction", "finalize", "resize", "token"}
 )
 _STATUS_WITHOUT_TABLE: Final = frozenset({"apiservices", "customresourcedefinitions", "resourceclaims"})
 
