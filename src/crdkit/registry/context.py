@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import field
-from typing import Any, ParamSpec, Protocol, TypeVar
+from typing import Any, ParamSpec, Protocol, TypeAlias, TypeVar
 
 from crdkit.auth.access_control import AccessControl
 from crdkit.meta.errors import FieldError
@@ -20,6 +20,13 @@ from crdkit.storage.types import Precondition
 
 P = ParamSpec("P")
 T = TypeVar("T")
+
+Guard: TypeAlias = Callable[[], Awaitable[Sequence[Precondition]]]
+"""Checks that an admitted write may still be stored, and returns the revisions of the storage keys that it checked.
+
+If one of those keys changes before the commit, the guard is called again and only the commit is repeated. It raises
+`StatusError` to reject the write, or `ResourceChanged` if the request must start again.
+"""
 
 
 class Cluster(Protocol):
@@ -55,8 +62,8 @@ class WriteContext:
     """Access to the rest of the cluster, or None during offline validation."""
     use_thread: bool = False
     """Whether CPU-bound stages run in a worker thread, so that they do not delay other clients."""
-    preconditions: list[Precondition] = field(default_factory=list)
-    """Storage keys, such as the namespace's, that must be unchanged when the write commits."""
+    guards: list[Guard] = field(default_factory=list)
+    """Conditions on other objects, such as an active namespace, that must hold when the write commits."""
     on_finish: list[Callable[[], Awaitable[None]]] = field(default_factory=list)
     """Callbacks that run when this write attempt ends, whether or not it succeeded."""
     committed: bool = False

@@ -73,6 +73,8 @@ class Request:
     content_type: str = ""
     body: bytes = b""
     response_format: ResponseFormat = OBJECT_FORMAT
+    charged_quotas: frozenset[str] = frozenset()
+    """The storage keys of the ResourceQuotas that already count this write, in case it has to start again."""
 
 
 @record(frozen=False)

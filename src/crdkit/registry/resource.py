@@ -38,7 +38,7 @@ _serials: Final = itertools.count(1)
 class ResourceChanged(Exception):
     """Raised to restart a request, because something that it depends on changed while it was being handled.
 
-    Examples are the object's CRD or Namespace, and a cluster IP that another server allocated first.
+    Examples are a new spec for the object's CRD, and a cluster IP that another server allocated first.
     """
 
 
@@ -132,7 +132,7 @@ class Resource(ABC):
         """Return the conditions that storage must check when it commits a write to this resource.
 
         For a custom resource, the condition is that its CRD is unchanged, so that no object is stored under an
-        outdated schema. Raises `ResourceChanged` if the CRD has already changed.
+        outdated schema. Raises `ResourceChanged` if the CRD has been deleted or its spec has changed.
         """
         return []
 

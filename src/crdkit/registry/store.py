@@ -6,8 +6,9 @@ another write got there first, the attempt is repeated.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
+from functools import partial
 from typing import Final
 
 from crdkit.gocompat import json
@@ -18,13 +19,13 @@ from crdkit.meta.values import deep_equal
 from crdkit.meta.version import KubeVersion
 from crdkit.registry import field_management, limits, metadata
 from crdkit.registry.admission import AdmissionChain
-from crdkit.registry.context import Cluster, WriteContext
+from crdkit.registry.context import Cluster, Guard, WriteContext
 from crdkit.registry.encoding.serialization import Encoded
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.options import WriteOptions
 from crdkit.registry.pipeline import Build, prepare_write
 from crdkit.registry.request import Request, Response
-from crdkit.registry.resource import Endpoint, Resource, ResourceChanged
+from crdkit.registry.resource import Endpoint, Resource
 from crdkit.registry.responses import response_formats
 from crdkit.registry.responses.list_cache import ListCache
 from crdkit.registry.responses.watch_events import EventCache
@@ -49,8 +50,8 @@ class Store:
         """Admit, validate and store a new or updated object, and return the API response.
 
         ``build`` produces the new object from the request and the stored object. It is called again if another write
-        got there first. Raises `StatusError` if the write is rejected, or `ResourceChanged` if the CRD or namespace
-        changed and the request must be handled again.
+        got there first. Raises `StatusError` if the write is rejected, or `ResourceChanged` if the CRD's spec
+        changed or the namespace was replaced, and the request must be handled again.
         """
         info = endpoint.resource.info
         is_create = request.verb == "create"
@@ -58,12 +59,10 @@ class Store:
         earlier_warnings, names_left = len(request.warnings), _MAX_NAME_ATTEMPTS
         while True:
             use_thread = limits.needs_thread(request, entry.value if entry else b"", endpoint.resource.default_growth())
-            ctx = WriteContext(info, request, options, self.cluster, use_thread, endpoint.resource.preconditions())
+            ctx = WriteContext(info, request, options, self.cluster, use_thread)
             try:
                 return await self._attempt(ctx, endpoint, build, entry)
             except Conflict as error:
-                if any(precondition.key == error.key for precondition in ctx.preconditions):
-                    raise ResourceChanged from error
                 names_left -= 1
                 if not is_create:
                     entry = error.current
@@ -88,20 +87,20 @@ class Store:
         key: str,
         encoded: Encoded,
         expected: Revision,
-        preconditions: Sequence[Precondition] = (),
+        guards: Sequence[Guard] = (),
         *,
         canonical: bool = False,
     ) -> Entry:
         """Store an encoded object if ``key`` is still at revision ``expected`` (0 to create), and return the entry.
 
-        ``preconditions`` give the expected revisions of other keys, such as the object's CRD. Raises `Conflict` if
-        any revision differs, or `StatusError` if the object is too large.
+        Raises `Conflict` if the revision differs, `StatusError` if the object is too large, `ResourceChanged` if the
+        spec of its CRD has changed, or the error of one of the ``guards``.
 
         ``canonical=True`` lets responses reuse the stored bytes. Pass it only if they need no conversion, pruning or
         defaulting.
         """
         limits.check_size(key, encoded.data, expected)
-        write = self.cache.put(key, encoded.data, expected=expected, preconditions=preconditions)
+        write = _guarded(resource, guards, key, partial(self.cache.put, key, encoded.data, expected=expected))
         revision = await (resource.serializations.track_write(key, encoded, write) if canonical else write)
         return Entry(key, encoded.data, revision)
 
@@ -111,7 +110,7 @@ class Store:
         ``obj`` is the decoded object. Returns the revision of the deletion. Raises `Conflict` if the object has
         changed since ``entry`` was read.
         """
-        revision = await self.cache.delete(entry.key, expected=entry.revision, preconditions=resource.preconditions())
+        revision = await _guarded(resource, (), entry.key, partial(self.cache.delete, entry.key, expected=entry.revision))
         await resource.main.strategy.after_delete(self.cluster, obj)
         return revision
 
@@ -140,6 +139,7 @@ class Store:
         if claimed_revision and ctx.request.verb == "create":
             raise unknown("resourceVersion should not be set on objects to be created")
         new = _with_applied_values(ctx, new)
+        ctx.guards.append(partial(_create_still_allowed, ctx, endpoint, meta["name"]))
         return await self._commit(ctx, endpoint, new, await _encode(ctx, endpoint, new), key, ABSENT)
 
     async def _update(
@@ -165,9 +165,32 @@ class Store:
         self, ctx: WriteContext, endpoint: Endpoint, obj: JsonObject, encoded: Encoded, key: str, expected: Revision
     ) -> bytes:
         canonical = await _is_canonical(ctx, endpoint, obj, encoded)
-        entry = await self.put(endpoint.resource, key, encoded, expected, ctx.preconditions, canonical=canonical)
+        entry = await self.put(endpoint.resource, key, encoded, expected, ctx.guards, canonical=canonical)
         ctx.committed = True
         return await response_formats.render_entry(endpoint, ctx.request, entry)
+
+
+async def _guarded(
+    resource: Resource, guards: Sequence[Guard], key: str, write: Callable[..., Awaitable[Revision]]
+) -> Revision:
+    """Call ``write`` with the preconditions of a resource and of ``guards``, again if one of them is outdated.
+
+    A change to a CRD or Namespace, such as a new label, thus does not send a write through admission twice.
+    """
+    while True:
+        preconditions = resource.preconditions()
+        for guard in guards:
+            preconditions += await guard()
+        try:
+            return await write(preconditions=preconditions)
+        except Conflict as error:
+            if error.key == key:
+                raise
+
+
+async def _create_still_allowed(ctx: WriteContext, endpoint: Endpoint, name: str) -> Sequence[Precondition]:
+    endpoint.strategy.check_create_allowed(ctx, name)
+    return ()  # The resource's own preconditions cover the CRD.
 
 
 def _with_applied_values(ctx: WriteContext, obj: JsonObject) -> JsonObject:

@@ -19,7 +19,7 @@ from crdkit.registry.handlers import listing
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.options import WriteOptions
 from crdkit.registry.request import Request, Response
-from crdkit.registry.resource import Endpoint, Resource, ResourceChanged
+from crdkit.registry.resource import Endpoint, Resource
 from crdkit.registry.responses import response_formats
 from crdkit.registry.store import Store
 from crdkit.registry.strategy import Strategy
@@ -90,8 +90,6 @@ async def delete_entry(
         try:
             return await _attempt(store, resource, entry, options, request)
         except Conflict as error:
-            if error.key != key:
-                raise ResourceChanged from error
             entry = error.current
     raise not_found(resource.info.group_resource, resource.info.split_key(key)[1])
 
@@ -99,7 +97,7 @@ async def delete_entry(
 async def _attempt(
     store: Store, resource: Resource, entry: Entry, options: DeleteOptions, request: Request | None
 ) -> Deletion:
-    strategy, preconditions = resource.main.strategy, resource.preconditions()
+    strategy = resource.main.strategy
     obj = await resource.read(entry)
     strategy.check_delete_preconditions(obj["metadata"], options)
     graceful = _mark_for_grace_period(strategy, obj, options)
@@ -122,7 +120,7 @@ async def _attempt(
         return Deletion(obj, entry, removed=True)
     if not options.dry_run and (encoded := await resource.encode(terminating)).data != entry.value:
         canonical = resource.serializations.is_canonical(entry) and not resource.uses_webhook
-        entry = await store.put(resource, entry.key, encoded, entry.revision, preconditions, canonical=canonical)
+        entry = await store.put(resource, entry.key, encoded, entry.revision, canonical=canonical)
     # Even with a grace period of zero, watchers see a MODIFIED event before the DELETED event.
     removed = graceful is not None and strategy.should_delete_during_update(graceful, graceful)
     if removed and not options.dry_run:
@@ -140,7 +138,7 @@ async def _remove_terminating(store: Store, resource: Resource, entry: Entry, ob
         return Entry(entry.key, entry.value, await store.remove(resource, entry, obj))
     except Conflict as error:
         current_uid = error.current and json.decode(error.current.value)["metadata"].get("uid")
-        if error.key != entry.key or current_uid == obj["metadata"].get("uid"):
+        if current_uid == obj["metadata"].get("uid"):
             raise
         return entry
 

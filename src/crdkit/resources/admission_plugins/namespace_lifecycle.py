@@ -10,8 +10,9 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.admission import AdmissionPlugin
 from crdkit.registry.context import WriteContext
 from crdkit.registry.info import ResourceInfo
+from crdkit.registry.resource import ResourceChanged
 from crdkit.scheme.kinds import NAMESPACE
-from crdkit.storage.types import Precondition
+from crdkit.storage.types import Entry, Precondition
 
 
 class NamespaceLifecycle(AdmissionPlugin):
@@ -21,14 +22,31 @@ class NamespaceLifecycle(AdmissionPlugin):
     async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         if old is not None or not ctx.info.namespaced:
             return
+        name = new["metadata"].get("name") or new["metadata"].get("generateName") or ""
+        admitted = self._active_namespace(ctx, name)
+
+        async def still_active() -> list[Precondition]:
+            current = self._active_namespace(ctx, name)
+            if current.revision != admitted.revision and _uid(current) != _uid(admitted):
+                raise ResourceChanged
+            return [Precondition(current.key, current.revision)]
+
+        ctx.guards.append(still_active)
+
+    def _active_namespace(self, ctx: WriteContext, name: str) -> Entry:
+        """Return the Namespace of a new object called ``name``. Raises `StatusError` unless it is active."""
         namespace = ctx.request.namespace
         entry = self.cluster.cache.get(NAMESPACE.prefix + namespace)
         if entry is None:
             raise not_found(GroupResource("", "namespaces"), namespace)
         if b"Terminating" in entry.value and json.decode(entry.value).get("status", {}).get("phase") == "Terminating":
-            name = new["metadata"].get("name") or new["metadata"].get("generateName") or ""
             raise _terminating(ctx.info, namespace, name)
-        ctx.preconditions.append(Precondition(entry.key, entry.revision))
+        return entry
+
+
+def _uid(namespace: Entry) -> str | None:
+    uid: str | None = json.decode(namespace.value)["metadata"].get("uid")
+    return uid
 
 
 def _terminating(info: ResourceInfo, namespace: str, name: str) -> StatusError:

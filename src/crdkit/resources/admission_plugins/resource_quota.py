@@ -43,26 +43,24 @@ class ResourceQuota(AdmissionPlugin):
             or str(ctx.info.group_resource) in _IGNORED
         ):
             return
-        charged: set[str] = set()
+        if old is not None:  # An update that is repeated after a conflict may need more than its first attempt.
+            ctx.request.charged_quotas = frozenset()
         async with self._locks.setdefault(namespace, asyncio.Lock()):
             done = False
             while not done:
-                done = await self._charge_remaining(ctx, new, old, charged)
+                done = await self._charge_remaining(ctx, new, old)
 
-    async def _charge_remaining(
-        self, ctx: WriteContext, new: JsonObject, old: JsonObject | None, charged: set[str]
-    ) -> bool:
+    async def _charge_remaining(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> bool:
         """Check a write against the namespace's ResourceQuotas, and add its usage to their ``status.used``.
 
-        Return False if a quota was modified concurrently, in which case the caller must retry. ``charged`` collects
-        the storage keys of the quotas already updated, which a retry skips. Raises `StatusError` (403) if a quota
-        would be exceeded.
+        Return False if a quota was modified concurrently, in which case the caller must retry. Quotas that the
+        request has already been charged to are skipped. Raises `StatusError` (403) if a quota would be exceeded.
         """
         from crdkit.resources.core.quota.charging import QuotaError, charge  # noqa: PLC0415 (few servers have quotas)
 
         updates = {}
         async for entry in time_sliced(self.cluster.cache.list(f"{_QUOTA.prefix}{ctx.request.namespace}/").entries):
-            if entry.key in charged:
+            if entry.key in ctx.request.charged_quotas:
                 continue
             quota = json.decode(entry.value)
             try:
@@ -81,7 +79,7 @@ class ResourceQuota(AdmissionPlugin):
                 if current and str(current.revision) == quota["metadata"]["resourceVersion"]:
                     raise
                 return False
-            charged.add(key)
+            ctx.request.charged_quotas |= {key}
         return True
 
 

@@ -7,7 +7,7 @@ Within a server, a request reserves its IPs and ports in memory until its write 
 
 Between servers, the IPs and ports are divided into 64 shards, each with a storage key that acts as a lock. A server
 takes the lock by writing that key, and its Service writes succeed only while the key is unchanged. Taking a lock
-therefore makes the previous holder's pending writes fail. Each server allocates consecutively from a random
+therefore makes the previous holder check its pending writes again. Each server allocates consecutively from a random
 position, so servers rarely want the same shard.
 """
 
@@ -18,6 +18,7 @@ import itertools
 import secrets
 from collections import Counter
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from functools import partial
 from typing import Final, NamedTuple
 
@@ -27,7 +28,7 @@ from crdkit.registry.resource import ResourceChanged
 from crdkit.resources.builtin.field_types.addresses import parse_ip
 from crdkit.resources.core.service.spec import allocated_node_ports
 from crdkit.storage.cache import Cache
-from crdkit.storage.types import ABSENT, Conflict, Event, Precondition
+from crdkit.storage.types import ABSENT, Conflict, Event, Precondition, Revision
 
 NODE_PORT: Final = "NodePort"
 SHARD_PREFIX: Final = "/registry/crdkit/service-shards/"
@@ -96,37 +97,44 @@ class Allocator:
             self._cursors[pool] = number + 1
             yield number
 
-    async def reserve(self, ctx: WriteContext, slots: set[Slot]) -> None:
+    def reserve(self, ctx: WriteContext, slots: set[Slot]) -> None:
         """Reserve the cluster IPs and node ports in ``slots`` until the Service write ``ctx`` succeeds or fails.
 
-        Raises `ResourceChanged` if another server that shares the same etcd has allocated one of them first.
+        The commit raises `ResourceChanged` if another server that shares the same etcd allocates one of them first.
         """
         self._cache.require_readable(self._prefix)
         self._reserved |= slots
-        ctx.on_finish.append(partial(self._release, ctx, slots))
+        held: dict[str, Revision] = {}
+        ctx.on_finish.append(partial(self._release, ctx, slots, held))
+        ctx.guards.append(partial(self._hold_shards, slots, held))
+
+    async def _hold_shards(self, slots: set[Slot], held: dict[str, Revision]) -> list[Precondition]:
+        """Take the shards of ``slots``, record their revisions in ``held``, and check that the slots are still free."""
         async with self._takeover:
-            ctx.preconditions += [await self._hold_shard(key) for key in _shard_keys(slots)]
+            for key in _shard_keys(slots):
+                held[key] = await self._hold_shard(key)
         if any(slot in self._stored for slot in slots):
             raise ResourceChanged
+        return [Precondition(key, revision) for key, revision in held.items()]
 
-    async def _hold_shard(self, key: str) -> Precondition:
-        entry = self._cache.get(key)
-        revision = entry.revision if entry else ABSENT
-        if self._held_shards.get(key) != revision:
-            try:
-                revision = self._held_shards[key] = await self._cache.put(key, _SHARD_VALUE, expected=revision)
-            except Conflict as error:
-                raise ResourceChanged from error
-        return Precondition(key, revision)
+    async def _hold_shard(self, key: str) -> Revision:
+        while True:
+            entry = self._cache.get(key)
+            revision = entry.revision if entry else ABSENT
+            if self._held_shards.get(key) == revision:
+                return revision
+            with suppress(Conflict):  # Another server took the shard at the same time.
+                self._held_shards[key] = await self._cache.put(key, _SHARD_VALUE, expected=revision)
+                return self._held_shards[key]
 
-    async def _release(self, ctx: WriteContext, slots: set[Slot]) -> None:
+    async def _release(self, ctx: WriteContext, slots: set[Slot], held: dict[str, Revision]) -> None:
         self._reserved -= slots
         if not ctx.committed:
             self._cursors.clear()
             # A write that timed out may still reach the store. Taking its shards over again rules that out.
-            for precondition in ctx.preconditions:
-                if self._held_shards.get(precondition.key) == precondition.revision:
-                    del self._held_shards[precondition.key]
+            for key, revision in held.items():
+                if self._held_shards.get(key) == revision:
+                    del self._held_shards[key]
 
     def _on_event(self, event: Event) -> None:
         if event.value:

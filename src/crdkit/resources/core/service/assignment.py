@@ -75,8 +75,7 @@ class Assignment:
     async def run(self) -> None:
         """Fill in the Service's cluster IPs and node ports, and reserve them so that no concurrent write takes them.
 
-        Raises `StatusError` if a requested IP or port is invalid or unavailable. Raises `ResourceChanged` if another
-        API server sharing the storage reserved one first; the request must then be retried.
+        Raises `StatusError` if a requested IP or port is invalid or unavailable.
         """
         await self._ctx.run(self._prepare)
         # Nothing is awaited between choosing and reserving, so no other write can choose the same values.
@@ -87,7 +86,7 @@ class Assignment:
         if uses_health_check(self._spec) and not uses_health_check(self._old):
             self._assign_health_check_port()
         if self._allocator and self._slots and not self._dry_run:
-            await self._allocator.reserve(self._ctx, self._slots)
+            self._allocator.reserve(self._ctx, self._slots)
 
     def _prepare(self) -> None:
         if self._old:
