@@ -223,6 +223,7 @@ async def test_backlog_does_not_count_against_the_buffer_limit(cache: Cache) -> 
     with cache.watch("", after=before, limit=BufferLimit(count=2)) as events:
         for number in range(5, 7):
             await cache.put(f"/{number}", bytes(10), expected=ABSENT)
+        await cache.flush_watches()
         assert len(await anext(events)) == 7
 
 

@@ -1,53 +1,12 @@
-"""Batching of watcher wake-ups."""
+"""The order in which watchers and writers are woken."""
 
 from __future__ import annotations
 
 import asyncio
-from time import perf_counter
 
 from crdkit.storage.subscription import Watchers
 from crdkit.storage.types import Event, EventKind, Revision
-from crdkit.storage.wake_scheduler import WakeScheduler
-from tests.support.waiting import eventually
-
-
-class Waiter:
-    """Records when it is woken, then keeps the CPU busy."""
-
-    def __init__(self, busy: float = 0) -> None:
-        self.woken: list[float] = []
-        self._busy = busy
-
-    def wake(self) -> None:
-        self.woken.append(perf_counter())
-        while perf_counter() < self.woken[-1] + self._busy:
-            pass
-
-
-async def run_pending_callbacks() -> None:
-    """Run the event loop for a few iterations."""
-    for _ in range(3):
-        await asyncio.sleep(0)
-
-
-async def test_idle_scheduler_wakes_immediately() -> None:
-    scheduler, waiter = WakeScheduler(), Waiter()
-    for count in (1, 2):
-        scheduler.wake(waiter)
-        await run_pending_callbacks()
-        assert len(waiter.woken) == count
-        await eventually(lambda: perf_counter() > scheduler._not_before)  # outlast the pause that follows a wake-up
-
-
-async def test_slow_round_delays_the_next() -> None:
-    scheduler, waiter = WakeScheduler(), Waiter(busy=0.003)
-    scheduler.wake(waiter)
-    await run_pending_callbacks()
-    scheduler.wake(waiter)
-    scheduler.wake(waiter)
-    await eventually(lambda: len(waiter.woken) > 1)
-    first, second = waiter.woken
-    assert second - first > 0.006
+from crdkit.storage.wake_scheduler import MAX_ROUNDS
 
 
 def put(key: str, revision: int) -> Event:
@@ -71,13 +30,57 @@ async def test_bursts_are_delivered_once_and_in_order() -> None:
     assert await asyncio.gather(*reading) == [list(range(1, 200))] * 3
 
 
-async def test_watcher_without_events_is_not_woken() -> None:
-    watchers = Watchers()
-    reader = watchers.join("/a/")
-    waiting = asyncio.create_task(reader.next())
-    await run_pending_callbacks()
-    reader.wake()
-    await run_pending_callbacks()
-    assert not waiting.done()
+async def read_into(seen: list[int], watchers: Watchers, prefix: str) -> asyncio.Task[None]:
+    """Start a watcher that appends the revisions of its events to ``seen``, and wait until it is listening."""
+
+    async def read() -> None:
+        async for batch in watchers.join(prefix):
+            seen.extend(event.revision for event in batch)
+
+    task = asyncio.create_task(read())
+    await asyncio.sleep(0)
+    return task
+
+
+async def test_events_of_one_transaction_reach_different_watchers_in_commit_order() -> None:
+    watchers, seen = Watchers(), []
+    readers = [await read_into(seen, watchers, prefix) for prefix in ("/a/", "/b/", "/c/")]
+    for revision, kind in enumerate("cabbacab", 1):
+        watchers.publish(put(f"/{kind}/x", revision))
+    await watchers.scheduler.flush()
+    assert seen == list(range(1, 9))
     watchers.close()
-    assert await waiting is None
+    await asyncio.gather(*readers)
+
+
+async def test_watcher_that_does_not_read_does_not_delay_a_writer() -> None:
+    watchers = Watchers()
+    stuck = watchers.join("/a/")
+    watchers.publish(put("/a/x", 1))
+    await watchers.scheduler.flush()
+    assert not stuck.idle
+
+
+async def test_backlog_of_a_busy_server_is_released_at_once() -> None:
+    watchers, seen = Watchers(), []
+    readers = [await read_into(seen, watchers, prefix) for prefix in ("/a/", "/b/")]
+    for revision in range(10 * MAX_ROUNDS):
+        watchers.publish(put(f"/{'ab'[revision % 2]}/x", revision))
+    for _ in range(3):
+        await asyncio.sleep(0)
+    assert sorted(seen) == list(range(10 * MAX_ROUNDS))
+    watchers.close()
+    await asyncio.gather(*readers)
+
+
+async def test_cancelled_writer_does_not_disturb_the_others() -> None:
+    watchers, seen = Watchers(), []
+    reader = await read_into(seen, watchers, "/a/")
+    watchers.publish(put("/a/x", 1))
+    cancelled, other = (asyncio.create_task(watchers.scheduler.flush()) for _ in range(2))
+    await asyncio.sleep(0)
+    cancelled.cancel()
+    await other
+    assert seen == [1]
+    watchers.close()
+    await reader

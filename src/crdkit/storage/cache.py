@@ -304,6 +304,10 @@ class Cache:
             raise FutureRevision(self._revision)
         return self._watchers.join(prefix, backlog=self._history.after(after), limit=limit)
 
+    def flush_watches(self) -> Awaitable[None]:
+        """Wait until the watchers that are keeping up have been able to send the events committed so far."""
+        return self._watchers.scheduler.flush()
+
     def subscribe(self, prefix: str, callback: Callable[[Event], object]) -> Callable[[], None]:
         """Call ``callback`` for each event under ``prefix``, and return a function that unsubscribes.
 

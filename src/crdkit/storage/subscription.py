@@ -39,6 +39,8 @@ class Subscription:
         self._watchers = watchers
         self._prefix = prefix
         self._pending = backlog
+        self._released = len(backlog)
+        """How many of the pending events the watcher may read. `WakeScheduler` releases the others."""
         self._size = sum(map(_size_of, backlog))
         self._max_count, self._max_size = limit.count + len(backlog), limit.size + self._size
         self._overflowed = False
@@ -75,27 +77,24 @@ class Subscription:
         At ``deadline``, a time on the event loop's clock, return an empty batch. Cancelling the call loses no events.
         Raises `WatchOverflow`.
         """
-        if not self._pending and not self._closed and not self._overflowed:
+        if not self._released and not self._closed and not self._overflowed:
             if deadline != self._deadline:
                 self._set_deadline(deadline)
             self._waiter = asyncio.Future()
-            try:
-                await self._waiter
-            finally:
-                self._waiter = None
+            await self._waiter
         if self._overflowed:
             self.close()
             raise WatchOverflow
         if not self._pending and self._closed:
             return None
-        if self._size > BATCH.size or len(self._pending) > BATCH.count:
+        if self._size > BATCH.size or len(self._pending) > min(self._released, BATCH.count):
             return self._take_first()
-        batch, self._pending, self._size = self._pending, [], 0
+        batch, self._pending, self._size, self._released = self._pending, [], 0, 0
         return batch
 
     def _take_first(self) -> list[Event]:
         count, size = 0, 0
-        for event in self._pending[: BATCH.count]:
+        for event in self._pending[: min(self._released, BATCH.count)]:
             event_size = _size_of(event)
             if count and size + event_size > BATCH.size:
                 break
@@ -103,6 +102,7 @@ class Subscription:
         batch = self._pending[:count]
         del self._pending[:count]
         self._size -= size
+        self._released -= count
         return batch
 
     def _set_deadline(self, deadline: float | None) -> None:
@@ -123,12 +123,13 @@ class Subscription:
         """Stop receiving events."""
         if not self._closed:
             self._closed = True
+            self._released = len(self._pending)
             self._watchers.leave(self._prefix, self)
             self._set_deadline(None)
             self._end_wait()
 
     def offer(self, event: Event, size: int) -> None:
-        """Queue an event of ``size`` bytes for the watcher to read.
+        """Queue an event of ``size`` bytes for the watcher to read once it is released.
 
         If the watcher has fallen too far behind, its unread events are discarded and it gets `WatchOverflow`.
         """
@@ -139,13 +140,11 @@ class Subscription:
         if len(self._pending) > self._max_count or self._size > self._max_size:
             self._overflowed = True
             self._pending = []
-        if self._waiter is not None:
-            self._watchers.wake(self)
 
-    def wake(self) -> None:
-        """Resume the task waiting in `next` if there are events to read, or a buffer overflow to report."""
-        if self._pending or self._overflowed:
-            self._end_wait()
+    def release(self, count: int) -> None:
+        """Let the watcher read ``count`` more of its queued events, and resume the task waiting in `next`."""
+        self._released = min(self._released + count, len(self._pending))
+        self._end_wait()
 
     def _end_wait(self) -> None:
         if self._waiter is not None and not self._waiter.done():
@@ -156,7 +155,7 @@ class Watchers:
     """The open watches of the watch cache. Delivers each storage event to those whose key prefix matches."""
 
     def __init__(self) -> None:
-        self._scheduler = WakeScheduler()
+        self.scheduler: Final = WakeScheduler()
         self._by_prefix: PrefixMap[Subscription] = PrefixMap()
         self._closed = False
 
@@ -178,16 +177,13 @@ class Watchers:
         """Stop delivering events to a subscription."""
         self._by_prefix.discard(prefix, subscription)
 
-    def wake(self, subscription: Subscription) -> None:
-        """Arrange for the task waiting on a subscription to resume. Under load, this is delayed to batch events."""
-        self._scheduler.wake(subscription)
-
     def publish(self, event: Event) -> None:
         """Deliver an event to every subscription whose prefix matches."""
         if subscriptions := self._by_prefix.matching(event.key):
             size = _size_of(event)
             for subscription in subscriptions:
                 subscription.offer(event, size)
+            self.scheduler.schedule(subscriptions)
 
     def end(self) -> None:
         """End all open watches, while still allowing new ones."""

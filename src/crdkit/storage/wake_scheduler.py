@@ -1,60 +1,82 @@
-"""Event batching: watchers are woken immediately when the server is quiet, and less often under load."""
+"""Wakes watchers in the order in which their events were committed, and before the writers get their responses.
+
+Kubernetes promises neither order, but both usually hold on a real cluster, and operators that read their own writes
+from an informer's cache depend on them.
+"""
 
 from __future__ import annotations
 
 import asyncio
-from time import perf_counter
+from collections import deque
+from collections.abc import Sequence
+from dataclasses import field
 from typing import Final, Protocol
 
-PAUSE_FACTOR: Final = 5.0
-"""After waking watchers, pause for this multiple of the time they took, so that other requests can run."""
-MAX_PAUSE: Final = 0.01
-"""Upper limit on that pause, in seconds."""
+from crdkit.meta.records import record
+
+MAX_ROUNDS: Final = 16
+"""A server with more rounds waiting is too busy to run them one by one, and runs them all together."""
 
 
-class Waiter(Protocol):
-    """A watcher that is waiting for events."""
+class Watcher(Protocol):
+    """A watcher that holds back its events until they are released."""
 
-    def wake(self) -> None:
-        """Resume the watcher."""
+    def release(self, count: int) -> None:
+        """Let the watcher read its next ``count`` events."""
+
+
+@record(frozen=False)
+class _Round:
+    """Consecutive events that go to the same watchers, and the writers that wait for them to be sent."""
+
+    watchers: Sequence[Watcher]
+    count: int = 1
+    writers: list[asyncio.Future[None]] = field(default_factory=list)
 
 
 class WakeScheduler:
-    """Wakes all watchers that have new events together, then pauses briefly so that other requests can run.
+    """Releases events to watchers in rounds, one round in each iteration of the event loop.
 
-    The pause is proportional to the time that the watchers took, so under load they get events in larger batches.
+    The event loop flushes its sockets after each iteration, in no particular order, so only separate iterations
+    order the data on different connections.
     """
 
     def __init__(self) -> None:
-        self._due: dict[Waiter, None] = {}
-        self._waking = False
-        self._not_before = 0.0
+        self._rounds: deque[_Round] = deque()
+        self._sending: list[asyncio.Future[None]] | None = None
+        """The writers of the round whose watchers are running, or None if there is nothing to do."""
 
-    def wake(self, waiter: Waiter) -> None:
-        """Schedule a watcher to resume, together with the others that have new events."""
-        self._due[waiter] = None
-        if not self._waking:
-            self._schedule()
-
-    def _schedule(self) -> None:
-        self._waking = True
-        loop = asyncio.get_running_loop()
-        delay = self._not_before - perf_counter()
-        if delay > 0:
-            loop.call_later(delay, self._wake_all, loop)
+    def schedule(self, watchers: Sequence[Watcher]) -> None:
+        """Release one event to each of ``watchers``, after the events that were scheduled earlier."""
+        if self._rounds and self._rounds[-1].watchers == watchers:
+            self._rounds[-1].count += 1
         else:
-            loop.call_soon(self._wake_all, loop)
+            self._rounds.append(_Round(watchers))
+        if self._sending is None:
+            self._sending = []
+            asyncio.get_running_loop().call_soon(self._run_round)
 
-    def _wake_all(self, loop: asyncio.AbstractEventLoop) -> None:
-        started = perf_counter()
-        due, self._due = self._due, {}
-        for waiter in due:
-            waiter.wake()
-        loop.call_soon(self._finish_round, started)  # runs after the tasks just woken
+    async def flush(self) -> None:
+        """Wait until the watchers have had their turn to send the events scheduled so far.
 
-    def _finish_round(self, started: float) -> None:
-        now = perf_counter()
-        self._not_before = now + min(PAUSE_FACTOR * (now - started), MAX_PAUSE)
-        self._waking = False
-        if self._due:
-            self._schedule()
+        This takes a few iterations of the event loop. It does not wait for a watcher that is still busy.
+        """
+        if self._sending is not None:
+            future = asyncio.get_running_loop().create_future()
+            (self._rounds[-1].writers if self._rounds else self._sending).append(future)
+            await future
+
+    def _run_round(self) -> None:
+        for writer in self._sending or ():
+            if not writer.done():
+                writer.set_result(None)
+        if not self._rounds:
+            self._sending = None
+            return
+        self._sending = []
+        for _ in range(len(self._rounds) if len(self._rounds) > MAX_ROUNDS else 1):
+            due = self._rounds.popleft()
+            self._sending += due.writers
+            for watcher in due.watchers:
+                watcher.release(due.count)
+        asyncio.get_running_loop().call_soon(self._run_round)  # runs after the tasks just woken

@@ -44,16 +44,19 @@ class Dispatcher:
         api_request = _api_request(request)
         payload = self._router.route(request, api_request)
         request.routed = True
+        is_write = api_request.verb not in ("get", "list", "watch")
         if api_request.subresource in STREAMING_SUBRESOURCES:
             media = Media()
         else:
             media = self._negotiate(request, api_request, payload)
             api_request.response_format = media.response_format
-            if api_request.verb not in ("get", "list", "watch"):
+            if is_write:
                 await self._read_body(request, api_request)
         result = await self._registry.handle(api_request)
         if isinstance(result, WatchResponse):
             return self._start_watch(result, media)
+        if is_write:
+            await self._registry.cache.flush_watches()  # Operators expect their informers to have their own writes.
         if not result.body:
             return HttpResponse(b"", result.code)
         return HttpResponse(await render_body(request, result.body, media), result.code, media.type)
