@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from typing import Generic, TypeVar
+from typing import Final, Generic, TypeVar
 
 from crdkit.admission.attributes import Attributes
-from crdkit.admission.configurations import Configurations
+from crdkit.admission.configurations import KINDS, WEBHOOK_KINDS, Configurations
 from crdkit.admission.context import PluginContext
 from crdkit.admission.policies.mutating_plugin import run_mutating_policies
 from crdkit.admission.policies.mutating_policy import MutatingPolicy
@@ -17,12 +17,19 @@ from crdkit.admission.reinvocation import Reinvocation
 from crdkit.admission.webhooks.mutating import run_mutating_webhooks
 from crdkit.admission.webhooks.validating import run_validating_webhooks
 from crdkit.admission.webhooks.webhook import Webhook
+from crdkit.meta.features import Feature
+from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme import kinds
 
 T = TypeVar("T")
 P = TypeVar("P", bound=Policy)
+
+# These exemptions ensure that a broken webhook or policy can be removed, and cannot disable authorization checks.
+_POLICIES: Final = frozenset(GroupResource(kind.group, kind.plural) for kind in KINDS if kind not in WEBHOOK_KINDS)
+_CONFIGURATION: Final = frozenset(GroupResource(kind.group, kind.plural) for kind in KINDS)
+_REVIEW_GROUPS: Final = ("authentication.k8s.io", "authorization.k8s.io")
 
 
 class _Instances(Generic[T]):
@@ -59,10 +66,20 @@ class _Phase(Generic[P]):
             webhook_kind, lambda obj, kube: [Webhook(spec, kube) for spec in obj.get("webhooks") or ()]
         )
         self._generation = -1
-        self.policies: Mapping[P, Sequence[Binding]] = {}
-        self.webhooks: Sequence[Webhook] = ()
+        self._bound: Mapping[P, Sequence[Binding]] = {}
+        self._hooks: Sequence[Webhook] = ()
 
-    def refresh(self, configurations: Configurations, kube: KubeVersion) -> None:
+    def for_request(
+        self, attributes: Attributes, configurations: Configurations, kube: KubeVersion
+    ) -> tuple[Mapping[P, Sequence[Binding]], Sequence[Webhook]]:
+        """Return this phase's bound policies and its webhooks, except those that the resource is exempt from."""
+        self._refresh(configurations, kube)
+        resource = attributes.group_resource
+        is_review = resource.group in _REVIEW_GROUPS
+        skips_webhooks = resource in _CONFIGURATION or (is_review and kube.has(Feature.WEBHOOKS_SKIP_REVIEWS))
+        return {} if is_review or resource in _POLICIES else self._bound, () if skips_webhooks else self._hooks
+
+    def _refresh(self, configurations: Configurations, kube: KubeVersion) -> None:
         """Reload this phase's policies and webhooks if the stored admission configuration has changed.
 
         A policy without a binding has no effect, so it is left out.
@@ -73,8 +90,8 @@ class _Phase(Generic[P]):
         for binding in self._bindings.refresh(configurations, kube):
             bindings.setdefault(binding.spec["policyName"], []).append(binding)
         policies = self._policies.refresh(configurations, kube)
-        self.policies = {policy: bindings[policy.name] for policy in policies if policy.name in bindings}
-        self.webhooks = [webhook for group in self._webhooks.refresh(configurations, kube) for webhook in group]
+        self._bound = {policy: bindings[policy.name] for policy in policies if policy.name in bindings}
+        self._hooks = [webhook for group in self._webhooks.refresh(configurations, kube) for webhook in group]
         self._generation = configurations.generation
 
 
@@ -98,8 +115,7 @@ class Chain:
         If they change the object, a second pass calls ``reinvoke_plugins`` and then runs those with
         ``reinvocationPolicy: IfNeeded``.
         """
-        self._mutating.refresh(self._configurations, self._context.kube)
-        policies, webhooks = self._mutating.policies, self._mutating.webhooks
+        policies, webhooks = self._mutating.for_request(attributes, self._configurations, self._context.kube)
         policy_state, webhook_state = Reinvocation(), Reinvocation()
         for is_second_pass in (False, True):
             policy_state.is_second_pass = webhook_state.is_second_pass = is_second_pass
@@ -112,6 +128,6 @@ class Chain:
 
     async def validate(self, attributes: Attributes) -> None:
         """Run the validating policies and then the webhooks. Raises `StatusError` if one rejects the request."""
-        self._validating.refresh(self._configurations, self._context.kube)
-        await run_validating_policies(self._context, self._validating.policies, attributes)
-        await run_validating_webhooks(self._context, self._validating.webhooks, attributes)
+        policies, webhooks = self._validating.for_request(attributes, self._configurations, self._context.kube)
+        await run_validating_policies(self._context, policies, attributes)
+        await run_validating_webhooks(self._context, webhooks, attributes)

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.admission.attributes import Target
-from crdkit.admission.configurations import KINDS, Configurations
+from crdkit.admission.configurations import Configurations
 from crdkit.admission.matching import object_labels, object_selector_matches, rule_covers
 from crdkit.admission.namespaces import Namespaces
 from crdkit.meta.selectors import structured_selectors
@@ -22,8 +22,6 @@ from crdkit.storage.errors import Corrupted
 MAX_SELECTOR_TERMS: Final = 200
 """With more selector terms than this, the prefilter leaves them to exact matching, which yields to other requests."""
 
-# Admission does not apply to its own configuration, so a broken webhook can always be removed.
-_EXEMPT: Final = frozenset((kind.group, kind.plural) for kind in KINDS)
 _MATCH_ALL: Final = {"apiGroups": ["*"], "operations": ["*"], "resources": ["*/*"]}
 
 
@@ -55,7 +53,7 @@ class Prefilter:
         candidate that matches every write.
         """
         self._refresh()
-        if not self._rules_by_group or target.requested.resource[::2] in _EXEMPT:
+        if not self._rules_by_group:
             return []
         candidates, terms = [], 0
         for candidate in self._covering(target, operation, subresource):

@@ -38,16 +38,14 @@ class ActionEndpoint(Endpoint):
 async def perform_action(store: Store, endpoint: ActionEndpoint, request: Request) -> Response:
     """Handle a POST whose body is acted on instead of stored, such as a TokenReview. Raises `StatusError`.
 
-    The body is decoded, goes through admission unless it is a review, and is passed to ``endpoint.handler``.
+    The body is decoded, goes through admission, and is passed to ``endpoint.handler``.
     """
     options = write_options(request, store.kube)
     ctx = WriteContext(endpoint.resource.info, request, options, store.cluster, needs_thread(request))
     body = await decode_new_object(ctx, endpoint)
-    # Reviews are exempt from admission, so that a broken webhook cannot disable authorization checks.
-    if not ctx.info.kind.endswith("Review"):
-        admission = RequestAdmission(store.admission, ctx, endpoint, None)
-        body = await admission.mutate(body)
-        await admission.validate(body)
+    admission = RequestAdmission(store.admission, ctx, endpoint, None)
+    body = await admission.mutate(body)
+    await admission.validate(body)
     result = await endpoint.handler(store, endpoint.resource, ctx, body)
     return Response(
         201, json.encode(result if result["kind"] == "Status" else with_null_creation_timestamp(result, store.kube))
