@@ -24,6 +24,7 @@ from crdkit.controllers.manager import ControllerManager, CRDControllers
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
+from crdkit.resources.bootstrap.address import publish_address
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import CONFIG_MAP
 from crdkit.server import kubeconfig
@@ -96,7 +97,7 @@ class Server:
                 from crdkit.server.observability.audit_log import AuditLog
 
                 self._logs["audit"] = AuditLog(settings.audit_log)
-            await self._open()
+            await self._open(*sock.getsockname()[:2])
             self._listener = Listener(self.application, sock, self._tls)
             ca_bundle = settings.certificate.ca_bundle() if settings.certificate else None
             kubeconfig.write(address.kubeconfig, url=address.url, token=address.token, ca_bundle=ca_bundle)
@@ -130,7 +131,7 @@ class Server:
         await self._start_controllers()
         self.application = self._listener.app = self._new_application()
 
-    async def _open(self) -> None:
+    async def _open(self, ip: str, port: int) -> None:
         settings, on_close = self._settings, self._backend.push_async_callback
         self._driver = await open_store(settings)
         self._cache = Cache(self._driver)
@@ -154,6 +155,7 @@ class Server:
         self._crd_controllers = CRDControllers(self.registry)
         await self.registry.start(self._crd_controllers)
         on_close(self.registry.stop)
+        await publish_address(self._cache, self.registry.builtin(), tls.WILDCARD_HOSTS.get(ip, ip), port)
         if settings.client_ca_file is not None:
             ca_bundle = settings.client_ca_file.read_text(encoding="utf-8", errors="replace")
             from crdkit.resources.bootstrap.client_ca import publish_client_ca

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from typing import Final
 
-from crdkit.gocompat import json
+from crdkit.meta.types import JsonObject
 from crdkit.registry.resource import Resource
-from crdkit.resources.bootstrap.seeding import seed
+from crdkit.resources.bootstrap.seeding import amend, seed
 from crdkit.storage.cache import Cache
-from crdkit.storage.types import Conflict
 
 _NAMESPACE: Final = "kube-system"
 _NAME: Final = "extension-apiserver-authentication"
@@ -26,12 +24,10 @@ async def publish_client_ca(cache: Cache, config_maps: Resource, pem: str) -> No
     metadata = {"name": _NAME, "namespace": _NAMESPACE}
     await seed(cache, [config_maps], [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}])
     certificates = [f"{_BEGIN}{section.partition('-----')[0]}{_END}\n" for section in pem.split(_BEGIN)[1:]]
-    while entry := cache.get(config_maps.info.key(_NAMESPACE, _NAME)):
-        obj = json.decode(entry.value)
-        published = obj.setdefault("data", {}).get(_DATA_KEY, "")
-        missing = [certificate for certificate in certificates if certificate not in published]
-        if not missing:
-            return
-        obj["data"][_DATA_KEY] = "".join(missing) + published
-        with suppress(Conflict):
-            await cache.put(entry.key, config_maps.serializations.encode(obj).data, expected=entry.revision)
+
+    def add_certificates(obj: JsonObject) -> None:
+        published = obj.get("data", {}).get(_DATA_KEY, "")
+        if missing := [certificate for certificate in certificates if certificate not in published]:
+            obj.setdefault("data", {})[_DATA_KEY] = "".join(missing) + published
+
+    await amend(cache, config_maps, _NAMESPACE, _NAME, add_certificates)

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.gocompat import json
+from crdkit.meta import time
 from crdkit.meta.types import JsonObject
 from crdkit.registry.cluster_options import ClusterOptions
 from crdkit.registry.field_management import APISERVER_MANAGER
@@ -46,6 +47,12 @@ def bootstrap_objects(kinds: Sequence[BuiltinKind], options: ClusterOptions) -> 
     yield from _api_services(kinds)
     yield _service_cidr(options)
     yield _kubernetes_service(options)
+    yield {
+        "apiVersion": "v1",
+        "kind": "ConfigMap",
+        "metadata": {"name": "kube-apiserver-legacy-service-account-token-tracking", "namespace": "kube-system"},
+        "data": {"since": time.now().partition("T")[0]},
+    }
 
 
 def new_namespace(name: str) -> JsonObject:

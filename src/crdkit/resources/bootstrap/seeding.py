@@ -7,7 +7,7 @@ already be defaulted and valid.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from typing import Final
 
@@ -31,6 +31,19 @@ async def seed(cache: Cache, resources: Iterable[Resource], objects: Iterable[Js
     """
     # Concurrent writes share one storage transaction.
     await asyncio.gather(*(_put(cache, entry) for entry in _pending_writes(cache, resources, objects)))
+
+
+async def amend(
+    cache: Cache, resource: Resource, namespace: str, name: str, change: Callable[[JsonObject], None]
+) -> None:
+    """Let ``change`` modify one of a cluster's initial objects in place, and store the result if it differs."""
+    with suppress(Corrupted):  # Requests for the object report it.
+        while entry := cache.get(resource.info.key(namespace, name)):
+            change(obj := json.decode(entry.value))
+            with suppress(Conflict):
+                if obj != json.decode(entry.value):
+                    await cache.put(entry.key, resource.serializations.encode(obj).data, expected=entry.revision)
+                return
 
 
 def _pending_writes(cache: Cache, resources: Iterable[Resource], objects: Iterable[JsonObject]) -> Iterator[Entry]:
