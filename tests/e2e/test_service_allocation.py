@@ -62,3 +62,19 @@ async def test_competing_servers_and_a_crash(etcd: Etcd, tmp_path: Path) -> None
     assert all(service["spec"] in specs for service in created)
     assert sorted(spec["ports"][0]["nodePort"] for spec in specs) == list(NODE_PORTS)
     assert {spec["clusterIP"] for spec in specs} == {f"10.0.0.{host}" for host in range(2, 127)}
+
+
+async def test_competing_servers_charge_each_service_once(etcd: Etcd, tmp_path: Path) -> None:
+    options = ("--http", "--no-controllers", "--etcd-endpoints", etcd.endpoint, "--etcd-prefix", "/quota")
+    options += ("--service-cluster-ip-range", "10.0.0.0/26")
+    quotas = "/api/v1/namespaces/default/resourcequotas"
+    quota = {"metadata": {"name": "all"}, "spec": {"hard": {"services": "20"}}}
+    with ExitStack() as stack:
+        servers = [stack.enter_context(server_process(tmp_path / name, *options)) for name in "ab"]
+        async with connected(servers[0]) as connection:
+            quota = await connection.request_ok("POST", quotas, quota)
+            quota["status"] = {"hard": {"services": "20"}, "used": {"services": "0"}}
+            await connection.request_ok("PUT", f"{quotas}/all/status", quota)
+            responses = await asyncio.gather(*(create(server) for server in servers * 10))
+            assert Counter(code for code, _ in responses) == {201: 20}
+            assert (await connection.request_ok("GET", f"{quotas}/all"))["status"]["used"] == {"services": "20"}

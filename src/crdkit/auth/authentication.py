@@ -68,7 +68,7 @@ class Authenticator:
     def _review_service_account(self, token: str, audiences: Sequence[str]) -> Authenticated:
         if self.service_accounts is None:
             raise InvalidToken
-        return self.service_accounts.authenticate(token, audiences)
+        return self.service_accounts.authenticate(token, audiences, self.audiences)
 
     def _digest(self, token: str) -> bytes:
         return blake2b(self._key + token.encode("utf-8", "surrogateescape")).digest()

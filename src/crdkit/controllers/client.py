@@ -1,58 +1,62 @@
-"""The write operations that controllers use."""
+"""The API client of the controllers. Its requests pass through admission and validation like any others."""
 
 from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Iterator
 
-from crdkit.auth.user import User
+from crdkit.auth.user import AUTHENTICATED, User, service_account_user
 from crdkit.gocompat import json
 from crdkit.meta.status import StatusError
-from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
-from crdkit.registry.delete_options import DeleteOptions
-from crdkit.registry.encoding.patch_types import MERGE_PATCH
+from crdkit.registry.encoding.patch_types import APPLY_PATCH, MERGE_PATCH
 from crdkit.registry.field_management import CONTROLLER_MANAGER
-from crdkit.registry.handlers.delete import delete_entry
-from crdkit.registry.request import Request, Response
-from crdkit.registry.resource import Resource, ResourceChanged
+from crdkit.registry.request import Query, Request, Response
+from crdkit.registry.resource import Resource
 from crdkit.resources.registry import Registry
-from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, BuiltinKind
-from crdkit.storage.types import Conflict, Entry
+from crdkit.scheme.kinds import BuiltinKind
+from crdkit.storage.types import Entry
+
+
+def controller_user(name: str) -> User:
+    """Return the user that a controller has on a real cluster, given the name of its ServiceAccount."""
+    return service_account_user("kube-system", name).with_group(AUTHENTICATED)
 
 
 @contextlib.contextmanager
 def ignore_concurrent_changes() -> Iterator[None]:
-    """Suppress Conflict and NotFound errors from a controller's write.
+    """Suppress the errors of a controller's write which mean that someone else got there first.
 
-    They mean that someone else changed or deleted the object, and that change will trigger another reconcile.
+    The object was created, changed or deleted, which will trigger another reconcile, or its namespace is terminating.
     """
     try:
         yield
     except StatusError as error:
-        if error.status.get("reason") not in ("Conflict", "NotFound"):
+        causes = error.status.get("details", {}).get("causes", ())
+        reasons = {error.status.get("reason"), *(cause.get("reason") for cause in causes)}
+        if reasons.isdisjoint(("AlreadyExists", "Conflict", "NotFound", "NamespaceTerminating")):
             raise
 
 
 class Client:
     """The API client through which controllers write objects, without HTTP.
 
-    Methods with a ``user`` parameter act like a request from that user: they run admission and raise `StatusError`
-    if rejected. The others skip admission.
+    Each method acts like a request from ``user``, and raises `StatusError` if the request is rejected.
     """
 
     def __init__(self, registry: Registry) -> None:
-        self._registry, self._cache, self._store = registry, registry.cache, registry.store
+        self._registry = registry
 
     async def write(
         self, verb: str, kind: BuiltinKind, obj: JsonObject, user: User, subresource: str = ""
     ) -> JsonObject:
         """Create or update an object of a built-in kind, or a subresource of one, and return the response."""
-        resource, metadata = self._registry.resource_of(kind), obj["metadata"]
+        metadata = obj["metadata"]
         name = metadata["name"] if subresource or verb == "update" else ""
-        response = await self._send(
-            verb, resource, metadata.get("namespace", ""), name, obj, user, subresource=subresource
-        )
+        request = _request(verb, self._registry.resource_of(kind), metadata.get("namespace", ""), name, obj, user)
+        request.subresource = subresource
+        response = await self._registry.handle(request)
+        assert isinstance(response, Response)
         assert isinstance(response.body, bytes)
         result: JsonObject = json.decode(response.body)
         return result
@@ -63,91 +67,59 @@ class Client:
         Fails with 409 if it has changed since it was read.
         """
         patch = {"metadata": {"resourceVersion": str(entry.revision), **metadata}}
-        await self._send("patch", resource, *resource.info.split_key(entry.key), patch, user)
+        await self._registry.handle(_request("patch", resource, *resource.info.split_key(entry.key), patch, user))
 
     async def delete(self, resource: Resource, key: str, options: JsonObject, user: User) -> None:
         """Delete the object at a storage key, such as ``/registry/pods/default/web``, with the given DeleteOptions."""
-        await self._send("delete", resource, *resource.info.split_key(key), options, user)
+        await self._registry.handle(_request("delete", resource, *resource.info.split_key(key), options, user))
 
-    async def delete_all(self, resource: Resource, prefix: str, options: DeleteOptions) -> list[str]:
-        """Delete every object whose storage key starts with ``prefix``, such as ``/registry/pods/default/``.
+    async def delete_collection(self, resource: Resource, namespace: str, options: JsonObject, user: User) -> None:
+        """Delete the objects of a resource in a namespace, stopping at the first that cannot be deleted."""
+        await self._registry.handle(_request("deletecollection", resource, namespace, "", options, user))
 
-        Admission is skipped. Returns the distinct error messages of the deletions that failed.
-        """
-        self._cache.require_readable(prefix)
-        errors: dict[str, None] = {}
-        async for entry in time_sliced(self._cache.list(prefix).entries):
-            try:
-                await self._delete_entry(resource, entry.key, options)
-            except ResourceChanged:
-                return [f"the CRD of {resource.info.group_resource} changed during the deletion"]
-            except StatusError as error:
-                if error.status.get("reason") != "NotFound":
-                    errors[str(error)] = None
-        return list(errors)
+    async def apply(self, kind: BuiltinKind, config: JsonObject, user: User, manager: str) -> None:
+        """Apply a configuration as the field manager ``manager``, taking over any conflicting fields."""
+        resource, metadata = self._registry.resource_of(kind), config["metadata"]
+        request = _request("patch", resource, metadata.get("namespace", ""), metadata["name"], config, user)
+        request.content_type, request.query = APPLY_PATCH, Query(fieldManager=[manager], force=["true"])
+        await self._registry.handle(request)
 
     async def update(
         self,
         kind: BuiltinKind,
         name: str,
         change: Callable[[JsonObject], JsonObject | None],
-        *,
+        user: User,
         subresource: str = "status",
-        manager: str = CONTROLLER_MANAGER,
     ) -> bool:
-        """Update a cluster-scoped object, skipping admission and retrying on conflicts.
+        """Update a subresource of a cluster-scoped object, retrying on conflicts. Return whether the object exists.
 
-        ``change`` receives the current object and returns a modified copy, or None to skip the update. A terminating
-        object that loses its last finalizer is deleted. Returns False if the object does not exist.
+        ``change`` receives the current object and returns a modified copy, or None to skip the update.
         """
-        resource = self._registry.resource_of(kind)
-        endpoint = resource.endpoint(subresource)
-        assert endpoint is not None
-        while (entry := self._cache.get(kind.prefix + name)) is not None:
-            crd = self._registry.crds.get(name) if kind is CUSTOM_RESOURCE_DEFINITION else None
-            old = crd.raw if crd else await resource.read(entry)  # CRDs are large, and already decoded
-            new = change(old)
-            if new is None or new == old:
-                return True
-            with contextlib.suppress(Conflict):
-                if resource.main.strategy.should_delete_during_update(new, old):
-                    await self._store.remove(resource, entry, old)
-                else:
-                    await self._store.update_object(endpoint, entry, new, old, manager)
+        while (entry := self._registry.cache.get(kind.prefix + name)) is not None:
+            old = await self._registry.resource_of(kind).read(entry)
+            try:
+                if (new := change(old)) is not None and new != old:
+                    await self.write("update", kind, new, user, subresource)
+            except StatusError:
+                if self._registry.cache.get(entry.key) == entry:
+                    raise
+            else:
                 return True
         return False
 
-    async def _delete_entry(self, resource: Resource, key: str, options: DeleteOptions) -> None:
-        try:
-            await delete_entry(self._store, resource, key, options)
-        except ResourceChanged:  # usually just a concurrent update of the CRD's status
-            await delete_entry(self._store, resource, key, options)
 
-    async def _send(
-        self,
-        verb: str,
-        resource: Resource,
-        namespace: str,
-        name: str,
-        body: JsonObject,
-        user: User,
-        *,
-        subresource: str = "",
-    ) -> Response:
-        info = resource.info
-        request = Request(
-            verb,
-            info.group,
-            info.version,
-            info.plural,
-            namespace=namespace,
-            name=name,
-            subresource=subresource,
-            content_type=MERGE_PATCH if verb == "patch" else "application/json",
-            body=json.encode(body),
-            user=user,
-            user_agent=CONTROLLER_MANAGER,
-        )
-        response = await self._registry.handle(request)
-        assert isinstance(response, Response)
-        return response
+def _request(verb: str, resource: Resource, namespace: str, name: str, body: JsonObject, user: User) -> Request:
+    info = resource.info
+    return Request(
+        verb,
+        info.group,
+        info.version,
+        info.plural,
+        namespace=namespace,
+        name=name,
+        content_type=MERGE_PATCH if verb == "patch" else "application/json",
+        body=json.encode(body),
+        user=user,
+        user_agent=CONTROLLER_MANAGER,
+    )

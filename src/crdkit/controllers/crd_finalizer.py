@@ -3,20 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from typing_extensions import override
 
 from crdkit.controllers.controller import Controller
+from crdkit.controllers.crd_status import update_crd
 from crdkit.crd import status
 from crdkit.meta import time
 from crdkit.meta.errors import join_messages
+from crdkit.meta.status import StatusError
+from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
 from crdkit.registry.delete_options import DeleteOptions
-from crdkit.registry.field_management import APISERVER_MANAGER
+from crdkit.registry.handlers.delete import delete_entry
+from crdkit.registry.resource import ResourceChanged
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.storage.types import Event, EventKind
+
+if TYPE_CHECKING:
+    from crdkit.crd.model import CRD
 
 WAIT_SECONDS: Final = 60.0
 """How long to wait for the finalizers of custom resources before reporting that some remain."""
@@ -76,11 +83,7 @@ class CRDFinalizer(Controller):
         if crd is None or key not in self._terminating:
             return
         if crd.established:
-            from crdkit.resources.custom.resource import CustomResource  # noqa: PLC0415 (start-up time)
-
-            # Built here because the storage version need not be served.
-            resource = CustomResource(crd.storage_version, self.registry.crds.get, self.registry.crds.converter(crd))
-            if errors := await self.client.delete_all(resource, _instance_prefix(key), DeleteOptions()):
+            if errors := await self._delete_instances(crd):
                 await self._update(key, status.fail_cleanup, f"could not issue all deletes: {join_messages(errors)}")
                 self.queue.add_after(key, RETRY_SECONDS)
                 return
@@ -90,6 +93,27 @@ class CRDFinalizer(Controller):
                 return
         await self._update(key, status.finish_cleanup)
 
+    async def _delete_instances(self, crd: CRD) -> list[str]:
+        """Delete the custom resources of a CRD, and return the distinct messages of the deletions that failed.
+
+        As in kube-apiserver, this skips admission.
+        """
+        from crdkit.resources.custom.resource import CustomResource  # noqa: PLC0415 (start-up time)
+
+        # Built here because the storage version need not be served.
+        resource = CustomResource(crd.storage_version, self.registry.crds.get, self.registry.crds.converter(crd))
+        self.cache.require_readable(resource.info.prefix)
+        errors: dict[str, None] = {}
+        async for entry in time_sliced(self.cache.list(resource.info.prefix).entries):
+            try:
+                await delete_entry(self.registry.store, resource, entry.key, DeleteOptions())
+            except ResourceChanged:
+                return [f"the CRD of {resource.info.group_resource} changed during the deletion"]
+            except StatusError as error:
+                if error.status.get("reason") != "NotFound":
+                    errors[str(error)] = None
+        return list(errors)
+
     def _has_instances(self, name: str) -> bool:
         return bool(self.cache.list(_instance_prefix(name), limit=1).entries)
 
@@ -98,11 +122,10 @@ class CRDFinalizer(Controller):
 
         ``transition`` takes the CRD, the current time and any ``message``, and returns the updated CRD.
         """
-        await self.client.update(
-            CUSTOM_RESOURCE_DEFINITION,
+        await update_crd(
+            self.registry,
             name,
             lambda crd: transition(crd, time.now(), *message) if status.needs_cleanup(crd) else None,
-            manager=APISERVER_MANAGER,
         )
 
 

@@ -6,6 +6,8 @@ in the order that `crdkit.crd.status.next_status` defines.
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from typing_extensions import override
@@ -14,12 +16,36 @@ from crdkit.controllers.controller import Controller
 from crdkit.crd import status
 from crdkit.meta import time
 from crdkit.meta.types import JsonObject
-from crdkit.registry.field_management import APISERVER_MANAGER
+from crdkit.registry.field_management import APISERVER_MANAGER, update_managed_fields
+from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
-from crdkit.storage.types import Event
+from crdkit.storage.types import Conflict, Event
 
 if TYPE_CHECKING:
     from crdkit.crd.model import CRD
+
+
+async def update_crd(registry: Registry, name: str, change: Callable[[JsonObject], JsonObject | None]) -> None:
+    """Store the conditions and finalizers that the server itself gives a CRD, retrying on conflicts.
+
+    ``change`` receives the current CRD and returns a modified copy, or None to skip the update. A terminating CRD
+    that loses its last finalizer is deleted. Admission is skipped, because decoding and comparing a large CRD again
+    for each condition would make installing it several times slower.
+    """
+    resource = registry.crd_resource
+    endpoint = resource.endpoint("status")
+    assert endpoint is not None
+    while (crd := registry.crds.get(name)) and (entry := registry.cache.get(resource.info.key("", name))):
+        if (new := change(crd.raw)) is None or new == crd.raw:
+            return
+        with suppress(Conflict):
+            if resource.main.strategy.should_delete_during_update(new, crd.raw):
+                await registry.store.remove(resource, entry, crd.raw)
+                return
+            new = {**new, "metadata": dict(new["metadata"])}
+            await update_managed_fields(endpoint, new, crd.raw, APISERVER_MANAGER)
+            await registry.store.put(resource, entry.key, await resource.encode(new), entry.revision)
+            return
 
 
 class CRDStatusController(Controller):
@@ -42,7 +68,7 @@ class CRDStatusController(Controller):
     @override
     async def reconcile(self, key: str) -> None:
         # Each write queues the CRD again, until its status needs no more changes.
-        await self.client.update(CUSTOM_RESOURCE_DEFINITION, key, self._next_status, manager=APISERVER_MANAGER)
+        await update_crd(self.registry, key, self._next_status)
 
     def _next_status(self, crd: JsonObject) -> JsonObject | None:
         group = [other.raw for other in self._same_group(crd["metadata"]["name"])]

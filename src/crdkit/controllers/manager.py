@@ -17,6 +17,7 @@ from crdkit.controllers.storage_protection import (
     ClaimProtectionController,
     VolumeProtectionController,
 )
+from crdkit.controllers.token_secrets import TokenSecretController
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import MIGRATION
 
@@ -73,6 +74,7 @@ class ControllerManager(_ControllerSet):
             RoleAggregationController(registry),
             GarbageCollector(registry),
             NamespaceDefaultsController(registry, root_ca),
+            TokenSecretController(registry, root_ca),
             PodTerminationController(registry),
             QuotaStatusController(registry),
             ClaimProtectionController(registry),

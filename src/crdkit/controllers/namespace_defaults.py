@@ -2,29 +2,30 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from functools import partial
 from typing import Final
 
 from typing_extensions import override
 
+from crdkit.auth.user import User
+from crdkit.controllers.client import controller_user, ignore_concurrent_changes
 from crdkit.controllers.controller import Controller, is_terminating
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
-from crdkit.registry.metadata import fill_system_fields
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import CONFIG_MAP, NAMESPACE, SERVICE_ACCOUNT, BuiltinKind
-from crdkit.storage.types import ABSENT, Conflict, Entry, Event, Precondition
+from crdkit.storage.types import Event
 
 _ACCOUNT: Final = "default"
 _ROOT_CA: Final = "kube-root-ca.crt"
+_ACCOUNT_USER: Final = controller_user("service-account-controller")
+_ROOT_CA_USER: Final = controller_user("root-ca-cert-publisher")
 
 
 class NamespaceDefaultsController(Controller):
     """Creates the ``default`` ServiceAccount and the ``kube-root-ca.crt`` ConfigMap in every namespace.
 
-    The ConfigMap holds the PEM bundle ``root_ca``, and is not created if that is None. To keep start-up fast, both
-    objects are written directly to storage instead of through API requests.
+    The ConfigMap holds the PEM bundle ``root_ca``, and is not created if that is None.
     """
 
     prefix = NAMESPACE.prefix
@@ -53,28 +54,25 @@ class NamespaceDefaultsController(Controller):
         namespace = self.cache.get(self.prefix + key)
         if namespace is None or is_terminating(namespace.value):
             return
-        with suppress(Conflict):  # the concurrent write has queued another pass
-            await self._ensure(namespace, SERVICE_ACCOUNT, _ACCOUNT, {})
+        # A webhook that rejects one of the objects must not keep the other from being created.
+        try:
+            await self._ensure(SERVICE_ACCOUNT, key, _ACCOUNT, {}, _ACCOUNT_USER)
+        finally:
             if self._root_ca is not None:
-                await self._ensure(namespace, CONFIG_MAP, _ROOT_CA, {"data": {"ca.crt": self._root_ca}})
+                await self._ensure(CONFIG_MAP, key, _ROOT_CA, {"data": {"ca.crt": self._root_ca}}, _ROOT_CA_USER)
 
-    async def _ensure(self, namespace: Entry, kind: BuiltinKind, name: str, content: JsonObject) -> None:
+    async def _ensure(self, kind: BuiltinKind, namespace: str, name: str, content: JsonObject, user: User) -> None:
         """Make sure that a namespace has an object with this kind and name and the top-level fields in ``content``.
 
         An existing object is corrected, unless other API servers share the storage and may have written it.
         """
         resource = self.registry.resource_of(kind)
-        metadata = {"name": name, "namespace": namespace.key.removeprefix(self.prefix)}
-        key = resource.info.key(metadata["namespace"], name)
-        if entry := self.cache.get(key):
+        if entry := self.cache.get(resource.info.key(namespace, name)):
             obj = json.decode(entry.value)
             if obj | content == obj or self.cache.shared:  # A shared etcd may hold a real cluster's CA.
                 return
+            obj["metadata"]["resourceVersion"] = str(entry.revision)
         else:
-            fill_system_fields(metadata)
-            obj = {"kind": kind.kind, "apiVersion": kind.api_version, "metadata": metadata}
-        encoded, still_active = (
-            resource.serializations.encode(obj | content),
-            Precondition(namespace.key, namespace.revision),
-        )
-        await self.registry.store.put(resource, key, encoded, entry.revision if entry else ABSENT, [still_active])
+            obj = {"metadata": {"name": name, "namespace": namespace}}
+        with ignore_concurrent_changes():
+            await self.client.write("update" if entry else "create", kind, obj | content, user)

@@ -9,23 +9,28 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.controllers.client import controller_user
 from crdkit.controllers.controller import Controller
 from crdkit.crd.conditions import Condition, with_conditions
 from crdkit.gocompat import json
 from crdkit.meta import time
 from crdkit.meta.records import record
+from crdkit.meta.status import PlainTextError, StatusError
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
-from crdkit.registry.delete_options import BACKGROUND, DeleteOptions
+from crdkit.registry.delete_options import BACKGROUND
+from crdkit.registry.resource import Resource
 from crdkit.resources.core.namespace import FINALIZER
 from crdkit.resources.registry import Registry
-from crdkit.scheme.kinds import NAMESPACE
+from crdkit.scheme.kinds import NAMESPACE, find_kind
 from crdkit.storage.types import Event
 
 DELETION_GRACE_SECONDS: Final = 5.0
 """Delay before a terminating namespace is emptied, as in kube-controller-manager."""
 RETRY_SECONDS: Final = 1.0
 
+_POD: Final = find_kind("v1", "Pod")
+_USER: Final = controller_user("namespace-controller")
 _CLEARED_CONDITIONS: Final = {
     "NamespaceDeletionDiscoveryFailure": ("ResourcesDiscovered", "All resources successfully discovered"),
     "NamespaceDeletionGroupVersionParsingFailure": ("ParsedGroupVersions", "All legacy kube types successfully parsed"),
@@ -47,13 +52,15 @@ class RemainingContent:
     finalizers: Counter[str] = field(default_factory=Counter)
     """Object counts by finalizer."""
     errors: list[str] = field(default_factory=list)
+    waits_for_pods: bool = False
+    """Whether pods remain. As on a real cluster, nothing is counted or reported until they are gone."""
 
 
 def conditions(remaining: RemainingContent) -> list[Condition]:
     """Return the status conditions of a terminating namespace, which report what could not be deleted yet."""
     problems = {}
-    if errors := dict.fromkeys(remaining.errors):
-        message = f"Failed to delete all resource types, {len(errors)} remaining: {'; '.join(errors)}"
+    if errors := sorted(set(remaining.errors)):
+        message = f"Failed to delete all resource types, {len(errors)} remaining: {', '.join(errors)}"
         problems["NamespaceDeletionContentFailure"] = ("ContentDeletionFailed", message)
     if remaining.objects:
         message = f"Some resources are remaining: {_describe(remaining.objects, 'has')}"
@@ -120,23 +127,39 @@ class NamespaceController(Controller):
         await self._update(key, "status", lambda old: with_conditions(old, *conditions(remaining), now=time.now()))
         if remaining.errors:
             self.queue.add_after(key, RETRY_SECONDS)
-        elif not remaining.objects:
+        elif not remaining.objects and not remaining.waits_for_pods:
             await self._update(key, "finalize", _without_finalizer)
 
     async def _delete_content(self, name: str) -> RemainingContent:
-        remaining = RemainingContent()
+        """Delete the pods in a namespace and, once they are gone, everything else (KEP-5080)."""
+        remaining, pods = RemainingContent(), self.registry.resource_of(_POD)
+        await self._delete_collection(pods, name, remaining)
+        if remaining.objects:
+            return RemainingContent(waits_for_pods=True)
         async for resource in time_sliced(self.registry.namespaced()):
             if not self._terminating.get(name):  # finalized by hand, and perhaps already recreated
                 break
-            info = resource.info
-            prefix = f"{info.prefix}{name}/"
-            remaining.errors += await self.client.delete_all(resource, prefix, DeleteOptions(propagation=BACKGROUND))
-            async for entry in time_sliced(self.cache.list(prefix).entries):
-                remaining.objects[f"{info.plural}.{info.group}"] += 1
-                remaining.finalizers.update(set(json.decode(entry.value)["metadata"].get("finalizers") or ()))
+            if resource is not pods:
+                await self._delete_collection(resource, name, remaining)
         return remaining
+
+    async def _delete_collection(self, resource: Resource, name: str, remaining: RemainingContent) -> None:
+        """Delete a resource's objects in the namespace ``name``, and add the error or what is left to ``remaining``."""
+        info = resource.info
+        prefix = info.key(name, "")
+        self.cache.require_readable(prefix)
+        if not self.cache.has_prefix(prefix):
+            return
+        try:
+            await self.client.delete_collection(resource, name, {"propagationPolicy": BACKGROUND}, _USER)
+        except (StatusError, PlainTextError) as error:
+            remaining.errors.append(str(error))
+            return
+        async for entry in time_sliced(self.cache.list(prefix).entries):
+            remaining.objects[f"{info.plural}.{info.group}"] += 1
+            remaining.finalizers.update(set(json.decode(entry.value)["metadata"].get("finalizers") or ()))
 
     async def _update(self, name: str, subresource: str, change: Callable[[JsonObject], JsonObject]) -> None:
         await self.client.update(
-            NAMESPACE, name, lambda old: change(old) if self._terminating.get(name) else None, subresource=subresource
+            NAMESPACE, name, lambda old: change(old) if self._terminating.get(name) else None, _USER, subresource
         )

@@ -6,15 +6,14 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.auth.user import service_account_user
-from crdkit.controllers.client import ignore_concurrent_changes
+from crdkit.controllers.client import controller_user, ignore_concurrent_changes
 from crdkit.controllers.controller import Controller, is_terminating
 from crdkit.gocompat import json
 from crdkit.scheme.kinds import LEASE, find_kind
 from crdkit.storage.types import Event
 
 _POD: Final = find_kind("v1", "Pod")
-_USER: Final = service_account_user("kube-system", "pod-garbage-collector")
+_USER: Final = controller_user("pod-garbage-collector")
 _RECHECK_SECONDS: Final = 5.0
 
 

@@ -6,16 +6,18 @@ from typing import Final
 
 from typing_extensions import override
 
+from crdkit.controllers.client import controller_user
 from crdkit.controllers.controller import Controller
 from crdkit.gocompat import json
+from crdkit.meta.status import StatusError
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
-from crdkit.registry.field_management import CONTROLLER_MANAGER
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import find_kind
-from crdkit.storage.types import Conflict, Event
+from crdkit.storage.types import Event
 
 _QUOTA: Final = find_kind("v1", "ResourceQuota")
+_USER: Final = controller_user("resourcequota-controller")
 _RECOUNT_SECONDS: Final = 30.0
 """The interval between recounts, which free any quota that admission reserved for writes that then failed."""
 
@@ -55,16 +57,16 @@ class QuotaStatusController(Controller):
         if (entry := self.cache.get(key)) is None:
             self._counted_prefixes.pop(key, None)
             return
-        resource = self.registry.resource_of(_QUOTA)
-        quota, endpoint = await resource.read(entry), resource.endpoint("status")
-        assert endpoint is not None
+        quota = await self.registry.resource_of(_QUOTA).read(entry)
         status = {"hard": quota["spec"].get("hard"), "used": await self._count(key, quota)}
         updated = quota | {"status": {name: amounts for name, amounts in status.items() if amounts}}
         self.queue.add_after(key, _RECOUNT_SECONDS)
         if updated != quota:
             try:
-                await self.registry.store.update_object(endpoint, entry, updated, quota, CONTROLLER_MANAGER)
-            except Conflict:
+                await self.client.write("update", _QUOTA, updated, _USER, "status")
+            except StatusError:
+                if self.cache.get(key) == entry:
+                    raise
                 self.queue.add(key)
 
     async def _count(self, key: str, quota: JsonObject) -> dict[str, str]:

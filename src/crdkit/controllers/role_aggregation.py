@@ -5,23 +5,23 @@ See https://kubernetes.io/docs/reference/access-authn-authz/rbac/#aggregated-clu
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Sequence
 from itertools import product
 from typing import Final
 
 from typing_extensions import override
 
+from crdkit.controllers.client import controller_user, ignore_concurrent_changes
 from crdkit.controllers.controller import Controller
 from crdkit.gocompat import json
-from crdkit.meta import time
 from crdkit.meta.selectors import structured_selectors
+from crdkit.meta.status import StatusError
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
 from crdkit.scheme.kinds import CLUSTER_ROLE
-from crdkit.storage.types import Conflict, Entry, Event
+from crdkit.storage.types import Event
 
-_FIELD_MANAGER: Final = "clusterrole-aggregation-controller"
+_NAME: Final = "clusterrole-aggregation-controller"
 
 
 async def _aggregated_rules(role: JsonObject, roles: Sequence[JsonObject]) -> list[JsonObject]:
@@ -48,27 +48,24 @@ class RoleAggregationController(Controller):
 
     @override
     async def reconcile(self, key: str) -> None:
-        entries = self.cache.list(self.prefix).entries
-        roles = [json.decode(entry.value) async for entry in time_sliced(entries)]
+        roles = [json.decode(entry.value) async for entry in time_sliced(self.cache.list(self.prefix).entries)]
+        failure = None
         # In reverse order, the default roles settle in one pass: view is part of edit, which is part of admin.
-        async for entry, role in time_sliced(zip(reversed(entries), reversed(roles), strict=True)):
+        async for role in time_sliced(reversed(roles)):
             if role.get("aggregationRule") and role["metadata"].get("deletionTimestamp") is None:
-                rules = await _aggregated_rules(role, roles)
-                if rules != (role.get("rules") or []):
-                    await self._apply(entry, role, rules)
+                try:
+                    await self._apply(role, await _aggregated_rules(role, roles))
+                except StatusError as error:  # One rejected role must not hold up the others.
+                    failure = error
+        if failure is not None:
+            raise failure
 
-    async def _apply(self, entry: Entry, role: JsonObject, rules: list[JsonObject]) -> None:
-        resource = self.registry.resource_of(CLUSTER_ROLE)
-        config = {
-            "apiVersion": role["apiVersion"],
-            "kind": role["kind"],
-            "metadata": {"name": role["metadata"]["name"]},
-        }
-        if rules:
-            config["rules"] = rules
-        field_manager = resource.main.codec.field_manager
-        applied = await field_manager.apply(role, config, _FIELD_MANAGER, force=True, now=time.now())
-        encoded = await resource.encode({**role, "metadata": applied["metadata"], "rules": rules or None})
-        with contextlib.suppress(Conflict):  # the concurrent write has queued another pass
-            await self.registry.store.put(resource, entry.key, encoded, entry.revision)
+    async def _apply(self, role: JsonObject, rules: list[JsonObject]) -> None:
+        if rules == (role.get("rules") or []):
+            return
+        # The UID keeps the apply from recreating a role that has just been deleted.
+        metadata = {name: role["metadata"][name] for name in ("name", "uid")}
+        config = {"apiVersion": role["apiVersion"], "kind": role["kind"], "metadata": metadata, "rules": rules}
+        with ignore_concurrent_changes():
+            await self.client.apply(CLUSTER_ROLE, config, controller_user(_NAME), _NAME)
             role["rules"] = rules

@@ -180,10 +180,10 @@ class StorageMigrationController(Controller):
 
     async def _update_crd(self, name: str, change: Callable[[JsonObject], JsonObject]) -> None:
         if self.registry.kube.has(Feature.MIGRATION_UPDATES_CRD):
-            await self.client.update(CUSTOM_RESOURCE_DEFINITION, name, change)
+            await self.client.update(CUSTOM_RESOURCE_DEFINITION, name, change, _USER)
 
     async def _update_status(self, name: str, change: Callable[[JsonObject], JsonObject]) -> None:
-        if not await self.client.update(self._kind, name, change):
+        if not await self.client.update(self._kind, name, change, _USER):
             raise _MigrationDeleted
 
 

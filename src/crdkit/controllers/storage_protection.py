@@ -10,8 +10,7 @@ from typing import ClassVar, Final
 
 from typing_extensions import override
 
-from crdkit.auth.user import service_account_user
-from crdkit.controllers.client import ignore_concurrent_changes
+from crdkit.controllers.client import controller_user, ignore_concurrent_changes
 from crdkit.controllers.controller import Controller, is_terminating
 from crdkit.gocompat import json
 from crdkit.meta.time_slice import time_sliced
@@ -71,7 +70,7 @@ class _ProtectionController(Controller):
             self._blockers[key] = blocker
             return
         remaining = [name for name in obj["metadata"]["finalizers"] if name != finalizer]
-        user = service_account_user("kube-system", f"{self.short_name}-protection-controller")
+        user = controller_user(f"{self.short_name}-protection-controller")
         with ignore_concurrent_changes():
             await self.client.patch_metadata(
                 self.registry.resource_of(self.kind), entry, {"finalizers": remaining}, user

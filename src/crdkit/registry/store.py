@@ -17,7 +17,7 @@ from crdkit.meta.status import StatusError, already_exists, unknown
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_equal
 from crdkit.meta.version import KubeVersion
-from crdkit.registry import field_management, limits, metadata
+from crdkit.registry import limits, metadata
 from crdkit.registry.admission import AdmissionChain
 from crdkit.registry.context import Cluster, Guard, WriteContext
 from crdkit.registry.encoding.serialization import Encoded
@@ -70,17 +70,6 @@ class Store:
                     raise _already_exists(ctx, error) from error
             del request.warnings[earlier_warnings:]
 
-    async def update_object(
-        self, endpoint: Endpoint, entry: Entry, new: JsonObject, old: JsonObject, manager: str
-    ) -> None:
-        """Store a change that the server makes itself, without admission or validation. Raises `Conflict`.
-
-        ``old`` is the object in ``entry``. The changed fields are attributed to the field manager ``manager``.
-        """
-        new = {**new, "metadata": dict(new["metadata"])}
-        await field_management.update_managed_fields(endpoint, new, old, manager)
-        await self.put(endpoint.resource, entry.key, await endpoint.resource.encode(new), entry.revision)
-
     async def put(
         self,
         resource: Resource,
@@ -110,7 +99,8 @@ class Store:
         ``obj`` is the decoded object. Returns the revision of the deletion. Raises `Conflict` if the object has
         changed since ``entry`` was read.
         """
-        revision = await _guarded(resource, (), entry.key, partial(self.cache.delete, entry.key, expected=entry.revision))
+        delete = partial(self.cache.delete, entry.key, expected=entry.revision)
+        revision = await _guarded(resource, (), entry.key, delete)
         await resource.main.strategy.after_delete(self.cluster, obj)
         return revision
 

@@ -1,8 +1,9 @@
-"""Issues and validates bound ServiceAccount tokens (KEP-1205)."""
+"""Issues and validates ServiceAccount tokens: bound ones (KEP-1205), and the legacy ones that Secrets hold."""
 
 from __future__ import annotations
 
 import time
+from base64 import b64encode
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple
@@ -13,7 +14,7 @@ from crdkit.gocompat import fmt, json
 from crdkit.meta.time import format_seconds
 from crdkit.meta.types import JsonObject
 from crdkit.meta.uids import new_uid
-from crdkit.scheme.kinds import SERVICE_ACCOUNT, BuiltinKind, find_kind
+from crdkit.scheme.kinds import SECRET, SERVICE_ACCOUNT, BuiltinKind, find_kind
 from crdkit.storage.cache import Cache
 
 BINDABLE_KINDS: Final = {kind: find_kind("v1", kind) for kind in ("Secret", "Pod", "Node")}
@@ -21,6 +22,8 @@ LEEWAY_SECONDS: Final = 60
 """How long a token outlives its expiry time, or the deletionTimestamp of an object that it depends on."""
 _PRIVATE_CLAIM: Final = "kubernetes.io"
 _EXTRA_PREFIX: Final = "authentication.kubernetes.io/"
+_LEGACY_ISSUER: Final = "kubernetes/serviceaccount"
+_LEGACY_PREFIX: Final = "kubernetes.io/serviceaccount/"
 
 
 class InvalidToken(Exception):
@@ -75,16 +78,34 @@ class ServiceAccountTokens:
         keys = await self.keys.with_signing_key()
         return {"token": keys.sign(claims), "expirationTimestamp": format_seconds(now + seconds)}
 
-    def authenticate(self, token: str, audiences: Sequence[str]) -> Authenticated:
+    async def issue_legacy(self, account: JsonObject, secret: str) -> str:
+        """Issue a token that is valid for as long as the Secret named ``secret`` holds it.
+
+        ``account`` is the ServiceAccount's metadata.
+        """
+        fields = {
+            "namespace": account["namespace"],
+            "secret.name": secret,
+            "service-account.name": account["name"],
+            "service-account.uid": account["uid"],
+        }
+        claims = {_LEGACY_PREFIX + name: value for name, value in fields.items()}
+        subject = service_account_user(account["namespace"], account["name"]).name
+        return (await self.keys.with_signing_key()).sign({"iss": _LEGACY_ISSUER, **claims, "sub": subject})
+
+    def authenticate(self, token: str, audiences: Sequence[str], api_audiences: Sequence[str] = ()) -> Authenticated:
         """Return the user of a ServiceAccount token, and which of ``audiences`` the token is valid for.
 
-        Raises `InvalidToken` if the token is not authentic, has expired, matches no audience or is bound to an
-        object that no longer exists.
+        A legacy token names no audience, and is valid for the server's own ``api_audiences``. Raises `InvalidToken`
+        if the token is not authentic, has expired, matches no audience or is bound to an object that no longer exists.
         """
         claims = self.keys.current().verify(token) if token.count(".") == 2 else None
-        if claims is None or claims.get("iss") not in self.issuers:
+        if claims is None or claims.get("iss") not in (*self.issuers, _LEGACY_ISSUER):
             raise InvalidToken
         try:
+            if claims["iss"] == _LEGACY_ISSUER:
+                matching = _matching_audiences(list(api_audiences), audiences)
+                return Authenticated(self._legacy_user(token, claims), matching)
             matching = _matching_audiences(claims["aud"], audiences)
             self._check_lifetime(claims)
             self._check_objects(claims[_PRIVATE_CLAIM])
@@ -96,6 +117,23 @@ class ServiceAccountTokens:
         """Return a stored ServiceAccount, Pod, Secret or Node, or None if it does not exist."""
         entry = self._cache.get(f"{kind.prefix}{namespace}/{name}" if kind.namespaced else kind.prefix + name)
         return json.decode(entry.value) if entry else None
+
+    def _legacy_user(self, token: str, claims: JsonObject) -> User:
+        """Return the user of a legacy token. Raises `InvalidToken` unless its Secret and ServiceAccount still exist."""
+        namespace, name = claims[f"{_LEGACY_PREFIX}namespace"], claims[f"{_LEGACY_PREFIX}service-account.name"]
+        secret = self.find(SECRET, namespace, claims[f"{_LEGACY_PREFIX}secret.name"])
+        if secret is None or secret["metadata"].get("deletionTimestamp"):
+            raise InvalidToken("Token has been invalidated")
+        if secret.get("data", {}).get("token") != b64encode(token.encode()).decode():
+            raise InvalidToken("Token does not match server's copy")
+        if (account := self.find(SERVICE_ACCOUNT, namespace, name)) is None:
+            raise InvalidToken(f"serviceaccounts {fmt.quote(name)} not found")
+        if account["metadata"].get("deletionTimestamp"):
+            raise InvalidToken(f"ServiceAccount {namespace}/{name} has been deleted")
+        uid, claimed = account["metadata"]["uid"], claims[f"{_LEGACY_PREFIX}service-account.uid"]
+        if uid != claimed:
+            raise InvalidToken(f"ServiceAccount UID ({uid}) does not match claim ({claimed})")
+        return replace(service_account_user(namespace, name).with_group(AUTHENTICATED), uid=uid)
 
     def _check_lifetime(self, claims: JsonObject) -> None:
         if self._clock() > claims["exp"] + LEEWAY_SECONDS:

@@ -12,7 +12,7 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.auth.user import AUTHENTICATED, service_account_user
+from crdkit.controllers.client import controller_user
 from crdkit.controllers.controller import Controller
 from crdkit.controllers.events import warning_event
 from crdkit.controllers.garbage_collection.decision import (
@@ -40,7 +40,7 @@ from crdkit.storage.types import Entry, Event, EventKind
 logger = logging.getLogger(__name__)
 
 _COMPONENT: Final = "garbage-collector-controller"
-USER: Final = service_account_user("kube-system", "generic-garbage-collector").with_group(AUTHENTICATED)
+USER: Final = controller_user("generic-garbage-collector")
 
 
 class _NotServed(Exception):
