@@ -30,7 +30,7 @@ async def update_crd(registry: Registry, name: str, change: Callable[[JsonObject
 
     ``change`` receives the current CRD and returns a modified copy, or None to skip the update. A terminating CRD
     that loses its last finalizer is deleted. Admission is skipped, because decoding and comparing a large CRD again
-    for each condition would make installing it several times slower.
+    for each condition would make installing it take almost twice as long.
     """
     resource = registry.crd_resource
     endpoint = resource.endpoint("status")
