@@ -40,7 +40,7 @@ from crdkit.server import process
 from crdkit.server.http import sockets
 from crdkit.storage.sqlite import connections
 
-shell.sys = process.sys = sockets.sys = connections.sys = types.SimpleNamespace(platform="win32")
+shell.sys = process.sys = sockets.sys = connections.sys = types.SimpleNamespace(**vars(sys) | {"platform": "win32"})
 main()
 """
 

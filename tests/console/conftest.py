@@ -11,6 +11,9 @@ import pytest
 from tests.console.ui_process import CHROMIUM, DEMO, ROOT, UiProcess, ui_process
 from tests.support.waiting import TIMEOUT
 
+UNUSED_FEATURES = "PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess"
+"""With these, Chromium starts extra processes for each new window, which takes a quarter of the tests' CPU time."""
+
 
 def _require(is_available: object, reason: str) -> None:
     if not is_available:
@@ -29,7 +32,8 @@ def browser():
     from playwright.sync_api import expect, sync_playwright
 
     expect.set_options(timeout=TIMEOUT * 1000)
-    with sync_playwright() as playwright, playwright.chromium.launch(executable_path=CHROMIUM) as browser:
+    flags = [f"--disable-features={UNUSED_FEATURES}"]
+    with sync_playwright() as playwright, playwright.chromium.launch(executable_path=CHROMIUM, args=flags) as browser:
         yield browser
 
 
