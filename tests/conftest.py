@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import sys
 from collections.abc import Iterator
@@ -14,14 +15,20 @@ from tests.support.etcd import Etcd, running
 # Many container images turn bytecode caching off. Each of the hundreds of subprocesses would then compile crdkit again.
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 sys.dont_write_bytecode = False
-# kubectl and Helm run briefly and often, and spend much of that time on garbage collection.
+# Trade some memory for less garbage collection, in kubectl and Helm and in this process.
 os.environ.setdefault("GOGC", "400")
+gc.set_threshold(20_000)
 
 collect_ignore = [] if os.name == "posix" else ["envtest", "cli/test_envtest.py"]
 
 settings.register_profile("default", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.register_profile("ci", parent=settings.get_profile("default"), derandomize=True)
 settings.load_profile("ci" if os.environ.get("CI") else "default")
+
+
+def pytest_collection_finish() -> None:
+    """Exempt the modules and the thousands of collected tests from garbage collection."""
+    gc.freeze()
 
 
 @pytest.fixture(scope="module")
