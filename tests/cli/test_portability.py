@@ -17,7 +17,7 @@ import pytest
 from click.testing import CliRunner
 
 from crdkit.cli.main import main
-from crdkit.offline.manifests import documents
+from crdkit.offline.manifests import files
 from crdkit.offline.report import formats
 from crdkit.server.http import sockets
 from tests.support.waiting import TIMEOUT, wait_until
@@ -89,8 +89,8 @@ def test_arguments_are_not_expanded_on_windows(
 
 
 def test_path_on_another_drive_stays_absolute(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(documents, "os", SimpleNamespace(path=ntpath))
-    assert documents.relative_path(r"Q:\crds\a.yaml") == r"Q:\crds\a.yaml"
+    monkeypatch.setattr(files, "os", SimpleNamespace(path=ntpath))
+    assert files.relative_path(r"Q:\crds\a.yaml") == r"Q:\crds\a.yaml"
 
 
 def test_github_annotations_use_forward_slashes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -14,6 +14,7 @@ from typing import Any
 from urllib.parse import quote
 
 from crdkit.meta.version import KubeVersion
+from crdkit.offline.dry_run.cluster import Deployer, Method
 from crdkit.offline.manifests import documents
 from crdkit.offline.manifests.sources import read_source
 from crdkit.offline.validate.validator import Settings, validate
@@ -64,7 +65,9 @@ def main() -> None:
     originals = [item.document.value for item in read_source(options.manifests)]
     objects = [mutation(random, random.choice(originals)) for _ in range(options.count)]
     inputs = documents.parse("\n".join(map(json.dumps, objects)).encode(), "<input>")
-    report = validate(inputs, Settings(kube, server_side=options.server_side))
+    report = validate(
+        inputs, Settings(kube, deployer=Deployer(Method.SERVER_SIDE if options.server_side else Method.CREATE))
+    )
     same_result = same_messages = rejected = 0
     for line, obj in enumerate(objects, 1):
         ours = [finding.message for finding in report.findings if (finding.line, finding.severity) == (line, "error")]

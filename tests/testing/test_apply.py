@@ -45,11 +45,11 @@ def test_accepts_strings_bytes_and_lists(server: Server) -> None:
 @pytest.mark.parametrize(
     ("name", "content", "message"),
     [
-        ("notes.txt", "", "no YAML or JSON files in"),
+        ("notes.txt", "", "no objects to apply in"),
         ("empty.yaml", "# nothing", "no objects to apply in"),
         ("kustomization.yaml", "resources: []", "no objects to apply in"),
-        ("values.yaml", "apiVersion: v1", "values.yaml:1: kind is missing"),
-        ("broken.yaml", "a: [", r"broken.yaml:\d"),
+        ("values.yaml", "{apiVersion: v1, metadata: {}}", "values.yaml:1: kind is missing"),
+        ("broken.yaml", "kind: [", r"broken.yaml:\d"),
         ("twice.yaml", f"{KITE}spec: {{}}", 'twice.yaml:6: .*"spec"'),
     ],
 )

@@ -1,4 +1,4 @@
-"""The configuration file, which has a section of default option values for each command."""
+"""The configuration file, which has default values for the options of all commands and of each one."""
 
 from __future__ import annotations
 
@@ -7,58 +7,65 @@ from pathlib import Path
 from typing import Any, Final, TypeVar
 
 import click
-import yaml
 
 from crdkit.cli import options
+from crdkit.offline.manifests.options import CONFIG_FILE, SHARED_KEYS, as_list, read_config
 
-DEFAULT_FILE: Final = Path(".crdkit.yaml")
 _Command = TypeVar("_Command", bound=Callable[..., Any])
+_COMMAND_LINE_ONLY: Final = ("using",)
+"""The options that run code, which a file in a pull request must not be able to do."""
+_DISABLED: Final = "crdkit.no_config"
 
 
 def option(command: _Command) -> _Command:
-    """Add ``--config`` to a command, which reads defaults for its other options from a YAML file.
+    """Add ``--config`` and ``--no-config`` to a command, which reads defaults for its other options from a YAML file.
 
-    The file has a section for each command, keyed by long option names: ``lint: {fail-on: error}``.
+    The keys are long option names. A command's section, such as ``lint: {fail-on: error}``, overrides the top level.
     """
+    command = click.option(
+        "--no-config", is_flag=True, is_eager=True, expose_value=False, callback=_disable, help=f"Ignore {CONFIG_FILE}."
+    )(command)
     return click.option(
         "--config",
         type=options.INPUT_FILE,
         is_eager=True,
         expose_value=False,
         callback=_set_defaults,
-        help=f"File with default option values.  [default: {DEFAULT_FILE}]",
+        help=f"File with default option values.  [default: {CONFIG_FILE}]",
     )(command)
 
 
+def _disable(ctx: click.Context, _param: click.Parameter, disabled: bool) -> None:
+    ctx.meta[_DISABLED] = disabled  # Options that were given are processed before those that were not.
+
+
 def _set_defaults(ctx: click.Context, _param: click.Parameter, path: Path | None) -> None:
-    if path is None and not DEFAULT_FILE.exists():
+    if path is None and (ctx.meta.get(_DISABLED) or not CONFIG_FILE.exists()):
         return
-    path = path or DEFAULT_FILE
+    path = path or CONFIG_FILE
     try:
-        ctx.default_map = _defaults(ctx.command, _read_section(path, ctx))
-    except (OSError, ValueError, yaml.YAMLError) as error:
+        ctx.default_map = _defaults(ctx, read_config(path))
+    except ValueError as error:
         raise click.UsageError(f"{path}: {error}") from error
 
 
-def _read_section(path: Path, ctx: click.Context) -> dict[str, Any]:
-    # BaseLoader leaves scalars as strings for click to convert, so that version 1.40 does not become 1.4.
-    sections = yaml.load(path.read_bytes(), yaml.BaseLoader) or {}  # noqa: S506
-    if not isinstance(sections, dict) or any(value and not isinstance(value, dict) for value in sections.values()):
-        raise ValueError("expected a mapping of command names to their options")
-    root = ctx.find_root().command
-    if isinstance(root, click.Group) and (unknown := sections.keys() - root.list_commands(ctx)):
-        raise ValueError(f"unknown command {min(unknown)!r}")
-    return sections.get(ctx.command.name) or {}
-
-
-def _defaults(command: click.Command, section: dict[str, Any]) -> dict[str, Any]:
+def _defaults(ctx: click.Context, config: dict[str, Any]) -> dict[str, Any]:
+    command, root = ctx.command, ctx.find_root().command
+    if isinstance(root, click.Group) and (unknown := config.keys() - {*root.list_commands(ctx), *SHARED_KEYS}):
+        raise ValueError(f"unknown command {min(unknown)!r}; the top level can also have {', '.join(SHARED_KEYS)}")
+    if not isinstance(section := config.get(str(command.name)) or {}, dict):
+        raise ValueError(f"expected a mapping of options for {command.name}")  # noqa: TRY004 (a fault of the file)
     params = {max(param.opts, key=len).removeprefix("--"): param for param in command.params if param.expose_value}
+    params = {key: param for key, param in params.items() if key not in _COMMAND_LINE_ONLY}
+    shared = {key: config[key] for key in SHARED_KEYS if key in config and key in params}
+    if shared.get("kube-version") and not params["kube-version"].multiple:
+        shared["kube-version"] = as_list(shared["kube-version"])[0]
     defaults = {}
-    for key, value in section.items():
+    for key, value in (shared | section).items():
         if (param := params.get(key)) is None:
             raise ValueError(f"unknown option {key!r} for {command.name}; expected one of {', '.join(sorted(params))}")
         repeatable = param.multiple or param.nargs == -1
-        values = value if repeatable and isinstance(value, list) else [value]
+        values = as_list(value) if repeatable else [value]
         if not all(item and isinstance(item, str) for item in values):
             raise ValueError(f"{key} must be {'a list of strings' if repeatable else 'a single value'}")
         defaults[str(param.name)] = values if repeatable else value

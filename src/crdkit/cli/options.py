@@ -118,10 +118,9 @@ def inputs(command: Callable[..., Any]) -> Callable[..., Any]:
     return wrapper
 
 
-def exclude(command: _Command) -> _Command:
-    """Add ``--exclude`` to a command."""
-    description = "Do not read the files and directories that match a glob pattern. Repeatable."
-    return click.option("--exclude", multiple=True, metavar="PATTERN", help=description)(command)
+def verbose(command: _Command) -> _Command:
+    """Add ``--verbose`` to a command that prints a report."""
+    return click.option("-v", "--verbose", is_flag=True, help="List what was skipped or checked only in part.")(command)
 
 
 def examples(*commands: str) -> str:

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-import gc
 import sys
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from typing import TYPE_CHECKING, Final, NoReturn
 
 import click
+from typing_extensions import override
 
-from crdkit.meta.version import KubeVersion
-from crdkit.offline.manifests import documents, rendering, sources
-from crdkit.offline.manifests.documents import Input
+from crdkit.offline import parallel
+from crdkit.offline.manifests import documents
+from crdkit.offline.manifests.loading import Manifests
 from crdkit.offline.report import formats
 from crdkit.offline.report.findings import Report
 
@@ -22,12 +22,13 @@ if TYPE_CHECKING:
 
 PROGRESS_DELAY_SECONDS: Final = 1.0
 """How long a command runs before its progress bar appears."""
+_REFRESH_SECONDS: Final = 0.1
 EXIT_CANNOT_RUN: Final = 2
 
 
 def fail(message: str) -> NoReturn:
     """Print an error and exit with status 2."""
-    click.echo(f"crdkit: {message}", err=True)
+    click.echo("\n".join(map(formats.printable, f"crdkit: {message}".split("\n"))), err=True)
     sys.exit(EXIT_CANNOT_RUN)
 
 
@@ -40,34 +41,38 @@ def input_errors() -> Iterator[None]:
         fail(str(error))
 
 
-class Progress:
+class Progress(parallel.Progress):
     """A progress bar that appears after a delay, and only if standard error is a terminal."""
 
     def __init__(self) -> None:
         self._is_terminal = sys.stderr.isatty()
-        self._started = time.monotonic()
+        self._next_refresh = time.monotonic() + PROGRESS_DELAY_SECONDS
         self._description, self._done, self._total = "", 0, 0
         self._bar: Bar | None = None
 
+    @override
     def begin(self, description: str, total: int = 0) -> None:
-        """Start a new phase of ``total`` steps; 0 means that the number is unknown."""
         self._description, self._done, self._total = description, 0, total
 
+    @override
     def advance(self) -> None:
-        """Count one completed step."""
         self._done += 1
-        if self._bar is not None:
-            self._bar.update(self._task, description=self._description, completed=self._done, total=self._total or None)
-        elif self._is_terminal and time.monotonic() - self._started > PROGRESS_DELAY_SECONDS:
-            self._show()
+        if not self._is_terminal or time.monotonic() < self._next_refresh:
+            return
+        self._next_refresh = time.monotonic() + _REFRESH_SECONDS
+        bar = self._bar or self._show()
+        bar.update(self._task, description=self._description, completed=self._done, total=self._total or None)
+        bar.refresh()
 
-    def _show(self) -> None:
+    def _show(self) -> Bar:
         from rich.console import Console  # noqa: PLC0415 (most runs show no bar)
         from rich.progress import Progress as Bar  # noqa: PLC0415
 
-        self._bar = Bar(console=Console(stderr=True), transient=True)
+        # Automatic refreshing needs a thread, and a process with threads cannot fork workers safely.
+        self._bar = Bar(console=Console(stderr=True), transient=True, auto_refresh=False)
         self._task = self._bar.add_task(self._description, total=self._total or None, completed=self._done)
         self._bar.start()
+        return self._bar
 
     def close(self) -> None:
         """Remove the bar from the terminal."""
@@ -80,42 +85,21 @@ def progress() -> closing[Progress]:
     return closing(Progress())
 
 
-def read(paths: Sequence[str], bar: Progress, exclude: Sequence[str] = ()) -> list[Input]:
-    """Read all documents in files, directories, glob patterns and URLs. Raises `NoInput` if one is unreadable."""
-    if not paths:
-        fail("no files given")
-    gc.disable()  # the documents live until exit, so scanning them for cycles is wasted time
-    bar.begin("Reading")
-    inputs = []
-    for source in sources.expand(paths, exclude):
-        inputs += sources.read_source(source)
-        bar.advance()
-    return inputs
+def warn_about(manifests: Manifests) -> None:
+    """Print the warnings about objects that are missing from the input, for a command that has no report."""
+    for file, message in manifests.warnings:
+        click.echo(formats.printable(f"{file}: warning: {message}"), err=True)
 
 
-def read_rendered(
-    paths: Sequence[str], bar: Progress, kube: KubeVersion, exclude: Sequence[str] = (), *, render: bool
-) -> tuple[list[Input], list[str]]:
-    """Read the manifests in ``paths``, and return ``(parsed manifests, names of skipped files)``. Raises `NoInput`.
-
-    With ``render``, Helm and kustomize are run on any charts and kustomizations, and their output is read instead. A
-    file is then skipped if it is in a kustomization's directory but nothing refers to it, like a disabled patch.
-    """
-    files = sources.expand(paths, exclude)
-    layout = rendering.classify(files, paths) if render else rendering.Layout(files, [], [])
-    inputs = read(layout.manifests, bar) if layout.manifests else []
-    bar.begin("Rendering", len(layout.roots))
-    for root in layout.roots:
-        inputs += [item for item in rendering.render(root, kube) if not documents.is_excluded(item.file, exclude)]
-        bar.advance()
-    return inputs, layout.unused
-
-
-def finish(report: Report, output: str, *, failed: bool, hint: str = "the input contains no CRDs") -> NoReturn:
+def finish(
+    report: Report, output: str, *, failed: bool, verbose: bool = False, hint: str = "the input contains no CRDs"
+) -> NoReturn:
     """Print the report and exit with 1 if ``failed``, with 2 if nothing was checked, and otherwise with 0."""
     if rendered := formats.render(report, formats.Output(output)):
         click.echo(rendered)
     if output in ("text", "github", "sarif"):
+        if verbose and (listing := formats.unchecked_text(report)):
+            click.echo(listing, err=True)
         click.echo(formats.summary(report), err=True)
     if not (failed or report.checked):
         fail(f"nothing was checked: {hint}")

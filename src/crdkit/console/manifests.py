@@ -24,7 +24,7 @@ async def apply(registry: Registry, inputs: Sequence[Input]) -> Report:
     settings = validator.Settings(registry.kube, FieldValidation.WARN, store=True)
     orphaned = [Input(file, _without_owners(document)) for file, document in inputs]
     plan = Plan(orphaned, (), CRDLibrary(), registry.kube)
-    report = await validator.apply_plan(Cluster(registry, server_side=False), plan, settings)
+    report = await validator.apply_plan(Cluster(registry), plan, settings)
 
     def warn(subject: Subject, path: str, message: str) -> None:
         document = inputs[subject.number].document

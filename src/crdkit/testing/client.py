@@ -68,7 +68,12 @@ class Client:
         return self._backend.run(self._backend.request(method, path, content, content_type))
 
     def apply(
-        self, manifest: Manifest, *, namespace: str = "default", strict: bool = True
+        self,
+        manifest: Manifest,
+        *,
+        namespace: str = "default",
+        strict: bool = True,
+        options: Mapping[str, object] | None = None,
     ) -> builtins.list[JsonObject]:
         """Create or update objects like ``kubectl apply``, and return them as stored, in the order applied.
 
@@ -77,11 +82,14 @@ class Client:
         keeps the fields that others have set. ``namespace`` is for objects without one, and ``strict`` rejects
         unknown and duplicate fields.
 
+        Kustomizations and Helm charts are rendered, with the top-level options of ``.crdkit.yaml``. ``options``
+        overrides those, as in ``{"helm-values": ["test.yaml"]}``.
+
         Raises `ManifestError` for unreadable input, before anything is applied. Raises `Rejected` at the first
         object that the server rejects; earlier objects stay applied.
         """
         applied = []
-        for obj, origin in manifests.read(manifest, strict=strict):
+        for obj, origin in manifests.read(manifest, self._backend.settings.kube, options or {}, strict=strict):
             try:
                 result = self._apply(obj, obj["metadata"].get("namespace") or namespace, _field_validation(strict))
                 is_crd = obj["apiVersion"] == CUSTOM_RESOURCE_DEFINITION.api_version

@@ -5,17 +5,17 @@ from __future__ import annotations
 import os
 import textwrap
 from collections.abc import Iterator, Mapping, Sequence
-from pathlib import Path
 from typing import Any, Final, NamedTuple, TypeAlias
 
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
-from crdkit.offline.manifests import documents
+from crdkit.meta.version import KubeVersion
+from crdkit.offline.manifests import documents, loading
+from crdkit.offline.manifests.options import CONFIG_FILE, SHARED_KEYS, ReadOptions, read_config
 from crdkit.testing.errors import ManifestError
 
 Manifest: TypeAlias = "str | bytes | os.PathLike[str] | Mapping[str, Any] | Sequence[Manifest] | Iterator[Manifest]"
 _APPLY_ORDER: Final = {"CustomResourceDefinition": 0, "Namespace": 1}
-_KUSTOMIZE_FILES: Final = ("kustomization", "kustomizeconfig")
 
 
 class ManifestObject(NamedTuple):
@@ -25,14 +25,14 @@ class ManifestObject(NamedTuple):
     origin: str
 
 
-def read(manifest: Manifest, *, strict: bool) -> list[ManifestObject]:
+def read(manifest: Manifest, kube: KubeVersion, options: Mapping[str, Any], *, strict: bool) -> list[ManifestObject]:
     """Return a manifest's objects in the order in which to apply them: CRDs, Namespaces, then all other kinds.
 
-    Raises `ManifestError` for an empty or invalid manifest. With ``strict``, a duplicate YAML or JSON key is
-    invalid.
+    Paths are read as by the commands. ``options`` has keys of the configuration file, and overrides that file. Raises
+    `ManifestError` for an empty or invalid manifest. With ``strict``, a duplicate YAML or JSON key is invalid.
     """
     try:
-        objects = [_checked(document, strict=strict) for document in _documents(manifest)]
+        objects = [_checked(document, strict=strict) for document in _documents(manifest, kube, options)]
     except (documents.NoInput, OSError) as error:
         raise ManifestError(str(error)) from None
     if not objects:
@@ -40,7 +40,7 @@ def read(manifest: Manifest, *, strict: bool) -> list[ManifestObject]:
     return sorted(objects, key=lambda obj: _APPLY_ORDER.get(obj.value["kind"], len(_APPLY_ORDER)))
 
 
-def _documents(manifest: Manifest) -> Iterator[documents.Document]:
+def _documents(manifest: Manifest, kube: KubeVersion, options: Mapping[str, Any]) -> Iterator[documents.Document]:
     if isinstance(manifest, Mapping):
         yield from _parse(json.encode(dict(manifest)), "<dict>")
     elif isinstance(manifest, bytes):
@@ -48,15 +48,26 @@ def _documents(manifest: Manifest) -> Iterator[documents.Document]:
     elif isinstance(manifest, str) and (not manifest or "\n" in manifest or manifest.lstrip().startswith("{")):
         yield from _parse(textwrap.dedent(manifest).encode(), "<string>")
     elif isinstance(manifest, str | os.PathLike):
-        yield from _read_path(os.fspath(manifest))
+        yield from _read_path(os.fspath(manifest), _read_options(kube, options))
     else:
         for entry in manifest:
-            yield from _documents(entry)
+            yield from _documents(entry, kube, options)
 
 
-def _read_path(path: str) -> list[documents.Document]:
-    files = [file for file in documents.expand_paths([path]) if Path(file).stem.lower() not in _KUSTOMIZE_FILES]
-    found = [document for file in files for document in _parse(Path(file).read_bytes(), file)]
+def _read_options(kube: KubeVersion, options: Mapping[str, Any]) -> ReadOptions:
+    if unknown := options.keys() - set(SHARED_KEYS):
+        raise ManifestError(f"unknown option {min(unknown)!r}")
+    try:
+        return ReadOptions.from_config((read_config(CONFIG_FILE) if CONFIG_FILE.exists() else {}) | dict(options), kube)
+    except ValueError as error:
+        raise ManifestError(f"{CONFIG_FILE}: {error}") from None
+
+
+def _read_path(path: str, options: ReadOptions) -> list[documents.Document]:
+    manifests = loading.load([path], options)
+    for file, message in manifests.warnings:
+        raise ManifestError(f"{file}: {message}")
+    found = list(documents.parsed(manifests.distinct()))
     if not found:
         raise ManifestError(f"no objects to apply in {path}")
     return found

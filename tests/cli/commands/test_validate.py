@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.offline.manifests import sources
+from crdkit.offline.manifests import documents
 from crdkit.testing import Server
 from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
 from tests.offline.crontabs import crontab, make_crd
@@ -78,7 +78,7 @@ def test_only_used_crds_are_read() -> None:
 def test_crds_from_a_url(url: str, monkeypatch: pytest.MonkeyPatch) -> None:
     assert crdkit("validate", "bad.yaml", "--crds", f"{url}/crds/crd.yaml").stdout == BAD
     assert f"cannot read {url}/gone: HTTP 404" in crdkit("validate", f"{url}/gone").stderr
-    monkeypatch.setattr(sources, "MAX_DOWNLOAD_BYTES", 9)
+    monkeypatch.setattr(documents, "MAX_BYTES", 9)
     assert "larger than 9 bytes" in crdkit("validate", f"{url}/bad.yaml").stderr
 
 
@@ -102,7 +102,10 @@ def test_only_top_level_kustomizations_are_rendered() -> None:
     write(KUSTOMIZE)
     result = crdkit("validate", "app", "--crds", "crds")
     assert result.stdout == f"app/base/b.yaml:9: error: CronTab default/b (rendered from app/prod): {TOO_LOW}\n"
-    assert result.stderr == "2 objects checked, 1 error, 0 warnings, 1 skipped (file that no kustomization uses: 1)\n"
+    assert (
+        result.stderr
+        == "2 objects checked, 1 error, 0 warnings\n1 file skipped (not a manifest: 1); --verbose lists them\n"
+    )
     write({"app/base/kustomization.yaml": {"resources": ["../prod"]}})
     assert "cycle detected" in crdkit("validate", "app").stdout
 
@@ -122,7 +125,7 @@ def test_missing_tool_gives_one_hint(files: dict[str, object], monkeypatch: pyte
     (line,) = result.stdout.splitlines()
     assert (result.exit_code, "must be rendered with" in line) == (1, True)
     assert crdkit("validate", ".", "--exclude", "app").stdout == BAD
-    assert "Object 'Kind' is missing" in crdkit("validate", "app", "--no-render").stdout
+    assert "must be rendered" not in crdkit("validate", "app", "--no-render").stdout
 
 
 def test_options_override_the_configuration_file() -> None:

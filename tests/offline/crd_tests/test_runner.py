@@ -38,7 +38,7 @@ def test_the_example_passes_with_full_coverage(version: str) -> None:
 def test_validate_skips_test_files() -> None:
     result = CliRunner().invoke(main, ["validate", str(EXAMPLE)])
     assert result.exit_code == 0
-    assert "1 skipped (cases for crdkit test: 1)" in result.stderr
+    assert "1 file skipped (not a manifest: 1)" in result.stderr
 
 
 def test_uncovered_rules_fail_only_with_min_coverage() -> None:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.offline.manifests import documents
+from crdkit.offline.manifests import documents, files
 from crdkit.offline.manifests.documents import Document, DocumentError, NoInput
 
 
@@ -75,7 +75,7 @@ def test_continues_after_a_malformed_document() -> None:
     ]
     first, second = errors(text)
     assert first == ("yaml: did not find expected node content", 3)
-    assert second == ('not an object: ["a"]', 7)
+    assert second == ("not an object, but a list", 7)
 
 
 def test_reports_malformed_json() -> None:
@@ -103,28 +103,26 @@ def directory(tmp_path: Path) -> Path:
 
 
 def test_expands_directories_recursively(directory: Path) -> None:
-    assert documents.expand_paths([str(directory)]) == [
-        str(directory / name) for name in ("a.yml", "b.yaml", "sub/c.json")
-    ]
+    assert files.expand_paths([str(directory)]) == [str(directory / name) for name in ("a.yml", "b.yaml", "sub/c.json")]
 
 
 def test_expands_glob_patterns(directory: Path) -> None:
-    assert documents.expand_paths([f"{directory}/**/*.json", f"{directory}/*.yaml"]) == [
+    assert files.expand_paths([f"{directory}/**/*.json", f"{directory}/*.yaml"]) == [
         str(directory / "sub/c.json"),
         str(directory / "b.yaml"),
     ]
 
 
 def test_a_file_named_twice_is_read_once(directory: Path) -> None:
-    assert documents.expand_paths([f"{directory}/b.yaml", f"{directory}/b.yaml"]) == [str(directory / "b.yaml")]
+    assert files.expand_paths([f"{directory}/b.yaml", f"{directory}/b.yaml"]) == [str(directory / "b.yaml")]
 
 
 def test_rejects_missing_paths_and_empty_directories(directory: Path) -> None:
     with pytest.raises(NoInput, match=r"the path .*gone.yaml does not exist"):
-        documents.expand_paths([f"{directory}/gone.yaml"])
+        files.expand_paths([f"{directory}/gone.yaml"])
     (directory / "empty").mkdir()
     with pytest.raises(NoInput, match=r"no YAML or JSON files in .*empty"):
-        documents.expand_paths([f"{directory}/empty"])
+        files.expand_paths([f"{directory}/empty"])
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be"])
@@ -142,4 +140,4 @@ def test_content_after_a_separator_is_not_dropped_silently() -> None:
 def test_exclude_patterns_match_whole_components() -> None:
     matching = ["b", "./a/b/", "*.yaml", "**/a", "a/b/**/crd.yaml", "a/**"]
     patterns = [*matching, "crd", "*.json", "b/a"]
-    assert [pattern for pattern in patterns if documents.is_excluded("a/b/crd.yaml", [pattern])] == matching
+    assert [pattern for pattern in patterns if files.is_excluded("a/b/crd.yaml", [pattern])] == matching

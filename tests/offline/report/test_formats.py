@@ -35,7 +35,7 @@ def test_text_is_sorted_by_file_and_line(report: Report) -> None:
         "really [some-rule]",
         "    why: because",
         "    fix: do that",
-        "b,c.yaml:4: error: yaml: line 4: broken\x07",
+        "b,c.yaml:4: error: yaml: line 4: broken\\x07",
     ]
     assert formats.summary(report) == "2 objects checked, 2 errors, 1 warning, 2 skipped (no CRD for Pod: 2)"
 

@@ -7,6 +7,7 @@ from random import Random
 import pytest
 
 from crdkit.meta.version import V1_34
+from crdkit.offline.dry_run.cluster import Deployer, Method
 from crdkit.offline.manifests.sources import read_source
 from crdkit.offline.validate.validator import Settings, validate
 from tests.fuzz.mutations import mutate_json
@@ -55,7 +56,7 @@ NAMESPACE = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "a"}}
 
 @pytest.fixture(params=[False, True], ids=["create", "server-side"])
 def settings(request: pytest.FixtureRequest) -> Settings:
-    return Settings(V1_34, server_side=request.param)
+    return Settings(V1_34, deployer=Deployer(Method.SERVER_SIDE if request.param else Method.CREATE_OR_UPDATE))
 
 
 @pytest.mark.parametrize(

@@ -7,9 +7,11 @@ from typing import Any
 
 import pytest
 
+from crdkit.offline.dry_run.cluster import Deployer, Method
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.manifests import documents
 from crdkit.offline.manifests.documents import Input
+from crdkit.offline.parallel import Progress
 from crdkit.offline.report.findings import Report
 from crdkit.offline.validate.validator import Settings, validate
 from tests.offline.crontabs import crontab, make_crd, schema, version
@@ -100,7 +102,9 @@ def test_skip_kinds(name: str) -> None:
 def test_null_is_rejected_only_by_server_side_apply() -> None:
     manifests = inputs(make_crd(), crontab(tags=None))
     assert validate(manifests, Settings()).findings == []
-    assert [finding.field for finding in validate(manifests, Settings(server_side=True)).findings] == ["spec.tags"]
+    assert [
+        finding.field for finding in validate(manifests, Settings(deployer=Deployer(Method.SERVER_SIDE))).findings
+    ] == ["spec.tags"]
 
 
 def test_overriding_a_merged_key_is_not_a_duplicate() -> None:
@@ -211,6 +215,11 @@ def test_reports_server_warnings() -> None:
 
 
 def test_each_document_is_counted() -> None:
-    steps: list[None] = []
-    validate(inputs(make_crd(), crontab("a"), crontab("b")), Settings(), advance=lambda: steps.append(None))
-    assert len(steps) == 3
+    class Counter(Progress):
+        steps = 0
+
+        def advance(self) -> None:
+            self.steps += 1
+
+    validate(inputs(make_crd(), crontab("a"), crontab("b")), Settings(), progress=(counter := Counter()))
+    assert counter.steps == 3

@@ -9,11 +9,12 @@ from typing import NoReturn
 
 import click
 
-from crdkit.cli import options, reporting
+from crdkit.cli import inputs, options, reporting
 from crdkit.conversion.function import ConversionFunction, describe_exception
 from crdkit.gocompat import yaml
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.convert import convert_all
+from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.round_trip import RoundTrip, run_round_trips
 from crdkit.webhooks.services import ServiceResolver
 
@@ -40,10 +41,12 @@ from crdkit.webhooks.services import ServiceResolver
 )
 @options.services
 @options.kube_version
+@inputs.read_options
 @reporting.input_errors()
 def convert(
     *,
     paths: tuple[str, ...],
+    reading: ReadOptions,
     version: str | None,
     round_trip: bool,
     using: str | None,
@@ -52,7 +55,7 @@ def convert(
 ) -> None:
     """Convert custom resources to another version of their CRD and print them as YAML.
 
-    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input.
+    Each PATH is read as by crdkit validate, which renders kustomizations and Helm charts.
     Include the CRDs; they are not printed. A CRD's conversion webhook is called unless --using is given.
 
     Exits with 0 on success, 1 if an object could not be converted, loses fields or is invalid afterwards, and 2 if
@@ -62,12 +65,14 @@ def convert(
         raise click.UsageError("Missing option '--to' or '--round-trip'.")
     resolver = options.parsed("--service-resolver", ServiceResolver.parse, services)
     with reporting.progress() as progress:
-        inputs = reporting.read(paths, progress)
+        manifests = inputs.load(paths, reading, progress)
+    reporting.warn_about(manifests)
+    found = manifests.distinct()
     function = _import_function(using) if using else None
     if round_trip or version is None:
-        trips = run_round_trips(inputs, version, kube=kube_version, function=function, services=resolver)
+        trips = run_round_trips(found, version, kube=kube_version, function=function, services=resolver)
         _report_round_trips(asyncio.run(trips))
-    results = asyncio.run(convert_all(inputs, version, kube=kube_version, function=function, services=resolver))
+    results = asyncio.run(convert_all(found, version, kube=kube_version, function=function, services=resolver))
     if not results:
         click.echo("crdkit: no objects found to convert", err=True)
     separator = ""

@@ -6,8 +6,9 @@ import sys
 
 import click
 
-from crdkit.cli import options, reporting
+from crdkit.cli import inputs, options, reporting
 from crdkit.meta.version import KubeVersion
+from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.rules import costs
 
 
@@ -16,20 +17,25 @@ from crdkit.offline.rules import costs
 @click.option("--all", "all_rules", is_flag=True, help="Also show rules under 1% of the per-rule budget.")
 @options.kube_version
 @options.output("json")
+@inputs.read_options
 @reporting.input_errors()
-def cost(*, paths: tuple[str, ...], all_rules: bool, kube_version: KubeVersion, output: str) -> None:
+def cost(
+    *, paths: tuple[str, ...], reading: ReadOptions, all_rules: bool, kube_version: KubeVersion, output: str
+) -> None:
     """Estimate the cost of CEL rules (x-kubernetes-validations) as the API server does, and suggest limits.
 
-    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input.
+    Each PATH is read as by crdkit validate, which renders kustomizations and Helm charts.
     Objects other than CRDs are skipped.
 
     Exits with 0 if all rules are within budget, 1 if a rule would be rejected, and 2 if the input could not be read
     or contains no CRD.
     """
     with reporting.progress() as progress:
-        inputs = reporting.read(paths, progress)
-        progress.begin("Estimating", len(inputs))
-        report = costs.estimate_costs(inputs, kube_version, advance=progress.advance)
+        manifests = inputs.load(paths, reading, progress)
+        found = manifests.distinct()
+        progress.begin("Estimating", len(found))
+        report = costs.estimate_costs(found, kube_version, advance=progress.advance)
+    reporting.warn_about(manifests)
     for error in report.parse_errors:
         click.echo(f"crdkit: {error}", err=True)
     if not report.versions:

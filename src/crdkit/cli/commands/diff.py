@@ -6,20 +6,20 @@ import sys
 
 import click
 
-from crdkit.cli import options, reporting
-from crdkit.meta.version import KubeVersion
+from crdkit.cli import inputs, options, reporting
 from crdkit.offline.diff.changes import Verdict
 from crdkit.offline.diff.objects import check_objects
 from crdkit.offline.diff.output import DiffReport
 from crdkit.offline.diff.revisions import Revision, compared_names, diff_revisions
+from crdkit.offline.manifests.options import ReadOptions
 
 
 @click.command(
     epilog=options.examples(
         "diff old.yaml new.yaml",
-        "diff origin/main config/crd/bases -o markdown",
-        "diff v1.0.0:config/crd/bases v1.1.0:config/crd/bases",
-        "diff cluster: config/crd/bases --objects cluster:",
+        "diff origin/main config/crd -o markdown",
+        "diff v1.0.0:config/crd v1.1.0:config/crd",
+        "diff cluster: config/crd --objects cluster:",
     )
 )
 @click.argument("old", type=options.SOURCE)
@@ -40,19 +40,25 @@ from crdkit.offline.diff.revisions import Revision, compared_names, diff_revisio
 )
 @options.kube_version
 @options.output("markdown", "json")
+@inputs.read_options
 @reporting.input_errors()
-def diff(*, old: str, new: str, objects: tuple[str, ...], fail_on: str, kube_version: KubeVersion, output: str) -> None:
+def diff(
+    *, old: str, new: str, reading: ReadOptions, objects: tuple[str, ...], fail_on: str, output: str, **_: object
+) -> None:
     """Classify each change from the CRDs in OLD to those in NEW as breaking, review or compatible.
 
     A breaking schema change comes with an example that OLD accepts and NEW rejects or prunes. A change that is
     neither proven breaking nor shown to be safe needs review.
 
     OLD and NEW are each a file, a directory, a URL, cluster:[CONTEXT] or a git REVISION:PATH. A REVISION alone stands
-    for the other argument's path in that revision.
+    for the other argument's path in that revision. Kustomizations and Helm charts are rendered.
 
     Exits with 0 if no change is breaking, 1 if one is, and 2 if the input could not be read or has an invalid CRD.
     """
-    report = _compare(Revision(old, new, kube_version), Revision(new, old, kube_version), objects)
+    revisions = Revision(old, new, reading), Revision(new, old, reading)
+    for revision in revisions:
+        reporting.warn_about(revision.manifests)
+    report = _compare(*revisions, objects)
     click.echo(report.render(output))
     sys.exit(1 if report.verdict in (Verdict.BREAKING, fail_on) else 0)
 

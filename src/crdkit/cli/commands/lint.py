@@ -7,18 +7,19 @@ from typing import Any
 
 import click
 
-from crdkit.cli import config, options, reporting
+from crdkit.cli import inputs, options, reporting
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.lint import linter
 from crdkit.offline.lint.baseline import Baseline
+from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.report.findings import Report, Severity
 
 
 @record
 class _Options:
     paths: tuple[str, ...]
-    exclude: tuple[str, ...]
+    reading: ReadOptions
     style: bool
     only: tuple[str, ...]
     without: tuple[str, ...]
@@ -29,7 +30,6 @@ class _Options:
 
 @click.command(epilog=options.examples("lint config/crd", "lint config/crd --style --without no-description"))
 @options.inputs
-@options.exclude
 @click.option("--style", is_flag=True, help="Also run the style rules, which report notes.")
 @click.option("--only", multiple=True, metavar="RULE", help="Run only this rule. Repeatable.")
 @click.option("--without", multiple=True, metavar="RULE", help="Disable a rule. Repeatable.")
@@ -49,12 +49,13 @@ class _Options:
 @click.option("--list-rules", is_flag=True, help="List the rules with their rationale and fix, and exit.")
 @options.kube_version
 @options.output("json", "junit", "github", "sarif")
-@config.option
+@options.verbose
+@inputs.read_options
 @reporting.input_errors()
-def lint(*, list_rules: bool, fail_on: str, output: str, **values: Any) -> None:
+def lint(*, list_rules: bool, fail_on: str, output: str, verbose: bool, **values: Any) -> None:
     """Check CRDs for errors that the API server would report, and for likely mistakes that it would accept.
 
-    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input.
+    Each PATH is read as by crdkit validate, which renders kustomizations and Helm charts.
     Objects other than CRDs are skipped.
 
     Exits with 1 if a finding reaches the --fail-on severity, 2 if nothing could be checked, and otherwise 0.
@@ -64,7 +65,7 @@ def lint(*, list_rules: bool, fail_on: str, output: str, **values: Any) -> None:
             click.echo(f"{rule.id} ({rule.severity})\n    why: {rule.why}\n    fix: {rule.fix}")
         return
     report = _run(_Options(**values))
-    reporting.finish(report, output, failed=report.fails_at(Severity(fail_on)))
+    reporting.finish(report, output, failed=report.fails_at(Severity(fail_on)), verbose=verbose)
 
 
 def _enabled_rules(given: _Options) -> frozenset[str]:
@@ -78,11 +79,13 @@ def _run(given: _Options) -> Report:
     enabled = _enabled_rules(given)
     baseline = Baseline(given.baseline) if given.baseline else None
     with reporting.progress() as progress:
-        inputs = reporting.read(given.paths, progress, given.exclude)
-        progress.begin("Checking", len(inputs))
+        manifests = inputs.load(given.paths, given.reading, progress)
+        found = manifests.distinct()
+        progress.begin("Checking", len(found))
         report = linter.lint(
-            inputs, given.kube_version, enabled=enabled, errors_only=given.errors_only, advance=progress.advance
+            found, given.kube_version, enabled=enabled, errors_only=given.errors_only, advance=progress.advance
         )
+    manifests.add_to(report)
     if baseline:
         total = len(report.findings)
         report.findings = [finding for finding in report.findings if not baseline.suppresses(finding)]

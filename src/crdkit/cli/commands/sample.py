@@ -7,13 +7,14 @@ import sys
 
 import click
 
-from crdkit.cli import options, reporting
+from crdkit.cli import inputs, options, reporting
 from crdkit.gocompat import yaml
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
 from crdkit.offline.manifests.documents import Document, Input, parsed
 from crdkit.offline.manifests.identity import defined_kind
+from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.samples import sampler
 
 
@@ -26,10 +27,12 @@ from crdkit.offline.samples import sampler
     "-o", "--output", type=click.Choice(("yaml", "json")), default="yaml", show_default=True, help="Output format."
 )
 @options.kube_version
+@inputs.read_options
 @reporting.input_errors()
 def sample(
     *,
     paths: tuple[str, ...],
+    reading: ReadOptions,
     full: bool,
     kind: str | None,
     version: str | None,
@@ -38,7 +41,7 @@ def sample(
 ) -> None:
     """Print a valid custom resource for each CRD: one that passes its schema and CEL rules.
 
-    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, or - for standard input. If
+    Each PATH is read as by crdkit validate, which renders kustomizations and Helm charts. If
     --full finds no valid value for a field, it omits the field and prints a warning.
 
     Exits with 0 on success, 1 if no valid object was found for a CRD, and 2 if the input could not be read or
@@ -46,7 +49,9 @@ def sample(
     """
     objects, warnings, errors = [], list[str](), []
     with reporting.progress() as progress:
-        crds = _select_crds(reporting.read(paths, progress), kind)
+        manifests = inputs.load(paths, reading, progress)
+        reporting.warn_about(manifests)
+        crds = _select_crds(manifests.distinct(), kind)
         progress.begin("Generating", len(crds))
         for document in crds:
             try:
@@ -65,8 +70,8 @@ def sample(
     sys.exit(1 if errors else 0)
 
 
-def _select_crds(inputs: list[Input], kind: str | None) -> list[Document]:
-    crds = [document for document in parsed(inputs) if is_crd(document.value)]
+def _select_crds(found: list[Input], kind: str | None) -> list[Document]:
+    crds = [document for document in parsed(found) if is_crd(document.value)]
     if kind is not None:
         crds = [document for document in crds if defined_kind(document.value).kind.lower() == kind.lower()]
     if not crds:

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import click
 
-from crdkit.cli import config, options, reporting
-from crdkit.meta.version import KubeVersion
+from crdkit.cli import inputs, options, reporting
 from crdkit.offline.crd_tests.file_format import SUFFIXES
 from crdkit.offline.crd_tests.runner import Runner
-from crdkit.offline.manifests import documents
+from crdkit.offline.manifests import files
+from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.report import formats
 
 
@@ -24,24 +25,21 @@ from crdkit.offline.report import formats
     metavar="PERCENT",
     help="Fail unless this share of the CEL rules is seen both to pass and to fail.",
 )
-@options.exclude
 @options.kube_version
 @options.output("json", "junit", "github")
-@config.option
+@inputs.read_options
 @reporting.input_errors()
-def test(
-    *, paths: Sequence[str], min_coverage: int, exclude: Sequence[str], kube_version: KubeVersion, output: str
-) -> None:
+def test(*, paths: Sequence[str], min_coverage: int, reading: ReadOptions, output: str, **_: object) -> None:
     """Run YAML test cases against CRDs without a server, and report the CEL rules that they do not cover.
 
     Directories, by default the current one, are searched for *.test.yaml files. The exit status is 1 if a case or a
     file has an error, and 2 if there are no cases.
     """
-    files = [file for path in paths or ["."] for file in _find_files(path)]
+    suites = [file for path in paths or ["."] for file in _find_files(path, reading)]
     with reporting.progress() as bar:
-        inputs, runner = reporting.read(files, bar, exclude), Runner(kube_version, bar.advance)
+        found, runner = inputs.load(suites, replace(reading, substitute=()), bar).inputs, Runner(reading, bar.advance)
         bar.begin("Testing")
-        runner.run(inputs, min_coverage)
+        runner.run(found, min_coverage)
     if not (runner.report.checked or runner.report.has_errors):
         reporting.fail("no test cases found")
     if rendered := formats.render(runner.report, formats.Output(output)):
@@ -50,15 +48,12 @@ def test(
     raise SystemExit(1 if runner.report.has_errors else 0)
 
 
-def _find_files(path: str) -> list[str]:
+def _find_files(path: str, reading: ReadOptions) -> list[str]:
     """Return the test files under ``path``, or ``[path]`` if it is not a directory.
 
     Exits with an error if a directory has no test files.
     """
     if not Path(path).is_dir():
-        return [path]
-    try:
-        files = [file for file in documents.expand_paths([path]) if file.endswith(SUFFIXES)]
-    except documents.NoInput:
-        files = []
-    return files or reporting.fail(f"no *.test.yaml files in {path}")
+        return files.expand_paths([path]) if set(path) & set("*?[") and ":" not in path else [path]
+    found = [file for file in files.Listing([path], reading.exclude).found.values() if file.endswith(SUFFIXES)]
+    return found or reporting.fail(f"no *.test.yaml files in {path}")

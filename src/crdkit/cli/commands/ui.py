@@ -9,10 +9,11 @@ from pathlib import Path
 
 import click
 
-from crdkit.cli import options, reporting, shell, web_console
+from crdkit.cli import inputs, options, reporting, shell, web_console
 from crdkit.console.run import Console
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.manifests.documents import Input
+from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.report import formats
 from crdkit.server import process
 from crdkit.server.directories import CERTIFICATES
@@ -23,18 +24,16 @@ from crdkit.server.settings import LOOPBACK, Settings
 
 @click.command(epilog=options.examples("ui config/crd config/samples", "ui cluster:", "ui --no-browser --port 8080"))
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
-@options.exclude
-@click.option("--render/--no-render", default=True, show_default=True, help="Render kustomizations and Helm charts.")
 @click.option("--port", default=0, type=click.IntRange(0, 65535), help="Port of the console.  [default: a free one]")
 @click.option("--no-browser", is_flag=True, help="Print the console's link without opening it.")
 @click.option("--simulate", is_flag=True, help="Give workloads pods and make them ready, without running containers.")
 @options.kube_version
+@inputs.read_options
 @reporting.input_errors()
 def ui(
     *,
     paths: tuple[str, ...],
-    exclude: tuple[str, ...],
-    render: bool,
+    reading: ReadOptions,
     port: int,
     no_browser: bool,
     simulate: bool,
@@ -45,10 +44,10 @@ def ui(
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, - for standard input, or
     cluster:[CONTEXT] for a cluster's CRDs. Objects that cannot be applied are reported, and the console opens anyway.
     """
-    inputs = _read(paths, kube_version, exclude, render=render)
-    console = web_console.create(port, "--port", inputs)
-    if inputs:
-        click.echo(f"Applying {formats.counted(len(inputs), 'object')}...", err=True)
+    found = _read(paths, reading) if paths else []
+    console = web_console.create(port, "--port", found)
+    if found:
+        click.echo(f"Applying {formats.counted(len(found), 'object')}...", err=True)
 
     def on_ready(address: Address) -> None:
         _announce(console, address, settings)
@@ -69,14 +68,13 @@ def ui(
         process.run(settings, on_ready, console.serve)
 
 
-def _read(paths: tuple[str, ...], kube: KubeVersion, exclude: tuple[str, ...], *, render: bool) -> list[Input]:
+def _read(paths: tuple[str, ...], reading: ReadOptions) -> list[Input]:
     with reporting.progress() as progress:
-        inputs, unused = reporting.read_rendered(paths, progress, kube, exclude, render=render)
-    for file in unused:
-        click.echo(f"{file}: warning: not applied: no kustomization uses this file", err=True)
-    if paths and not inputs:
+        manifests = inputs.load(paths, reading, progress)
+    reporting.warn_about(manifests)
+    if not manifests.inputs:
         reporting.fail("the input contains no objects")
-    return inputs
+    return manifests.distinct()
 
 
 def _announce(console: Console, address: Address, settings: Settings) -> None:

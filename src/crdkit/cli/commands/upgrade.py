@@ -9,7 +9,7 @@ import click
 
 from crdkit.cli import options, reporting
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.manifests import documents
+from crdkit.offline.manifests import documents, files
 from crdkit.offline.upgrade import manifests
 from crdkit.offline.upgrade.manifests import Upgraded
 
@@ -43,7 +43,7 @@ def upgrade(
         reporting.fail("no files given")
     failed, is_first = False, True
     try:
-        for file in documents.expand_paths(paths):
+        for file in files.expand_paths(paths):
             data = documents.read_bytes(file)
             result = manifests.upgrade(data, kube=kube_version, prune=prune)
             failed = _report_syntax_errors(file, result) or failed

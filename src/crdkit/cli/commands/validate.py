@@ -2,30 +2,35 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import click
 
-from crdkit.cli import config, options, reporting
+from crdkit.cli import inputs, options, reporting
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
+from crdkit.offline.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.manifests.documents import NoInput
-from crdkit.offline.report.findings import Report, Severity, Subject
-from crdkit.offline.validate import validator, versions
+from crdkit.offline.manifests import documents, git, loading, sources
+from crdkit.offline.manifests.options import ReadOptions
+from crdkit.offline.report.findings import Report, Severity
+from crdkit.offline.validate import live, validator, versions
 from crdkit.offline.validate.library import CRDLibrary
 
 
 @record(kw_only=True)
 class _Options:
     paths: tuple[str, ...]
+    reading: ReadOptions
     crds: tuple[str, ...]
     against: tuple[str, ...]
-    exclude: tuple[str, ...]
     skip_kind: tuple[str, ...]
     strict_kinds: bool
+    method: str
     server_side: bool
-    render: bool
+    field_manager: str
+    force_conflicts: bool
     field_validation: str
     kube_versions: tuple[KubeVersion, ...]
 
@@ -34,7 +39,8 @@ class _Options:
     epilog=options.examples(
         "validate config/crd config/samples",
         "validate deploy --crds cluster: --kube-version 1.34 --kube-version 1.36",
-        "validate crd.yaml new.yaml --against old.yaml",
+        "validate deploy --against origin/main --method server-side",
+        "validate . --crds 'catalog/{group}/{kind}.yaml'",
     )
 )
 @options.inputs
@@ -43,22 +49,33 @@ class _Options:
     multiple=True,
     type=options.SOURCE,
     metavar="SOURCE",
-    help="Where to look up CRDs: a file, a directory, a URL, or cluster:[CONTEXT]. Repeatable.",
+    help="Where to look up CRDs: a PATH, cluster:[CONTEXT], or a path or URL with {group}, {kind} and {version} for"
+    " CRDs or JSON Schemas. Repeatable.",
 )
 @click.option(
     "--against",
     multiple=True,
     type=options.SOURCE,
-    metavar="PATH",
-    help="Existing objects. Matching inputs are validated as updates. Repeatable.",
+    metavar="SOURCE",
+    help="Existing objects: a PATH, a git revision or cluster:[CONTEXT]. Matching inputs are validated as updates."
+    " Repeatable.",
 )
-@options.exclude
 @click.option("--skip-kind", multiple=True, metavar="KIND[.GROUP]", help="Do not check this kind. Repeatable.")
 @click.option(
     "--strict-kinds/--no-strict-kinds", help="Report objects without a CRD as errors instead of skipping them."
 )
-@click.option("--server-side/--no-server-side", help="Validate as kubectl apply --server-side would.")
-@click.option("--render/--no-render", default=True, show_default=True, help="Render kustomizations and Helm charts.")
+@click.option(
+    "--method",
+    type=click.Choice([method.value for method in Method]),
+    default=DEFAULT_DEPLOYER.method.value,
+    show_default=True,
+    help="How the manifests are deployed: kubectl create, client-side apply or server-side apply.",
+)
+@click.option("--server-side/--no-server-side", help="Short for --method server-side.")
+@click.option(
+    "--field-manager", default=DEFAULT_DEPLOYER.field_manager, show_default=True, help="Name of the field manager."
+)
+@click.option("--force-conflicts/--no-force-conflicts", help="Let server-side apply take fields from other managers.")
 @click.option(
     "--field-validation",
     type=click.Choice([mode.lower() for mode in FieldValidation]),
@@ -75,13 +92,15 @@ class _Options:
 )
 @options.kube_versions
 @options.output("json", "junit", "github", "sarif")
-@config.option
+@options.verbose
+@inputs.read_options
 @reporting.input_errors()
-def validate(*, fail_on: str, output: str, **values: Any) -> None:
+def validate(*, fail_on: str, output: str, verbose: bool, **values: Any) -> None:
     """Validate built-in objects, CRDs and custom resources as the API server would.
 
-    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, or - for standard input.
-    CRDs and admission policies in the input apply to the other objects, even to those that come before them.
+    Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, REVISION:PATH, or - for
+    standard input. Kustomizations and Helm charts are rendered, and each is checked as its own cluster. CRDs and
+    admission policies in the input apply to the other objects, even to those that come before them.
 
     Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if nothing could be checked.
     """
@@ -90,23 +109,35 @@ def validate(*, fail_on: str, output: str, **values: Any) -> None:
     hint = "the input contains no objects"
     if report.skipped:
         hint = "everything was skipped; pass missing CRDs with --crds PATH, --crds URL or --crds cluster:"
-    reporting.finish(report, output, failed=report.fails_at(Severity(fail_on)), hint=hint)
+    reporting.finish(report, output, failed=report.fails_at(Severity(fail_on)), verbose=verbose, hint=hint)
 
 
 def _run(given: _Options, progress: reporting.Progress) -> Report:
-    if not given.paths:
-        raise NoInput("no files given")
-    oldest = min(given.kube_versions)
-    inputs, unused = reporting.read_rendered(given.paths, progress, oldest, given.exclude, render=given.render)
-    against, _ = reporting.read_rendered(given.against, progress, oldest, render=given.render)
-    library = CRDLibrary.read(given.crds)
-    validation = FieldValidation[given.field_validation.upper()]
-    reports = {}
+    clusters = [source for source in given.against if source.startswith(sources.CLUSTER)]
+    earlier = [it for source in given.against if source not in clusters for it in git.with_paths(source, given.paths)]
+    library = CRDLibrary([*given.crds, *clusters], given.reading)
+    method = Method.SERVER_SIDE if given.server_side else Method(given.method)
+    settings = validator.Settings(
+        validation=FieldValidation[given.field_validation.upper()],
+        strict_kinds=given.strict_kinds,
+        deployer=Deployer(method, given.field_manager, given.force_conflicts),
+        skip_kinds=given.skip_kind,
+        jobs=given.reading.jobs,
+        keep_objects=False,
+    )
+    reports: dict[KubeVersion, Report] = {}
+    manifests, old = loading.Manifests(), loading.Manifests()
     for kube in sorted(set(given.kube_versions)):
-        progress.begin(f"Checking on {kube}", len(inputs))
-        settings = validator.Settings(kube, validation, given.strict_kinds, given.server_side, given.skip_kind)
-        reports[kube] = validator.validate(inputs, settings, against=against, library=library, advance=progress.advance)
-    report = versions.combine(reports)
-    for file in unused:
-        report.skip(Subject(file, 0), "file that no kustomization uses")
-    return report
+        # Charts depend on the version, but standard input can be read only once.
+        has_charts = any(document.tool == "helm" for document in documents.objects(manifests.inputs))
+        if not reports or (has_charts and documents.STDIN not in (*given.paths, *earlier)):
+            reading = replace(given.reading, kube=kube)
+            manifests = inputs.load(given.paths, reading, progress, library.apis)
+            old = loading.load(earlier, reading, progress, library.apis)
+            old.inputs += [item for source in clusters for item in live.read_existing(source, manifests.inputs)]
+        reports[kube] = validator.validate(
+            manifests.inputs, replace(settings, kube=kube), against=old.inputs, library=library, progress=progress
+        )
+        loading.Manifests(warnings=old.warnings).add_to(reports[kube])
+        manifests.add_to(reports[kube])
+    return versions.combine(reports)

@@ -4,21 +4,24 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import replace
 from pathlib import Path
 
+from crdkit.gocompat import json
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.version import KubeVersion
 from crdkit.offline.crd_tests import expectations, file_format
 from crdkit.offline.crd_tests.coverage import RuleCoverage, track_rules
 from crdkit.offline.dry_run.crd import CRD, NeedsWebhook
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.manifests import sources
+from crdkit.offline.manifests import files, loading, sources
+from crdkit.offline.manifests.builds import NEEDS_NETWORK
 from crdkit.offline.manifests.documents import Document, DocumentError, Input, NoInput
+from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.report.findings import Finding, Report, Severity, Subject
 from crdkit.offline.report.formats import counted
-from crdkit.offline.validate.crds import check_crds
+from crdkit.offline.validate.crds import ValidCRD, check_crds
 from crdkit.offline.validate.results import parse_finding
 from crdkit.patch import merge_patch
 
@@ -26,10 +29,11 @@ from crdkit.patch import merge_patch
 class Runner:
     """Runs CRD test files and records their results in ``report``. Calls ``advance`` after each case, for progress."""
 
-    def __init__(self, kube: KubeVersion, advance: Callable[[], None]) -> None:
+    def __init__(self, options: ReadOptions, advance: Callable[[], None]) -> None:
         self.report = Report()
-        self._kube, self._advance = kube, advance
-        self._crds_by_file: dict[str, list[CRD]] = {}
+        self._options, self._advance = options, advance
+        self._crds_by_source: dict[str, list[CRD]] = {}
+        self._crds: dict[tuple[str, bytes], CRD] = {}
         self._rules: list[RuleCoverage] = []
 
     def run(self, inputs: Iterable[Input], min_coverage: int) -> None:
@@ -80,23 +84,30 @@ class Runner:
     def _load_crds(self, document: Document) -> list[CRD]:
         """Load the CRDs named by a test file's ``crd`` field. Raises `NoInput` if there is no valid one.
 
-        Each CRD file is loaded once, so its rule coverage adds up across test files.
+        Each CRD is loaded once, so its rule coverage adds up across test files.
         """
         source = document.value["crd"]
         if not sources.is_remote(source):
             source = str(Path(document.file).parent / source)
-        crds = []
-        for file in sources.expand([source]):
-            key = os.path.realpath(file)
-            if key not in self._crds_by_file:
-                report, valid = check_crds(sources.read_source(file), self._kube)
-                self.report.findings += report.findings
-                self._rules += [rule for crd in valid for rule in track_rules(crd)]
-                self._crds_by_file[key] = [CRD(crd.stored, []) for crd in valid]
-            crds += self._crds_by_file[key]
-        if not crds:
+            files.Checkout.around(document.file).check(source)
+        elif not self._options.allow_remote:
+            raise NoInput(f"{source} {NEEDS_NETWORK}")
+        if source not in self._crds_by_source:
+            manifests = loading.load([source], replace(self._options, exclude=()))
+            report, valid = check_crds(manifests.distinct(), self._options.kube)
+            manifests.add_to(report)
+            self.report.findings += [finding for finding in report.findings if finding not in self.report.findings]
+            self._crds_by_source[source] = [self._tracked(crd) for crd in valid]
+        if not self._crds_by_source[source]:
             raise NoInput(f"{source} contains no valid CRD")
-        return crds
+        return self._crds_by_source[source]
+
+    def _tracked(self, crd: ValidCRD) -> CRD:
+        key = os.path.realpath(crd.document.file), json.encode(crd.stored.spec)
+        if key not in self._crds:
+            self._rules += track_rules(crd)
+            self._crds[key] = CRD(crd.stored, [])
+        return self._crds[key]
 
     def _run_case(self, document: Document, crds: Sequence[CRD], case: Json, path: FieldPath) -> None:
         name = case.get("name") if isinstance(case, dict) else None

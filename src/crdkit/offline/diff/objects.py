@@ -11,7 +11,7 @@ from crdkit.offline.diff.revisions import Revision, compared_names
 from crdkit.offline.dry_run.crd import CRD
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.manifests import sources
+from crdkit.offline.manifests import loading, sources
 from crdkit.offline.manifests.documents import Document, NoInput, parse, parsed
 
 
@@ -68,7 +68,7 @@ def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -
 
 def _read(source: str, crds: list[CRD], new: Revision) -> Iterator[Document]:
     if not source.startswith(sources.CLUSTER):
-        yield from parsed(sources.read_source(source))
+        yield from parsed(loading.load([source], new.options).distinct())
         return
     for crd in crds:
         remaining = new.load(crd.name).versions if crd.name in new.documents else []

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
+from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_equal
-from crdkit.meta.version import KubeVersion
 from crdkit.offline.diff.changes import Change, Verdict
 from crdkit.offline.diff.crds import diff_crds
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
-from crdkit.offline.manifests import git, sources
-from crdkit.offline.manifests.documents import STDIN, Document, Input, NoInput, parsed, relative_path
+from crdkit.offline.manifests import git, loading, sources
+from crdkit.offline.manifests.documents import Document, NoInput, parsed
+from crdkit.offline.manifests.options import ReadOptions
 
 
 class Revision:
@@ -21,12 +20,13 @@ class Revision:
     unreadable or malformed.
     """
 
-    def __init__(self, source: str, other: str, kube: KubeVersion) -> None:
+    def __init__(self, source: str, other: str, options: ReadOptions) -> None:
         self.is_cluster = source.startswith(sources.CLUSTER)
         self.documents: dict[str, Document] = {}
-        self._kube = kube
+        self.options = options
+        self.manifests = loading.load(git.with_paths(source, [other]), options)
         self._loaded: dict[str, CRD] = {}
-        for document in parsed(_read(source, other)):
+        for document in parsed(self.manifests.inputs):
             if is_crd(document.value):
                 self._add(document)
         if not self.documents and not self.is_cluster:
@@ -36,8 +36,9 @@ class Revision:
         match document.value:
             case {"metadata": {"name": str(name)}}:
                 first = self.documents.setdefault(name, document)
-                if not deep_equal(first.value.get("spec"), document.value.get("spec")):
-                    raise NoInput(f"{first.file} and {document.file} define {name} differently")
+                if not deep_equal(_without_webhook_address(first.value), _without_webhook_address(document.value)):
+                    places = [it.rendered_from or it.file for it in (first, document)]
+                    raise NoInput(f"{' and '.join(places)} define {name} differently")
             case _:
                 raise NoInput(f"{document.file}:{document.line()}: the CRD has no name")
 
@@ -48,26 +49,19 @@ class Revision:
             # An exported CRD has server-set metadata, which a create may not have.
             metadata = {"name": name, "annotations": document.value["metadata"].get("annotations")}
             try:
-                self._loaded[name] = CRD.from_manifest(document.value | {"metadata": metadata}, self._kube)
+                self._loaded[name] = CRD.from_manifest(document.value | {"metadata": metadata}, self.options.kube)
             except InvalidCRD as error:
                 raise NoInput(f"{document.file}:{document.line()}: {error}") from error
         return self._loaded[name]
 
 
-def _read(source: str, other: str) -> list[Input]:
-    if sources.is_remote(source) or source == STDIN or Path(source).exists() or set(source) & set("*?["):
-        return sources.read_source(source)
-    if ":" in source:
-        return git.read_revision(source)
-    if not git.is_revision(source):
-        raise NoInput(
-            f"{source} does not exist as a path or as a git revision; if it is a branch or tag, fetch it first"
-        )
-    if not Path(other).exists():
-        raise NoInput(
-            f"the git revision {source} needs a path, but {other} is not one; correct it or use {source}:PATH"
-        )
-    return git.read_revision(f"{source}:./{Path(relative_path(other)).as_posix()}")
+def _without_webhook_address(crd: JsonObject) -> Json:
+    """Return the spec of a CRD without the address of its conversion webhook, in which overlays usually differ."""
+    spec: Json = crd.get("spec")
+    match crd.get("spec"):
+        case {"conversion": {"webhook": dict(webhook)}}:
+            return spec | {"conversion": spec["conversion"] | {"webhook": webhook | {"clientConfig": None}}}
+    return spec
 
 
 def compared_names(old: Revision, new: Revision) -> list[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import enum
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from ipaddress import ip_network
@@ -14,14 +15,15 @@ from crdkit.controllers.manager import CRDControllers
 from crdkit.conversion.converter import Converter
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.conversion.none import NoneConverter
-from crdkit.gocompat import json
+from crdkit.gocompat import fmt, json
 from crdkit.managedfields import last_applied
+from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.values import deep_copy, string_at
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.dry_run.result import ValidationResult, status_errors
+from crdkit.offline.dry_run.result import ValidationError, ValidationResult, status_errors
 from crdkit.offline.manifests.identity import object_key
 from crdkit.patch import three_way_merge
 from crdkit.registry import metadata
@@ -32,6 +34,8 @@ from crdkit.registry.request import Query, Request, Response
 from crdkit.registry.resource import Resource
 from crdkit.resources.bootstrap.objects import new_namespace
 from crdkit.resources.bootstrap.seeding import seed
+from crdkit.resources.builtin.resource import BuiltinResource
+from crdkit.resources.builtin.strategy import BuiltinStrategy
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import NAMESPACE
 from crdkit.storage.cache import Cache
@@ -41,7 +45,30 @@ from crdkit.storage.types import ABSENT, Entry
 _ADMIN: Final = User("admin", (MASTERS, AUTHENTICATED))
 _OPTIONS: Final = ClusterOptions(service_cluster_ip_range=(ip_network("0.0.0.0/0"), ip_network("::/0")))
 """Service networks differ between clusters, so every address of both families is allowed."""
+_WITHOUT_RULES: Final = ("ServiceAccount",)
+"""The kinds of which Kubernetes itself validates only the types and metadata."""
 _UNKNOWN_FIELD: Final = 'unknown field "'
+
+
+class Method(enum.StrEnum):
+    """How manifests are sent to the server."""
+
+    CREATE_OR_UPDATE = "create-or-update"
+    CREATE = "create"
+    CLIENT_SIDE = "client-side"
+    SERVER_SIDE = "server-side"
+
+
+@record
+class Deployer:
+    """The client that deploys manifests. ``force_conflicts`` applies to server-side apply."""
+
+    method: Method = Method.CREATE_OR_UPDATE
+    field_manager: str = last_applied.KUBECTL
+    force_conflicts: bool = False
+
+
+DEFAULT_DEPLOYER: Final = Deployer()
 
 
 class _WithoutWebhooks(ConverterFactory):
@@ -51,17 +78,14 @@ class _WithoutWebhooks(ConverterFactory):
 
 
 @asynccontextmanager
-async def start_cluster(kube: KubeVersion, *, server_side: bool = False) -> AsyncIterator[Cluster]:
-    """Run an in-memory API server for validating manifests, for the duration of an ``async with`` block.
-
-    With ``server_side``, manifests are submitted with server-side apply instead of as creates and updates.
-    """
+async def start_cluster(kube: KubeVersion) -> AsyncIterator[Cluster]:
+    """Run an in-memory API server for validating manifests, for the duration of an ``async with`` block."""
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, kube, controllers=False, conversion=_WithoutWebhooks(), options=_OPTIONS)
     try:
         await registry.start(CRDControllers(registry))
-        yield Cluster(registry, server_side=server_side)
+        yield Cluster(registry)
     finally:
         await registry.stop()
         await cache.close()
@@ -73,11 +97,12 @@ class Cluster:
     Namespaces are created when they are first used. The manifests passed in are not modified.
     """
 
-    def __init__(self, registry: Registry, *, server_side: bool) -> None:
+    def __init__(self, registry: Registry) -> None:
         self._registry = registry
-        self._server_side = server_side
         self._last_applied: dict[str, JsonObject] = {}
         """The manifest of each stored object, by storage key."""
+        self._with_managers: set[str] = set()
+        """The storage keys of the objects that were restored with their managedFields."""
 
     def find(self, manifest: JsonObject) -> Resource | None:
         """Return the resource for a manifest's apiVersion and kind, or None if it is not served."""
@@ -94,9 +119,18 @@ class Cluster:
         crd = self._registry.crds.get(str(resource.info.group_resource))
         return crd is not None and crd.conversion.get("strategy") == "Webhook"
 
-    async def apply(self, resource: Resource, manifest: JsonObject, *, dry_run: bool) -> ValidationResult:
-        """Create an object, or update it if it exists, with fieldValidation=Warn."""
-        request = await self._request(resource, manifest, dry_run=dry_run)
+    async def apply(
+        self, resource: Resource, manifest: JsonObject, deployer: Deployer = DEFAULT_DEPLOYER, *, dry_run: bool
+    ) -> ValidationResult:
+        """Send a manifest as ``deployer`` would, with fieldValidation=Warn."""
+        if deployer.method is Method.CLIENT_SIDE:
+            if not string_at(manifest, "metadata", "name") and string_at(manifest, "metadata", "generateName"):
+                message = "cannot use generate name with apply"
+                return ValidationResult(
+                    400, None, [ValidationError("metadata.generateName", message, "")], message=message
+                )
+            manifest = with_last_applied(manifest)
+        request = await self._request(resource, manifest, deployer, dry_run=dry_run)
         await self._ensure_namespace(request.namespace)
         try:
             response = await self._registry.handle(request)
@@ -124,6 +158,8 @@ class Cluster:
         if not meta.get("uid"):
             metadata.fill_system_fields(meta)
         meta.setdefault("generation", 1)
+        if meta.get("managedFields"):
+            self._with_managers.add(key)
         data = (await resource.encode(obj)).data if resource.info.typed else json.encode(obj, sort=True)
         entry = self._stored(resource, manifest)
         await self._registry.cache.put(key, data, expected=entry.revision if entry else ABSENT)
@@ -135,30 +171,34 @@ class Cluster:
     def _stored(self, resource: Resource, manifest: JsonObject) -> Entry | None:
         return self._registry.cache.get(_storage_key(resource, manifest)) if resource.info.prefix else None
 
-    async def _request(self, resource: Resource, manifest: JsonObject, *, dry_run: bool) -> Request:
+    async def _request(self, resource: Resource, manifest: JsonObject, deployer: Deployer, *, dry_run: bool) -> Request:
         info = resource.info
         key = object_key(manifest, namespaced=info.namespaced)
-        query = Query.parse("fieldManager=kubectl&fieldValidation=Warn" + ("&dryRun=All" if dry_run else ""))
+        query = Query(fieldManager=[deployer.field_manager], fieldValidation=["Warn"])
+        query.update({"dryRun": ["All"]} if dry_run else {})
         request = Request("create", info.group, info.version, info.plural, "", key.namespace, query=query, user=_ADMIN)
         request.content_type = "application/json"
         is_exported = string_at(manifest, "metadata", "resourceVersion")
         body = without_metadata(manifest, "resourceVersion") if is_exported else manifest
-        if self._server_side:
+        entry = self._stored(resource, manifest)
+        if deployer.method is Method.SERVER_SIDE:
             request.verb, request.name, request.content_type = "patch", key.name, APPLY_PATCH
-            request.query = Query(query, force=["true"])
-        elif entry := self._stored(resource, manifest):
+            # Conflicts are known only for an object that was exported with its managedFields.
+            if deployer.force_conflicts or (entry and entry.key not in self._with_managers):
+                request.query = Query(query, force=["true"])
+        elif entry and deployer.method is not Method.CREATE:
             request.verb, request.name = "update", key.name
-            body = await self._updated(resource, entry, without_metadata(body, "uid"))
+            body = await self._updated(resource, entry, without_metadata(body, "uid"), deployer)
         request.body = json.encode(body, sort=True)
         return request
 
-    async def _updated(self, resource: Resource, entry: Entry, manifest: JsonObject) -> JsonObject:
+    async def _updated(self, resource: Resource, entry: Entry, manifest: JsonObject, deployer: Deployer) -> JsonObject:
         """Return the request body that updates the stored object ``entry`` to match a manifest.
 
-        For a built-in kind, the manifest is merged into the stored object, to keep fields that the server set, such
-        as a cluster IP. This merge replaces lists whole.
+        For a built-in kind, and in client-side apply, the manifest is merged into the stored object, to keep fields
+        that others set, such as a cluster IP. This merge replaces lists whole.
         """
-        if resource.info.typed:
+        if resource.info.typed or deployer.method is Method.CLIENT_SIDE:
             applied = self._last_applied.get(entry.key, {})
             with suppress(ObjectDecodeError):  # Where possible, let old defaults count as applied, to recompute them.
                 applied = applied and _without_empty_metadata(_decoded(resource, applied))
@@ -177,6 +217,27 @@ def without_metadata(obj: JsonObject, *fields: str) -> JsonObject:
     if not isinstance(meta := obj.get("metadata"), dict):
         return obj
     return obj | {"metadata": {name: value for name, value in meta.items() if name not in fields}}
+
+
+def validates_spec(resource: Resource) -> bool:
+    """Return whether a resource's objects are validated as in Kubernetes, beyond their types and metadata."""
+    if not isinstance(resource, BuiltinResource) or resource.info.kind in _WITHOUT_RULES:
+        return True
+    strategy = type(resource.strategy)
+    return (
+        strategy.validate_object is not BuiltinStrategy.validate_object
+        or strategy.validate is not BuiltinStrategy.validate
+    )
+
+
+def with_last_applied(manifest: JsonObject) -> JsonObject:
+    """Return a shallow copy of a manifest with the annotation in which client-side ``kubectl apply`` records it."""
+    meta = manifest.get("metadata")
+    if not isinstance(meta, dict) or not isinstance(given := meta.get("annotations") or {}, dict):
+        return manifest
+    annotations = {name: text for name, text in given.items() if name != last_applied.ANNOTATION}
+    recorded = fmt.to_json(manifest | {"metadata": meta | {"annotations": annotations}}) + "\n"
+    return manifest | {"metadata": meta | {"annotations": annotations | {last_applied.ANNOTATION: recorded}}}
 
 
 def _storage_key(resource: Resource, manifest: JsonObject) -> str:

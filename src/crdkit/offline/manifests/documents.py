@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import codecs
-import glob
+import errno
 import json as standard_json
-import os
 import re
 import sys
-from collections.abc import Iterable, Iterator, Sequence
-from fnmatch import fnmatchcase
+from collections.abc import Iterable, Iterator
+from contextlib import nullcontext
 from functools import cached_property
 from pathlib import Path
 from typing import Any, Final, NamedTuple
@@ -21,13 +20,13 @@ from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 from crdkit.offline.manifests import lines
 
-SUFFIXES: Final = frozenset({".yaml", ".yml", ".json"})
 STDIN: Final = "-"
+MAX_BYTES: Final = 128 << 20
+"""The size limit of a file, a download or standard input."""
 SEPARATOR = re.compile(rb"^---[ \t]*(?:#.*)?(?:\r?\n|\Z)", re.MULTILINE)
 _BAD_SEPARATOR: Final = re.compile(rb"^---(.+)", re.MULTILINE)
 _NON_SPACE: Final = re.compile(r"[^ \t\r\n]")
 _LINE_NUMBER = re.compile(r"line (\d+)(?:: )?")
-_GLOB_CHARACTER: Final = re.compile(r"[*?\[]")
 
 
 class NoInput(Exception):
@@ -40,6 +39,9 @@ class DocumentError(ValueError):
     def __init__(self, message: str, line: int) -> None:
         super().__init__(message)
         self.line = line
+
+    def __reduce__(self) -> tuple[type[DocumentError], tuple[str, int]]:
+        return type(self), (str(self), self.line)
 
 
 class DocumentSyntaxError(DocumentError):
@@ -81,6 +83,12 @@ class Document:
     duplicates: tuple[DuplicateKey, ...] = ()
     rendered_from: str = ""
     """The directory of the kustomization or Helm chart that produced the object, if any."""
+    tool: str = ""
+    """``helm`` or ``flux`` if that tool would deploy the object."""
+    cluster: str = ""
+    """Names the overlay whose cluster the object belongs to. It is empty for a plain manifest."""
+    unresolved: frozenset[str] | None = None
+    """The variables that substitution left without a value, or None if the object was not substituted."""
 
     def line(self, path: str = "") -> int:
         """Return the 1-based line of a field, or of its nearest existing ancestor."""
@@ -98,60 +106,6 @@ class Input(NamedTuple):
     document: ScanResult
 
 
-def expand_paths(paths: Iterable[str], exclude: Sequence[str] = ()) -> list[str]:
-    """Expand files, directories (recursively) and glob patterns to a list of distinct files. Raises `NoInput`."""
-    found: dict[str, str] = {}
-    for path in paths:
-        for file in _expand_path(path):
-            found.setdefault(os.path.normpath(file), file)
-    return [file for file in found.values() if not is_excluded(file, exclude)]
-
-
-def relative_path(path: str) -> str:
-    """Return a path relative to the working directory, or unchanged if it is on another Windows drive."""
-    try:
-        return os.path.relpath(path)
-    except ValueError:
-        return path
-
-
-def is_excluded(file: str, patterns: Sequence[str]) -> bool:
-    """Return whether a file or one of its parent directories matches a glob pattern like ``*.json`` or ``vendor``."""
-    path = f"/{Path(file).as_posix()}/"
-    return any(
-        fnmatchcase(path, f"*/{Path(variant).as_posix().strip('/')}/*")
-        for pattern in patterns
-        for variant in (pattern, pattern.replace("**/", ""))
-    )
-
-
-def _expand_path(path: str) -> list[str]:
-    if path == STDIN or Path(path).is_file():
-        return [path]
-    if Path(path).is_dir():
-        manifests = sorted(
-            str(entry)
-            for entry in Path(path).rglob("*")
-            if (entry.suffix in SUFFIXES or entry.name == "Kustomization")
-            and entry.is_file()
-            and not _is_hidden(entry, Path(path))
-        )
-        if not manifests:
-            msg = f"no YAML or JSON files in {path}"
-            raise NoInput(msg)
-        return manifests
-    if _GLOB_CHARACTER.search(path) and (matched := sorted(glob.glob(path, recursive=True))):  # noqa: PTH207 (Path.glob takes no absolute patterns)
-        return [file for entry in matched for file in _expand_path(entry)]
-    if Path(path).exists():
-        return [path]
-    msg = f"the path {path} does not exist"
-    raise NoInput(msg)
-
-
-def _is_hidden(file: Path, directory: Path) -> bool:
-    return any(part.startswith(".") for part in file.relative_to(directory).parts)
-
-
 def read_file(path: str | Path) -> Iterator[Document]:
     """Yield the objects in a file. Raises `OSError`, or `DocumentError` with the file and line in its message."""
     for document in scan_bytes(read_bytes(str(path)), str(path)):
@@ -162,13 +116,35 @@ def read_file(path: str | Path) -> Iterator[Document]:
 
 
 def read_bytes(path: str) -> bytes:
-    """Return the content of a file, or of standard input for ``-``. Raises `OSError`."""
-    return sys.stdin.buffer.read() if path == STDIN else Path(path).read_bytes()
+    """Return the content of a file, or of standard input for ``-``. Raises `OSError`, also beyond `MAX_BYTES`."""
+    content = bytearray()
+    with nullcontext(sys.stdin.buffer) if path == STDIN else Path(path).open("rb") as stream:
+        while chunk := stream.read(1 << 16):
+            content += chunk
+            if len(content) > MAX_BYTES:
+                raise OSError(errno.EFBIG, f"larger than {MAX_BYTES} bytes", path)
+    return bytes(content)
 
 
-def parse(data: bytes, file: str) -> list[Input]:
-    """Return the documents and parse errors in the content of a file."""
-    return [Input(file, document) for document in scan_bytes(data, file)]
+def parse(data: bytes, file: str, line: int = 1) -> list[Input]:
+    """Return the documents and parse errors in the content of a file, or in its YAML documents from ``line`` on."""
+    found = scan_bytes(data, file) if line == 1 else _yaml_documents(data, file, line)
+    return [Input(file, document) for document in found]
+
+
+def pieces(data: bytes, size: int) -> Iterator[tuple[bytes, int]]:
+    """Cut a file between its YAML documents into pieces of at least ``size`` bytes, each with its first line."""
+    start, line, may_be_json = 0, 1, data.lstrip()[:1] in (b"{", b"[")
+    while not may_be_json and (match := SEPARATOR.search(data, start + size)):
+        yield data[start : match.start()], line
+        line += data.count(b"\n", start, match.end())
+        start = match.end()
+    yield data[start:], line
+
+
+def objects(inputs: Iterable[Input]) -> Iterator[Document]:
+    """Yield the parsed manifests in ``inputs``, passing over those that could not be parsed."""
+    return (document for _, document in inputs if isinstance(document, Document))
 
 
 def parsed(inputs: Iterable[Input]) -> Iterator[Document]:
@@ -234,8 +210,8 @@ def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
         yield text[start:end].encode(), line
 
 
-def _yaml_documents(data: bytes, file: str) -> Iterator[ScanResult]:
-    for part, first_line in split(data):
+def _yaml_documents(data: bytes, file: str, line: int = 1) -> Iterator[ScanResult]:
+    for part, first_line in split(data, line):
         if separator := _BAD_SEPARATOR.search(part):
             message = f"invalid Yaml document separator: {separator[1].strip().decode(errors='replace')}"
             yield DocumentSyntaxError(message, first_line + part.count(b"\n", 0, separator.start()))
@@ -258,9 +234,9 @@ def _yaml_documents(data: bytes, file: str) -> Iterator[ScanResult]:
             yield error
 
 
-def split(data: bytes) -> list[tuple[bytes, int]]:
+def split(data: bytes, line: int = 1) -> list[tuple[bytes, int]]:
     """Split YAML at its ``---`` lines as kubectl does, into each document's text and starting line number."""
-    parts, start, line = [], 0, 1
+    parts, start = [], 0
     for match in SEPARATOR.finditer(data):
         parts.append((data[start : match.start()], line))
         line += data.count(b"\n", start, match.end())
@@ -278,7 +254,7 @@ def _yaml_duplicate(message: str, first_line: int) -> DuplicateKey:
 def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateKey]) -> Iterator[Document]:
     """Yield the Kubernetes object in a parsed document, or each item if it is a List. Raises `DocumentError`."""
     if type(value) is not dict:
-        msg = f"not an object: {json.encode(value)[:60].decode(errors='replace')}"
+        msg = f"not an object, but {'a list' if type(value) is list else 'a single value'}"  # It may be a secret.
         raise DocumentError(msg, source.first_line + lines.find(source.node, ""))
     items = value.get("items")
     if value.get("kind") == "List" and value.get("items", ()) is None:

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from functools import cache
 from typing import Final, NamedTuple
 
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
+from crdkit.meta.version import SUPPORTED
+from crdkit.scheme.kinds import all_kinds
 
 DEFAULT_NAMESPACE: Final = "default"
 
@@ -28,6 +31,12 @@ class ObjectKey(NamedTuple):
     name: str
 
 
+@cache
+def builtin_groups() -> frozenset[str]:
+    """Return the API groups that Kubernetes has or had, in which no CRD is expected."""
+    return frozenset({"extensions", *(kind.group for kind in all_kinds(max(SUPPORTED)))})
+
+
 def group_kind(value: JsonObject, *path: str) -> GroupKind:
     """Return the API group and kind that a manifest's ``apiVersion`` and ``kind`` fields name.
 
@@ -39,6 +48,13 @@ def group_kind(value: JsonObject, *path: str) -> GroupKind:
 def defined_kind(crd: JsonObject) -> GroupKind:
     """Return the kind that a CRD defines."""
     return GroupKind(string_at(crd, "spec", "group"), string_at(crd, "spec", "names", "kind"))
+
+
+def served_versions(crd: JsonObject) -> list[str]:
+    """Return the apiVersions that a CRD serves."""
+    versions = spec.get("versions") if isinstance(spec := crd.get("spec"), dict) else None
+    served = [it for it in versions if isinstance(it, dict) and it.get("served")] if isinstance(versions, list) else []
+    return [f"{defined_kind(crd).group}/{version.get('name')}" for version in served]
 
 
 def object_key(value: JsonObject, *, namespaced: bool = True) -> ObjectKey:

@@ -3,31 +3,28 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator, Sequence
-from typing import Final
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
 
 from crdkit.gocompat import json
-from crdkit.offline.manifests import documents
+from crdkit.offline.manifests import documents, files
 from crdkit.offline.manifests.documents import Input, NoInput
+
+if TYPE_CHECKING:
+    from crdkit.remote.client import Client
 
 CLUSTER: Final = "cluster:"
 """The prefix of a source that stands for a cluster's CRDs. The name of a kubeconfig context may follow."""
-MAX_DOWNLOAD_BYTES: Final = 128 << 20
 _TIMEOUT_SECONDS: Final = 30
+
+
+class NotFound(NoInput):
+    """A URL responded with 404."""
 
 
 def is_remote(source: str) -> bool:
     """Return whether a manifest location is an HTTP(S) URL or ``cluster:[CONTEXT]``, rather than a local path."""
     return source.startswith(("https://", "http://", CLUSTER))
-
-
-def expand(sources: Sequence[str], exclude: Sequence[str] = ()) -> list[str]:
-    """Replace the directories and glob patterns in a list of manifest locations with the files in them.
-
-    Files that match a pattern in ``exclude`` are left out. Raises `NoInput`.
-    """
-    local = [source for source in sources if not is_remote(source)]
-    return [*filter(is_remote, sources), *documents.expand_paths(local, exclude)]
 
 
 def read_source(source: str) -> list[Input]:
@@ -45,27 +42,29 @@ def fetch(source: str) -> Iterator[tuple[str, bytes]]:
             source, "apiextensions.k8s.io/v1", "CustomResourceDefinition", "customresourcedefinitions"
         )
     elif is_remote(source):
-        yield source, _download(source)
+        yield source, download(source)
     else:
         try:
-            for file in documents.expand_paths([source]):
+            for file in files.expand_paths([source]):
                 yield "<stdin>" if file == documents.STDIN else file, documents.read_bytes(file)
         except OSError as error:
             raise NoInput(f"cannot read {error.filename}: {error.strerror}") from error
 
 
-def _download(url: str) -> bytes:
+def download(url: str) -> bytes:
+    """Return the content at a URL. Raises `NotFound` or another `NoInput`."""
     import httpx2  # noqa: PLC0415 (most runs read only files)
 
     content = bytearray()
     try:
         with httpx2.stream("GET", url, follow_redirects=True, timeout=_TIMEOUT_SECONDS) as response:
             if not response.is_success:
-                raise NoInput(f"cannot read {url}: HTTP {response.status_code}")
+                error_class = NotFound if response.status_code == 404 else NoInput
+                raise error_class(f"cannot read {url}: HTTP {response.status_code}")
             for chunk in response.iter_bytes():
                 content += chunk
-                if len(content) > MAX_DOWNLOAD_BYTES:
-                    raise NoInput(f"cannot read {url}: larger than {MAX_DOWNLOAD_BYTES} bytes")
+                if len(content) > documents.MAX_BYTES:
+                    raise NoInput(f"cannot read {url}: larger than {documents.MAX_BYTES} bytes")
     except (httpx2.HTTPError, httpx2.InvalidURL) as error:
         raise NoInput(f"cannot read {url}: {error}") from error
     return bytes(content)
@@ -77,15 +76,22 @@ def fetch_objects(source: str, api_version: str, kind: str, plural: str) -> Iter
     ``source`` is ``cluster:[CONTEXT]``. Reports show the display name, such as ``cluster:prod/web``, in place of a
     file name. Raises `NoInput` if the request fails.
     """
+    type_meta = {"apiVersion": api_version, "kind": kind}
+    with connect(source, plural) as cluster:
+        for obj in cluster.list(f"/apis/{api_version}/{plural}"):
+            yield f"{source}/{obj['metadata']['name']}", json.encode(type_meta | obj)
+
+
+@contextlib.contextmanager
+def connect(source: str, wanted: str) -> Iterator[Client]:
+    """Provide a client for ``cluster:[CONTEXT]``, and turn its errors into a `NoInput` about listing ``wanted``."""
     from lightkube import ConfigError  # noqa: PLC0415 (most runs read only files)
 
     from crdkit.remote import client, kubeconfig  # noqa: PLC0415
 
-    type_meta = {"apiVersion": api_version, "kind": kind}
     try:
         config = kubeconfig.load_context(kubeconfig.default_paths(), source.removeprefix(CLUSTER))
         with contextlib.closing(client.Client(config)) as cluster:
-            for obj in cluster.list(f"/apis/{api_version}/{plural}"):
-                yield f"{source}/{obj['metadata']['name']}", json.encode(type_meta | obj)
+            yield cluster
     except (ConfigError, client.ApiError, client.Unreachable) as error:
-        raise NoInput(f"cannot list the cluster's {plural}: {error}") from error
+        raise NoInput(f"cannot list the cluster's {wanted}: {error}") from error

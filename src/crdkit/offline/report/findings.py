@@ -71,6 +71,12 @@ class Report:
     skip_reasons: dict[Subject, str] = field(default_factory=dict)
     objects: dict[Subject, JsonObject] = field(default_factory=dict)
     """The defaulted and pruned form of each object that passed validation, apart from unknown fields."""
+    partial: dict[Subject, str] = field(default_factory=dict)
+    """Why a checked object was checked only in part, as ``reason`` or ``reason: details``."""
+    files: dict[str, str] = field(default_factory=dict)
+    """Every file in the input, with the reason why it was skipped, or "" if it was used."""
+    hints: list[str] = field(default_factory=list)
+    """Advice on how to check what was skipped."""
 
     def skip(self, subject: Subject, reason: str) -> None:
         """Record that an object or file was not checked."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 import os
 import re
+from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import Final
@@ -15,6 +16,8 @@ from crdkit.meta.types import JsonObject
 from crdkit.offline.report import sarif
 from crdkit.offline.report.findings import Finding, Report, Severity, Subject
 
+_MAX_REASONS: Final = 8
+_CONTROL: Final = re.compile(r"[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028\u2029]")
 _ILLEGAL_IN_XML: Final = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
 
 
@@ -37,7 +40,10 @@ def render(report: Report, output: Output) -> str:
 
 
 def summary(report: Report) -> str:
-    """Return one line with the numbers of checked objects, errors, warnings and skipped objects."""
+    """Return a line with the numbers of checked objects, errors, warnings and skipped objects.
+
+    Further lines count the objects that were checked only in part and the skipped files, and give hints.
+    """
     errors = sum(finding.severity is Severity.ERROR for finding in report.findings)
     warnings = sum(finding.severity is Severity.WARNING for finding in report.findings)
     parts = [
@@ -48,9 +54,42 @@ def summary(report: Report) -> str:
     if notes := len(report.findings) - errors - warnings:
         parts.append(counted(notes, "note"))
     if report.skipped:
-        reasons = "; ".join(f"{reason}: {count}" for reason, count in sorted(report.skipped.items()))
-        parts.append(f"{report.skipped.total()} skipped ({reasons})")
-    return ", ".join(parts)
+        parts.append(f"{report.skipped.total()} skipped ({_tally(report.skip_reasons.values())})")
+    lines = [", ".join(parts)]
+    if report.partial:
+        reasons = _tally(reason.partition(": ")[0] for reason in report.partial.values())
+        lines.append(f"{counted(len(report.partial), 'object')} checked only in part ({reasons})")
+    if skipped := [reason for reason in report.files.values() if reason]:
+        lines.append(f"{counted(len(skipped), 'file')} skipped ({_tally(skipped)}); --verbose lists them")
+    return "\n".join(map(printable, [*lines, *report.hints]))
+
+
+def _tally(reasons: Iterable[str]) -> str:
+    counts = sorted(Counter(reasons).items(), key=lambda item: (-item[1], item[0]))
+    shown = "; ".join(f"{reason}: {count}" for reason, count in counts[:_MAX_REASONS])
+    return f"{shown}; other reasons: {sum(n for _, n in counts[_MAX_REASONS:])}" if counts[_MAX_REASONS:] else shown
+
+
+def unchecked(report: Report) -> list[JsonObject]:
+    """Return each file or object that was ``skipped`` or is ``partial``, with the reason, as ``-o json`` prints it."""
+    entries = [
+        *((file, "", "skipped", reason) for file, reason in report.files.items() if reason),
+        *((subject.file, subject.name, "skipped", reason) for subject, reason in report.skip_reasons.items()),
+        *((subject.file, subject.name, "partial", reason) for subject, reason in report.partial.items()),
+    ]
+    return [dict(zip(("file", "object", "status", "reason"), entry, strict=True)) for entry in sorted(entries)]
+
+
+def unchecked_text(report: Report) -> str:
+    """Return a line for each entry of `unchecked`."""
+    fields = ("file", "status", "object", "reason")
+    return "\n".join(printable(": ".join(filter(None, map(entry.get, fields)))) for entry in unchecked(report))
+
+
+def printable(text: str) -> str:
+    """Escape text from a manifest, so that a terminal or a CI runner cannot take any part of it for a command."""
+    escaped = _CONTROL.sub(lambda match: match[0].encode("unicode_escape").decode(), text).replace("##[", "##\\[")
+    return escaped.replace("::", "\\::", 1) if escaped.lstrip().startswith("::") else escaped
 
 
 def counted(number: int, noun: str) -> str:
@@ -67,9 +106,14 @@ def abbreviate(items: list[str], limit: int = 3) -> str:
 def _format_finding(finding: Finding) -> str:
     """Format a finding as ``file:line: severity: object: message``, followed by its lint rule's advice."""
     name = f"{finding.subject.name}: " if finding.subject.name else ""
-    first = f"{finding.file}:{finding.line}: {finding.severity}: {name}{finding.text}"
+    first, *rest = f"{printable(f'{finding.file}:{finding.line}: {finding.severity}: {name}')}{finding.text}".split(
+        "\n"
+    )
     return "\n".join(
-        [first, *(f"    {label}: {text}" for label, text in (("why", finding.why), ("fix", finding.fix)) if text)]
+        [
+            *map(printable, (first, *rest)),
+            *(f"    {label}: {text}" for label, text in (("why", finding.why), ("fix", finding.fix)) if text),
+        ]
     )
 
 
@@ -97,7 +141,9 @@ def finding_json(finding: Finding) -> JsonObject:
 
 def _json(report: Report) -> str:
     findings = [finding_json(finding) for finding in report.ordered()]
-    return json.encode({"findings": findings, "checked": len(report.checked), "skipped": dict(report.skipped)}).decode()
+    counts = {"checked": len(report.checked), "skipped": dict(report.skipped)}
+    used = [file for file, reason in report.files.items() if not reason]
+    return json.encode({"findings": findings, **counts, "files": used, "unchecked": unchecked(report)}).decode()
 
 
 def _github(report: Report) -> str:

@@ -1,71 +1,143 @@
-"""A collection of CRDs that are parsed only when an object needs them."""
+"""The CRDs given with ``--crds``, which are parsed only when an object needs them."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from functools import cached_property, partial
 from typing import Final
 
+from crdkit.offline import parallel
 from crdkit.offline.dry_run.crd import KIND, is_crd
-from crdkit.offline.manifests import documents, sources
+from crdkit.offline.manifests import crossplane, documents, files, git, kustomize, loading, sources
 from crdkit.offline.manifests.documents import Document, Input, NoInput
-from crdkit.offline.manifests.identity import GroupKind, defined_kind
+from crdkit.offline.manifests.identity import GroupKind, defined_kind, served_versions
+from crdkit.offline.manifests.options import ReadOptions
+from crdkit.offline.validate import catalog
 
-_KIND_FIELD: Final = re.compile(rb"""kind["']?\s*+:\s*+["']?([\w-]++)""")
+CATALOG_HINT: Final = (
+    "To download the missing CRDs, add: --crds "
+    "'https://raw.githubusercontent.com/CustomResourceDefinition/catalog/main/definitions/{group}/{kind}.yaml'"
+)
+_FIELD: Final = re.compile(rb"""(kind|group)["']?\s*+:\s*+["']?([\w.-]++)""")
+_MARKERS: Final = (KIND.encode(), crossplane.KIND.encode())
+
+
+class _Collection:
+    """CRDs in files, which are given as ``(name, content)``, and in ``inputs`` that are already parsed.
+
+    For speed, a lookup parses only the YAML documents that a text search finds.
+    """
+
+    def __init__(self, contents: Sequence[tuple[str, bytes]], inputs: Sequence[Input]) -> None:
+        self._contents, self._inputs = contents, inputs
+        self._parsed: dict[tuple[str, int], list[Input]] = {}
+
+    @cached_property
+    def _index(self) -> dict[str, list[tuple[str, bytes, int, set[str]]]]:
+        """The file, text, first line and mentioned kinds of each document that may define an API group."""
+        index: dict[str, list[tuple[str, bytes, int, set[str]]]] = {}
+        for file, data in self._contents:
+            for part, line in documents.split(data):
+                fields = {(name, value.decode()) for name, value in _FIELD.findall(part)}
+                kinds = {value for name, value in fields if name == b"kind"}
+                for name, group in fields if kinds & {KIND, crossplane.KIND} else ():
+                    if name == b"group":
+                        index.setdefault(group, []).append((file, part, line, kinds))
+        return index
+
+    def find(self, kind: GroupKind, _versions: Collection[str]) -> list[Input]:
+        return [item for item in self.search(kind.group, kind.kind) if _defines(item) == kind]
+
+    def search(self, group: str, kind: str = "") -> Iterator[Input]:
+        """Yield the CRDs of a group whose text mentions a kind, and the syntax errors of such documents."""
+        candidates = list(self._inputs)
+        for file, part, line, kinds in self._index.get(group, ()):
+            if not kind or kind in kinds:
+                if (file, line) not in self._parsed:
+                    self._parsed[file, line] = list(crossplane.with_derived_crds(documents.parse(part, file, line)))
+                candidates += self._parsed[file, line]
+        return (item for item in candidates if not isinstance(item.document, Document) or _group(item) == group)
 
 
 class CRDLibrary:
-    """A collection of CRD files in which ``crdkit validate`` looks up the CRD for a manifest's kind.
+    """The places in which to look up the CRD for a kind. The first that has all the versions in use is taken.
 
-    ``files`` are ``(name, content)`` pairs. For speed, a lookup parses only the YAML documents that a text search
-    finds.
+    A location is a template for `catalog.Catalog`, or anything that `loading.load` reads. Raises `NoInput` if one is
+    unreadable or, unless it is a cluster or a template, has no CRDs.
     """
 
-    def __init__(self, files: Iterable[tuple[str, bytes]] = ()) -> None:
-        self._files = dict(files)
-        self._parsed: dict[tuple[str, int], list[Input]] = {}
+    def __init__(self, locations: Iterable[str] = (), options: ReadOptions | None = None) -> None:
+        self._options = options or ReadOptions()
+        self._places = [
+            catalog.Catalog(location) if catalog.is_template(location) else _collect(location, self._options)
+            for location in locations
+        ]
+        self._collections = [place for place in self._places if isinstance(place, _Collection)]
+        self.has_catalog = len(self._collections) < len(self._places)
 
-    @classmethod
-    def read(cls, locations: Iterable[str]) -> CRDLibrary:
-        """Collect the CRDs in files, directories, URLs and clusters for later lookup by kind.
+    def find_all(self, wanted: Mapping[GroupKind, Collection[str]]) -> list[tuple[Input, bool]]:
+        """Return the CRDs for kinds and their versions in use, each with whether it is from a catalog.
 
-        Raises `NoInput` if a location is unreadable or, unless it is a cluster, has no CRDs.
+        For a kind without one, the list has clues for the error message instead: the group's other CRDs, in case the
+        kind is misspelled, and the syntax errors of YAML documents that mention the group.
         """
-        files = []
-        for source in locations:
-            contents = ((name, documents.to_utf8(data)) for name, data in sources.fetch(source))
-            found = [(name, data) for name, data in contents if KIND.encode() in data]
-            if not found and not source.startswith(sources.CLUSTER):
-                raise NoInput(f"no CRDs in {source}")
-            files += found
-        return cls(files)
+        for collection in self._collections if wanted else ():
+            list(collection.search(""))  # This builds the index once, instead of in each process.
+        tasks = [partial(self._find, kind, wanted[kind]) for kind in sorted(wanted)] if self._places else []
+        found = [pair for pairs in parallel.run_all(tasks, self._options.jobs if tasks[8:] else 1) for pair in pairs]
+        return list({_identity(item): (item, from_catalog) for item, from_catalog in found}.values())
 
-    def find(self, wanted: GroupKind) -> list[Input]:
-        """Return the CRDs that define the ``wanted`` API group and kind.
+    def _find(self, kind: GroupKind, versions: Collection[str]) -> list[tuple[Input, bool]]:
+        first: list[tuple[Input, bool]] = []
+        for place in self._places:
+            items = place.find(kind, versions)
+            found = [(item, isinstance(place, catalog.Catalog)) for item in items]
+            served = {name for document in documents.objects(items) for name in served_versions(document.value)}
+            if served.issuperset(f"{kind.group}/{version}" for version in versions):
+                return found
+            first = first or found
+        return first or [(item, False) for collection in self._collections for item in collection.search(kind.group)]
 
-        If there are none, return clues for the error message instead: the group's other CRDs, in case the kind is
-        misspelled, and the syntax errors of YAML documents that mention the group.
-        """
-        found = [item for item in self._search(wanted.group, wanted.kind) if _defines(item) == wanted]
-        return found or list(self._search(wanted.group, KIND))
+    def apis(self, groups: set[str]) -> Iterator[str]:
+        """Yield ``group/version/Kind`` for the CRDs of some groups. Those in catalogs do not count as installed."""
+        found = [item for collection in self._collections for group in groups for item in collection.search(group)]
+        for document in documents.objects(found):
+            yield from (f"{name}/{defined_kind(document.value).kind}" for name in served_versions(document.value))
 
-    def _search(self, group: str, kind: str) -> Iterator[Input]:
-        name_suffix = f".{group}".encode()
-        for file, data in self._files.items():
-            for part, line in documents.split(data) if name_suffix in data else ():
-                if name_suffix in part and kind.encode() in _KIND_FIELD.findall(part):
-                    yield from (item for item in self._parse(file, part, line) if _may_define_group(item, group))
 
-    def _parse(self, file: str, part: bytes, line: int) -> list[Input]:
-        if (file, line) not in self._parsed:
-            self._parsed[file, line] = documents.parse(b"\n" * (line - 1) + part, file)
-        return self._parsed[file, line]
+def _collect(location: str, options: ReadOptions) -> _Collection:
+    is_local = not sources.is_remote(location)
+    if is_local and (git.is_revision_path(location) or (options.render and _needs_rendering(location))):
+        shared = ReadOptions(
+            kube=options.kube,
+            allow_remote=options.allow_remote,
+            kustomize_option=options.kustomize_option,
+            jobs=options.jobs,
+        )
+        inputs = loading.load([location], shared).distinct()
+        contents, inputs = [], [item for item in inputs if not isinstance(item.document, Document) or _defines(item)]
+    else:
+        texts = ((name, documents.to_utf8(data)) for name, data in sources.fetch(location))
+        contents, inputs = [(name, data) for name, data in texts if any(marker in data for marker in _MARKERS)], []
+    if not (contents or inputs or location.startswith(sources.CLUSTER)):
+        raise NoInput(f"no CRDs in {location}")
+    return _Collection(contents, inputs)
+
+
+def _needs_rendering(location: str) -> bool:
+    return any(path.name in (*kustomize.FILE_NAMES, "Chart.yaml") for path in files.Listing([location]).found)
 
 
 def _defines(item: Input) -> GroupKind | None:
-    return defined_kind(item.document.value) if isinstance(item.document, Document) else None
-
-
-def _may_define_group(item: Input, group: str) -> bool:
     document = item.document
-    return not isinstance(document, Document) or (is_crd(document.value) and defined_kind(document.value)[0] == group)
+    return defined_kind(document.value) if isinstance(document, Document) and is_crd(document.value) else None
+
+
+def _group(item: Input) -> str | None:
+    return kind.group if (kind := _defines(item)) else None
+
+
+def _identity(item: Input) -> tuple[str, int, GroupKind | None]:
+    document = item.document
+    return item.file, document.source.first_line if isinstance(document, Document) else document.line, _defines(item)

@@ -3,16 +3,23 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
 from crdkit.meta.version import SUPPORTED, KubeVersion
 from crdkit.offline.dry_run.crd import is_crd
-from crdkit.offline.manifests.documents import Document, Input
-from crdkit.offline.manifests.identity import GroupKind, ObjectKey, defined_kind, display_name, group_kind, object_key
+from crdkit.offline.manifests.documents import Document, Input, objects
+from crdkit.offline.manifests.identity import (
+    GroupKind,
+    ObjectKey,
+    defined_kind,
+    display_name,
+    group_kind,
+    object_key,
+    served_versions,
+)
 from crdkit.offline.report.findings import Finding, Subject
 from crdkit.offline.validate.library import CRDLibrary
 from crdkit.offline.validate.results import parse_finding
@@ -52,14 +59,23 @@ _STAGES: Final = {
 }
 
 
-class Step(NamedTuple):
-    """One manifest to apply during validation, and the phase in which to apply it.
+class Role(enum.Enum):
+    """Why a manifest is applied."""
 
-    An ``existing`` manifest stands for an object that is already in the cluster, and is not itself being checked.
-    """
+    CHECKED = enum.auto()
+    EXISTING = enum.auto()
+    """It stands for an object that is already in the cluster."""
+    CATALOG = enum.auto()
+    """It is a CRD from a catalog, whose faults are not the user's."""
+    CONTEXT = enum.auto()
+    """It affects other objects, and its own findings are reported elsewhere."""
+
+
+class Step(NamedTuple):
+    """One manifest to apply during validation, and the phase in which to apply it."""
 
     stage: Stage
-    existing: bool
+    role: Role
     key: ObjectKey
     subject: Subject
     document: Document
@@ -84,51 +100,61 @@ class Plan:
             self.kinds.setdefault(GroupKind(kind.group, kind.kind), []).append(kind.api_version)
             self._namespaced[GroupKind(kind.group, kind.kind)] = kind.namespaced
         self._learn_kinds([*against, *inputs])
-        items = [*inputs, *against]
-        items += self._library_crds(library, items)
+        items = [*((Role.CHECKED, item) for item in inputs), *((Role.EXISTING, item) for item in against)]
+        items += self._library_crds(library, [*inputs, *against])
         for kind in all_kinds(max(SUPPORTED)):  # A kind that is too new is an error, not a matter of a missing CRD.
             self.kinds.setdefault(GroupKind(kind.group, kind.kind), [])
             self._namespaced.setdefault(GroupKind(kind.group, kind.kind), kind.namespaced)
-        for number, (file, document) in enumerate(items):
+        for number, (role, (file, document)) in enumerate(items):
             if isinstance(document, Document):
-                self._add_step(document, Subject(file, number), existing=number >= len(inputs))
+                self._add_step(document, role, file, number)
             else:
                 self.parse_errors.append(parse_finding(Subject(file, number), document))
-        self.steps = sorted(_params_first(self.steps), key=lambda step: (step.stage, not step.existing))
+        self.steps = in_order(_params_first(self.steps))
 
     def _learn_kinds(self, items: Sequence[Input]) -> None:
         for crd in filter(is_crd, _values(items)):
-            kind = defined_kind(crd)
-            if kind.kind and isinstance(versions := crd["spec"].get("versions", []), list):
-                served = [version for version in versions if isinstance(version, dict) and version.get("served")]
-                self.kinds[kind] = [f"{kind.group}/{version.get('name')}" for version in served]
+            if (kind := defined_kind(crd)).kind:
+                self.kinds[kind] = served_versions(crd)
                 self._namespaced[kind] = crd["spec"].get("scope") != "Cluster"
 
-    def _library_crds(self, library: CRDLibrary, items: Sequence[Input]) -> list[Input]:
+    def _library_crds(self, library: CRDLibrary, items: Sequence[Input]) -> list[tuple[Role, Input]]:
         """Return CRDs from ``library`` for the custom kinds that the manifests use but do not define.
 
         If a library file cannot be parsed, the list contains its parse error.
         """
-        used = {group_kind(value, *path) for value in _values(items) for path in ((), ("spec", "paramKind"))}
-        missing = sorted(kind for kind in used - self.kinds.keys() if "." in kind.group)
-        found = list({id(item): item for kind in missing for item in library.find(kind)}.values())
+        missing: dict[GroupKind, set[str]] = {}
+        for value in _values(items):
+            for path in ((), ("spec", "paramKind")):
+                if (kind := group_kind(value, *path)) not in self.kinds and "." in kind.group:
+                    missing.setdefault(kind, set()).add(string_at(value, *path, "apiVersion").rpartition("/")[2])
+        found = library.find_all(missing)
         given_kinds, given_scopes = dict(self.kinds), dict(self._namespaced)
-        self._learn_kinds(found)
+        self._learn_kinds([item for item, _ in found])
         self.kinds |= given_kinds
         self._namespaced |= given_scopes
-        return [item for item in found if all(defined_kind(crd) in missing for crd in _values([item]))]
+        return [
+            (Role.CATALOG if from_catalog else Role.EXISTING, item)
+            for item, from_catalog in found
+            if all(defined_kind(crd) in missing for crd in _values([item]))
+        ]
 
-    def _add_step(self, document: Document, subject: Subject, *, existing: bool) -> None:
+    def _add_step(self, document: Document, role: Role, file: str, number: int) -> None:
         kind = group_kind(document.value)
         name = display_name(document.value, namespaced=self._namespaced.get(kind, False))
         if document.rendered_from:
             name += f" (rendered from {document.rendered_from})"
         key = object_key(document.value, namespaced=self._namespaced.get(kind, True))
-        self.steps.append(Step(_STAGES.get(kind, Stage.DRY_RUN), existing, key, replace(subject, name=name), document))
+        self.steps.append(Step(_STAGES.get(kind, Stage.DRY_RUN), role, key, Subject(file, number, name), document))
+
+
+def in_order(steps: Iterable[Step]) -> list[Step]:
+    """Sort steps by stage, with the objects that already exist first."""
+    return sorted(steps, key=lambda step: (step.stage, step.role in (Role.CHECKED, Role.CONTEXT), step.subject.number))
 
 
 def _values(items: Sequence[Input]) -> Iterator[JsonObject]:
-    return (document.value for _, document in items if isinstance(document, Document))
+    return (document.value for document in objects(items))
 
 
 def _params_first(steps: list[Step]) -> Iterator[Step]:

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from difflib import get_close_matches
-from typing import TypeAlias
+from typing import Final, TypeAlias
 
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult
-from crdkit.offline.manifests.identity import GroupKind, group_kind
+from crdkit.offline.manifests.identity import GroupKind, builtin_groups, group_kind
 
+_VERSION: Final = re.compile(r"/v(\d{1,9})(?:(alpha|beta)(\d{1,9}))?$")
 KnownKinds: TypeAlias = Mapping[GroupKind, Sequence[str]]
 """The apiVersions in which each kind is served."""
 
@@ -19,17 +21,33 @@ KnownKinds: TypeAlias = Mapping[GroupKind, Sequence[str]]
 def may_have_crd(obj: JsonObject, known: KnownKinds) -> bool:
     """Return whether an unrecognized object looks like a custom resource whose CRD the user did not supply.
 
-    Its API group must contain a dot, as ``example.com`` does, and have no ``known`` kinds. Otherwise a typo is the
-    more likely explanation.
+    Its API group must contain a dot, as ``example.com`` does, and not be built in. Its kind must not be ``known`` in
+    that group, even in another case. Other kinds of the group may be, since separate products share groups.
     """
-    group, kind = group_kind(obj)
-    return bool(kind) and "." in group and all(other.group != group for other in known)
+    group, kind = wanted = group_kind(obj)
+    if wanted in known or not kind or "." not in group or group in builtin_groups():
+        return False
+    return all(other.group != group or other.kind.lower() != kind.lower() for other in known)
 
 
-def similar_group(wanted: GroupKind, known: KnownKinds) -> str | None:
-    """Suggest a correction for a misspelled API group: a known group with a similar name that has the same kind."""
+def likely_mistake(obj: JsonObject, known: KnownKinds) -> tuple[str, str] | None:
+    """Return a field and a hint if an object without a CRD resembles the ``known`` kinds, or else None."""
+    wanted = group_kind(obj)
+    if any(other.group == wanted.group for other in known):
+        return "kind", _suggest(obj, known)[1] or "other kinds of this group have one"
     groups = [group for group, kind in known if kind == wanted.kind]
-    return next(iter(get_close_matches(wanted.group, groups, cutoff=0.9)), None)
+    similar = get_close_matches(wanted.group, groups, cutoff=0.9)
+    return ("apiVersion", f"did you mean the group {similar[0]}?") if similar else None
+
+
+def is_newer(obj: JsonObject, api_versions: Sequence[str]) -> bool:
+    """Return whether an object's version was released after all of some others, as ``v2alpha1`` is after ``v1``."""
+    own, *others = (_VERSION.search(name) for name in (string_at(obj, "apiVersion"), *api_versions))
+    return bool(own and others) and all(own and other and _age(own) > _age(other) for other in others)
+
+
+def _age(version: re.Match[str]) -> tuple[int, str, int]:
+    return int(version[1]), version[2] or "stable", int(version[3] or 0)
 
 
 def not_served(obj: JsonObject, known: KnownKinds) -> ValidationResult:

@@ -4,27 +4,41 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from typing import Final
 
+from crdkit.gocompat import json
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation.objectmeta import ANNOTATIONS_LIMIT
 from crdkit.meta.values import deep_copy, string_at
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.offline.dry_run.cluster import Cluster, start_cluster, without_metadata
+from crdkit.offline import parallel
+from crdkit.offline.dry_run.cluster import (
+    DEFAULT_DEPLOYER,
+    Cluster,
+    Deployer,
+    Method,
+    start_cluster,
+    validates_spec,
+    with_last_applied,
+    without_metadata,
+)
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.manifests.documents import Input
-from crdkit.offline.manifests.identity import GroupKind, ObjectKey, defined_kind
+from crdkit.offline.manifests.identity import GroupKind, ObjectKey, defined_kind, served_versions
 from crdkit.offline.report.findings import Finding, Report, Severity
-from crdkit.offline.validate import unknown_kinds
-from crdkit.offline.validate.library import CRDLibrary
-from crdkit.offline.validate.plan import Plan, Stage, Step
+from crdkit.offline.validate import clusters, json_schemas, placeholders, unknown_kinds
+from crdkit.offline.validate.library import CATALOG_HINT, CRDLibrary
+from crdkit.offline.validate.plan import Plan, Role, Stage, Step
 from crdkit.offline.validate.results import result_findings
 from crdkit.registry.encoding.codec import ObjectDecodeError
 
 _BASE64: Final = re.compile(r"[A-Za-z0-9+/]+={0,2}")
+_NO_CRD: Final = "no CRD for "
 
 
 @record
@@ -32,17 +46,20 @@ class Settings:
     """The options of ``crdkit validate``.
 
     ``validation`` says how to treat unknown fields. ``strict_kinds`` makes an object without a CRD an error instead
-    of skipping it. ``server_side`` uses server-side apply. ``skip_kinds`` has names such as ``Issuer`` or
-    ``Issuer.cert-manager.io``.
+    of skipping it. ``skip_kinds`` has names such as ``Issuer`` or ``Issuer.cert-manager.io``. ``jobs`` is the number
+    of processes to use.
     """
 
     kube: KubeVersion = DEFAULT
     validation: FieldValidation = FieldValidation.STRICT
     strict_kinds: bool = False
-    server_side: bool = False
+    deployer: Deployer = DEFAULT_DEPLOYER
     skip_kinds: tuple[str, ...] = ()
+    jobs: int = 1
     store: bool = False
     """Whether to store every valid object, instead of only those that affect others."""
+    keep_objects: bool = True
+    """Whether to fill in `Report.objects`."""
 
 
 def validate(
@@ -51,104 +68,218 @@ def validate(
     *,
     against: Sequence[Input] = (),
     library: CRDLibrary | None = None,
-    advance: Callable[[], None] = lambda: None,
+    progress: parallel.Progress = parallel.NO_PROGRESS,
 ) -> Report:
-    """Validate the manifests in ``inputs`` by applying them to an in-memory cluster, and return the findings.
+    """Validate the manifests in ``inputs`` by applying them to in-memory clusters, and return the findings.
 
     ``against`` holds the objects that already exist. A manifest for one of those is validated as an update, and any
-    other as a create. ``library`` supplies missing CRDs. ``advance`` is called after each manifest, to show
-    progress. This function runs its own event loop, so asynchronous code must call it in a thread.
+    other as a create. ``library`` supplies missing CRDs. This function runs its own event loop, so asynchronous code
+    must call it in a thread.
     """
     plan = Plan(inputs, against, library or CRDLibrary(), settings.kube)
-    reports: list[Report] = []  # Not the result of the task, whose repr the runner computes on exit.
+    steps = clusters.assign(plan.steps)
+    batches = clusters.batches(steps, settings.jobs if parallel.can_fork() else 1)
+    is_parallel = settings.jobs > 1 and len(batches) > 1 and parallel.can_fork()
+    progress.begin(f"Checking on {settings.kube}", len(batches) if is_parallel else len(inputs))
+    advance = (parallel.NO_PROGRESS if is_parallel else progress).advance
+    tasks = [partial(_run_batch, batch, plan.kinds, settings, advance) for batch in batches]
+    report = Report([*plan.parse_errors, *_redefinitions(steps, settings), *_ignored(steps)])
+    for part in parallel.run_all(tasks, settings.jobs, progress if is_parallel else parallel.NO_PROGRESS):
+        report.findings += part.findings
+        report.checked += part.checked
+        report.skip_reasons |= part.skip_reasons
+        report.partial |= part.partial
+        report.objects |= part.objects
+    # The order must not depend on the batches. An existing object can be in several, with the same findings.
+    report.findings = sorted(dict.fromkeys(report.findings), key=lambda finding: finding.subject.number)
+    position = {step.subject: index for index, step in enumerate(steps)}
+    report.checked.sort(key=position.__getitem__)
+    report.skip_reasons = dict(sorted(report.skip_reasons.items(), key=lambda item: position[item[0]]))
+    if any(reason.startswith(_NO_CRD) for reason in report.skipped) and not (library and library.has_catalog):
+        report.hints.append(CATALOG_HINT)
+    return report
+
+
+def _run_batch(
+    steps: Sequence[Step], kinds: unknown_kinds.KnownKinds, settings: Settings, advance: Callable[[], None]
+) -> Report:
+    report = Report()  # Not the result of the task, whose repr the runner computes on exit.
 
     async def run() -> None:
-        async with start_cluster(settings.kube, server_side=settings.server_side) as cluster:
-            reports.append(await apply_plan(cluster, plan, settings, advance))
+        async with start_cluster(settings.kube) as cluster:
+            await _Validator(cluster, steps, kinds, settings, report).run(advance)
 
     # With a factory, the runner leaves the thread's current event loop alone.
     with asyncio.Runner(loop_factory=asyncio.new_event_loop) as runner:
         runner.run(run())
-    return reports[0]
-
-
-async def apply_plan(
-    cluster: Cluster, plan: Plan, settings: Settings, advance: Callable[[], None] = lambda: None
-) -> Report:
-    """Apply a plan's manifests to a cluster and return the findings. ``advance`` is called after each manifest."""
-    report = Report(plan.parse_errors)
-    validator = _Validator(cluster, plan, settings, report)
-    for step in plan.steps:
-        await validator.run(step)
-        await asyncio.sleep(0)  # Lets Ctrl-C cancel the run.
-        if not step.existing:
-            advance()
     return report
+
+
+async def apply_plan(cluster: Cluster, plan: Plan, settings: Settings) -> Report:
+    """Apply all of a plan's manifests to one cluster, and return the findings."""
+    report = Report([*plan.parse_errors, *_redefinitions(plan.steps, settings)])
+    await _Validator(cluster, plan.steps, plan.kinds, settings, report).run(lambda: None)
+    return report
+
+
+def _redefinitions(steps: Sequence[Step], settings: Settings) -> Iterator[Finding]:
+    """Warn about each manifest that has the same kind, namespace and name as an earlier one for the same cluster.
+
+    Harmless duplicates get no warning. A CRD, policy or other object that affects validation may be repeated with
+    identical content. An ordinary object may appear once in each Helm chart or kustomize overlay.
+    """
+    seen: dict[tuple[ObjectKey, Role, str, str], Step] = {}
+    for step in steps:
+        document, is_stored = step.document, step.stage is not Stage.DRY_RUN
+        cluster = "" if settings.store else document.cluster
+        scope = step.key, step.role, cluster, "" if is_stored else document.rendered_from
+        previous, seen[scope] = seen.get(scope), step
+        if previous is None or not step.key.name or _is_skipped(step, settings):
+            continue
+        if not is_stored or (
+            previous.document.value != document.value and previous.document.source is not document.source
+        ):
+            message = f"also defined at {previous.document.file}:{previous.document.line()}"
+            yield _finding(step, "", message + ("; the last definition is used" if is_stored else ""))
+
+
+def _ignored(steps: Sequence[Step]) -> Iterator[Finding]:
+    for step in steps:
+        if step.role is Role.EXISTING and (field := _missing_identity_field(step.document.value)):
+            yield _finding(step, field, f"existing object ignored: {field} is missing or not a string")
+
+
+def _is_skipped(step: Step, settings: Settings) -> bool:
+    return step.key.group_kind.kind in settings.skip_kinds or str(step.key.group_kind) in settings.skip_kinds
+
+
+def _finding(step: Step, path: str, message: str, severity: Severity = Severity.WARNING) -> Finding:
+    return Finding(step.subject, step.document.line(path), severity, "", message)
 
 
 class _Validator:
     """Applies manifests one by one to an in-memory cluster, and reports the errors and warnings that it returns."""
 
-    def __init__(self, cluster: Cluster, plan: Plan, settings: Settings, report: Report) -> None:
-        self._cluster, self._kinds, self._settings, self._report = cluster, plan.kinds, settings, report
+    def __init__(
+        self,
+        cluster: Cluster,
+        steps: Sequence[Step],
+        kinds: unknown_kinds.KnownKinds,
+        settings: Settings,
+        report: Report,
+    ) -> None:
+        self._cluster, self._steps, self._kinds, self._settings, self._report = cluster, steps, kinds, settings, report
         # Of several manifests for one object, the last takes effect.
-        self._inputs = {step.key: step for step in plan.steps if not step.existing}
-        self._existing = {step.key: step for step in plan.steps if step.existing}
-        self._previous: dict[tuple[ObjectKey, bool, str], Step] = {}
+        self._inputs = {step.key: step for step in steps if step.role in (Role.CHECKED, Role.CONTEXT)}
+        self._existing = {step.key: step for step in steps if step.role in (Role.EXISTING, Role.CATALOG)}
+        self._catalog_versions = {
+            defined_kind(step.document.value): served_versions(step.document.value)
+            for step in steps
+            if step.role is Role.CATALOG
+        }
         self._unusable_crds: dict[GroupKind, str] = {}
+        self._from_json_schema: set[GroupKind] = set()
+        # An old manifest was deployed by the same field manager, but what is checked about deploying does not apply.
+        is_server_side = settings.deployer.method is Method.SERVER_SIDE
+        self._earlier = settings.deployer if is_server_side else DEFAULT_DEPLOYER
 
-    async def run(self, step: Step) -> None:
-        kind = step.key.group_kind
-        if kind.kind in self._settings.skip_kinds or str(kind) in self._settings.skip_kinds:
-            if not step.existing:
-                self._report.skip(step.subject, f"--skip-kind {kind}")
-            return
-        self._warn_if_redefined(step)
-        if not step.existing:
-            await self._check(step)
-        elif field := _missing_identity_field(step.document.value):
-            self._add_finding(step, field, f"existing object ignored: {field} is missing or not a string")
-        elif self._existing[step.key] is step:
+    async def run(self, advance: Callable[[], None]) -> None:
+        for step in self._steps:
+            await self._run_step(step)
+            await asyncio.sleep(0)  # Lets Ctrl-C cancel the run.
+            if step.role is Role.CHECKED:
+                advance()
+
+    async def _run_step(self, step: Step) -> None:
+        if _is_skipped(step, self._settings):
+            if step.role is Role.CHECKED:
+                self._report.skip(step.subject, f"--skip-kind {step.key.group_kind}")
+        elif step.role is Role.CHECKED:
+            await self._check(step, self._report)
+        elif step.role is Role.CONTEXT:
+            await self._check(step, Report())
+        elif self._existing[step.key] is step and not _missing_identity_field(step.document.value):
             await self._add_existing(step)
 
-    async def _check(self, step: Step) -> None:
-        if reason := self._skip_reason(step):
-            self._report.skip(step.subject, reason)
+    async def _check(self, step: Step, report: Report) -> None:
+        if reason := self._skip_reason(step, report):
+            report.skip(step.subject, reason)
             return
-        store = self._settings.store or (step.stage is not Stage.DRY_RUN and self._inputs[step.key] is step)
-        result = await self._apply(step, step.document.value, store=store)
-        self._report.checked.append(step.subject)
-        self._report.findings += result_findings(step.document, step.subject, result, self._settings.validation)
-        if result.object is not None:
-            self._report.objects[step.subject] = result.object
+        settings = self._settings
+        store = settings.store or (step.stage is not Stage.DRY_RUN and self._inputs[step.key] is step)
 
-    def _skip_reason(self, step: Step) -> str | None:
-        if _is_test_file(step.document.value):
+        async def send(manifest: JsonObject, *, final: bool) -> ValidationResult:
+            return await self._apply(step, manifest, settings.deployer, report, store=store and final)
+
+        outcome = await placeholders.check(step.document, send, store=store)
+        result = outcome.result
+        report.checked.append(step.subject)
+        report.findings += result_findings(step.document, step.subject, result, settings.validation)
+        report.findings += [_finding(step, path, message) for path, message in outcome.warnings]
+        if result.accepted and self._is_too_large_to_apply(step):
+            message = f"too large for client-side apply: annotations may not be more than {ANNOTATIONS_LIMIT} bytes"
+            report.findings.append(_finding(step, "", f"{message} (choose a method with --method)"))
+        if reason := outcome.unchecked or self._partial_reason(step):
+            report.partial[step.subject] = reason
+        if result.object is not None and settings.keep_objects:
+            report.objects[step.subject] = result.object
+
+    def _is_too_large_to_apply(self, step: Step) -> bool:
+        """Return whether the user has not said how an object is deployed, and ``kubectl apply`` would fail."""
+        manifest, settings = step.document.value, self._settings
+        if settings.deployer.method is not Method.CREATE_OR_UPDATE or settings.store or step.document.tool:
+            return False
+        if len(json.encode(manifest)) < ANNOTATIONS_LIMIT // 8:  # The annotation may escape a byte as six.
+            return False
+        annotations = with_last_applied(manifest)["metadata"]["annotations"]
+        return sum(len(f"{name}{text}".encode()) for name, text in annotations.items()) > ANNOTATIONS_LIMIT
+
+    def _partial_reason(self, step: Step) -> str:
+        if step.key.group_kind in self._from_json_schema:
+            return "JSON Schema instead of a CRD"
+        resource = self._cluster.find(step.document.value)
+        return (
+            "" if resource is None or validates_spec(resource) else f"only types and metadata of {resource.info.kind}"
+        )
+
+    def _skip_reason(self, step: Step, report: Report) -> str | None:
+        manifest, kind = step.document.value, step.key.group_kind
+        if _is_test_file(manifest):
             return "cases for crdkit test"
-        kind = step.key.group_kind
+        if placeholders.is_encrypted(manifest) and (self._settings.store or kind.kind.startswith("ENC[")):
+            return placeholders.ENCRYPTED
         if self._settings.store and _is_unsafe_to_store(kind):
             return "its webhook server is not running"
-        if problem := self._unusable_crds.get(kind):
+        if (problem := self._unusable_crds.get(kind)) and not self._settings.strict_kinds:
             return f"the CRD for {kind} {problem}"
-        if self._settings.strict_kinds or not unknown_kinds.may_have_crd(step.document.value, self._kinds):
+        if unknown_kinds.is_newer(manifest, self._catalog_versions.get(kind, ())) and not self._settings.strict_kinds:
+            reason = f"the catalog has only older versions of {kind}"
+            report.findings.append(_finding(step, "apiVersion", reason))
+            return reason
+        if self._settings.strict_kinds or not unknown_kinds.may_have_crd(manifest, self._kinds):
             return None
-        if group := unknown_kinds.similar_group(kind, self._kinds):
-            self._add_finding(step, "apiVersion", f"no CRD for {kind} (did you mean the group {group}?)")
-        return f"no CRD for {kind}"
+        if mistake := unknown_kinds.likely_mistake(manifest, self._kinds):
+            report.findings.append(_finding(step, mistake[0], f"{_NO_CRD}{kind} ({mistake[1]})"))
+        return f"{_NO_CRD}{kind}"
 
-    async def _apply(self, step: Step, manifest: JsonObject, *, store: bool) -> ValidationResult:
+    async def _apply(
+        self, step: Step, manifest: JsonObject, deployer: Deployer, report: Report, *, store: bool
+    ) -> ValidationResult:
         if resource := self._cluster.find(manifest):
             dry_run = not store or _is_unsafe_to_store(step.key.group_kind)
-            result = await self._cluster.apply(resource, _without_ca_bundle(manifest), dry_run=dry_run)
+            result = await self._cluster.apply(resource, _without_ca_bundle(manifest), deployer, dry_run=dry_run)
         else:
             result = unknown_kinds.not_served(manifest, self._kinds)
         if store and is_crd(manifest):
             kind = defined_kind(manifest)
             self._unusable_crds.pop(kind, None)
+            if json_schemas.is_converted(manifest):
+                self._from_json_schema.add(kind)
             if not result.accepted:
                 self._unusable_crds[kind] = "is invalid" if resource else "has an unsupported apiVersion"
             elif problems := self._cluster.crd_problems(step.key.name):
-                self._add_finding(step, "spec.names", f"the CRD would not be served: {problems[0]}", Severity.ERROR)
+                message = f"the CRD would not be served: {problems[0]}"
+                report.findings.append(_finding(step, "spec.names", message, Severity.ERROR))
                 self._unusable_crds[kind] = "would not be served"
         return result
 
@@ -159,14 +290,18 @@ class _Validator:
         """
         update, problem = self._inputs.get(step.key), ""
         if step.stage is not Stage.DRY_RUN:
-            result = await self._apply(step, without_metadata(step.document.value, "uid", "managedFields"), store=True)
+            manifest = without_metadata(step.document.value, "uid", "managedFields")
+            result = await self._apply(step, manifest, self._earlier, self._report, store=True)
             problem = result.message
-            if problem and update is None:
+            if problem and step.role is Role.CATALOG:
+                self._report.findings.append(_finding(step, "", f"the catalog's CRD is unusable: {problem}"))
+            elif problem and update is None:
                 self._report.findings += result_findings(step.document, step.subject, result, FieldValidation.IGNORE)
         elif update and step.key.name and self._cluster.find(update.document.value):
             problem = await self._store_old(step, update.document.value["apiVersion"])
-        if problem and update:
-            self._add_finding(update, "apiVersion", f"validated as a create, not an update: {problem}")
+        if problem and update and update.role is Role.CHECKED:
+            message = f"validated as a create, not an update: {problem}"
+            self._report.findings.append(_finding(update, "apiVersion", message))
 
     async def _store_old(self, step: Step, new_api_version: str) -> str:
         """Store an object given with ``--against``, so that its new manifest is later validated as an update.
@@ -176,7 +311,7 @@ class _Validator:
         old = step.document.value
         if (resource := self._cluster.find(old)) is None:
             return unknown_kinds.not_served(old, {}).message
-        if _is_unsafe_to_store(step.key.group_kind):
+        if _is_unsafe_to_store(step.key.group_kind) or placeholders.is_encrypted(old):
             return ""
         uses_webhook = self._cluster.uses_conversion_webhook(resource)
         if uses_webhook and old["apiVersion"] != new_api_version:
@@ -185,7 +320,7 @@ class _Validator:
         # A manifest needs the fields that a create generates; an object exported from a cluster has them.
         is_exported = string_at(old, "metadata", "uid") or (old.get("status") and not resource.info.typed)
         if not (is_exported or uses_webhook):
-            result = await self._cluster.apply(resource, old, dry_run=False)
+            result = await self._cluster.apply(resource, old, self._earlier, dry_run=False)
             if result.accepted or resource.info.typed:
                 return result.message
         try:
@@ -193,23 +328,6 @@ class _Validator:
         except ObjectDecodeError as error:
             return str(error)
         return ""
-
-    def _warn_if_redefined(self, step: Step) -> None:
-        """Warn if an earlier manifest has the same kind, namespace and name as the manifest in ``step``.
-
-        Harmless duplicates get no warning. A CRD, policy or other object that affects validation may be repeated
-        with identical content. An ordinary object may appear once in each Helm chart or kustomize overlay.
-        """
-        document, is_stored = step.document, step.stage is not Stage.DRY_RUN
-        scope = step.key, step.existing, "" if is_stored else document.rendered_from
-        previous, self._previous[scope] = self._previous.get(scope), step
-        if previous is None or not step.key.name or (is_stored and previous.document.value == document.value):
-            return
-        message = f"also defined at {previous.document.file}:{previous.document.line()}"
-        self._add_finding(step, "", message + ("; the last definition is used" if is_stored else ""))
-
-    def _add_finding(self, step: Step, path: str, message: str, severity: Severity = Severity.WARNING) -> None:
-        self._report.findings.append(Finding(step.subject, step.document.line(path), severity, "", message))
 
 
 def _missing_identity_field(manifest: JsonObject) -> str | None:

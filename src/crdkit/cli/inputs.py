@@ -1,0 +1,71 @@
+"""The options with which every command reads manifests."""
+
+from __future__ import annotations
+
+import gc
+from collections.abc import Callable, Sequence
+from dataclasses import fields
+from functools import wraps
+from typing import Any, Final
+
+import click
+
+from crdkit.cli import config
+from crdkit.offline import parallel
+from crdkit.offline.manifests import loading
+from crdkit.offline.manifests.builds import CustomApis
+from crdkit.offline.manifests.documents import NoInput
+from crdkit.offline.manifests.options import ReadOptions
+
+
+def _check_variables(_ctx: click.Context, _param: click.Parameter, settings: tuple[str, ...]) -> tuple[str, ...]:
+    if not all("=" in setting for setting in settings):
+        raise click.BadParameter("expected NAME=VALUE")
+    return settings
+
+
+def _repeatable(name: str, metavar: str, description: str, **attributes: Any) -> Callable[..., Any]:
+    return click.option(name, multiple=True, metavar=metavar, help=f"{description} Repeatable.", **attributes)
+
+
+_OPTIONS: Final = (
+    _repeatable("--exclude", "PATTERN", "Do not read the files and directories that match a glob pattern."),
+    click.option(
+        "--render/--no-render", default=True, show_default=True, help="Render kustomizations and Helm charts."
+    ),
+    click.option("--allow-remote/--no-allow-remote", help="Let kustomizations and test files refer to URLs."),
+    _repeatable("--kustomize-option", "FLAG", "Pass a flag to kustomize build."),
+    _repeatable("--helm-option", "FLAG", "Pass a flag to helm template."),
+    _repeatable("--helm-values", "PATTERN", "Render each chart once with each matching value file."),
+    _repeatable("--substitute", "NAME=VALUE", "Replace ${NAME} as Flux does.", callback=_check_variables),
+    click.option("-j", "--jobs", type=click.IntRange(1), metavar="N", help="Processes to use.  [default: one per CPU]"),
+    config.option,
+)
+
+
+def read_options(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add the options of `ReadOptions` and the configuration file to a command, which receives them as ``reading``.
+
+    The command must also have ``--kube-version``.
+    """
+
+    @wraps(command)
+    def wrapper(**values: Any) -> Any:
+        given = {field.name: values.pop(field.name) for field in fields(ReadOptions) if field.name != "kube"}
+        given["jobs"] = given["jobs"] or parallel.available_cores()
+        kube = values.get("kube_version") or min(values["kube_versions"])
+        return command(reading=ReadOptions(kube=kube, **given), **values)
+
+    for option in reversed(_OPTIONS):
+        option(wrapper)
+    return wrapper
+
+
+def load(
+    paths: Sequence[str], reading: ReadOptions, progress: parallel.Progress, custom_apis: CustomApis = lambda _: ()
+) -> loading.Manifests:
+    """Read the manifests that a command is given. Raises `NoInput` if there are no paths or one is unreadable."""
+    if not paths:
+        raise NoInput("no files given")
+    gc.disable()  # The documents live until exit, so scanning them for cycles is wasted time.
+    return loading.load(paths, reading, progress, custom_apis)

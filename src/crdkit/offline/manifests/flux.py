@@ -1,0 +1,112 @@
+"""Reads Flux Kustomizations: the directory that each builds, the changes that it makes, and its variables.
+
+See https://fluxcd.io/flux/components/kustomize/kustomizations/.
+"""
+
+from __future__ import annotations
+
+import base64
+import binascii
+import os
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+from typing import Final
+
+from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import string_at
+from crdkit.offline.manifests import files
+from crdkit.offline.manifests.documents import Document
+from crdkit.offline.manifests.identity import GroupKind, group_kind
+
+GROUP: Final = "kustomize.toolkit.fluxcd.io"
+_SAME_NAMES: Final = {"targetNamespace": "namespace", "namePrefix": "namePrefix", "nameSuffix": "nameSuffix"}
+
+
+def is_kustomization(value: JsonObject) -> bool:
+    """Return whether an object is a Flux Kustomization."""
+    return group_kind(value) == GroupKind(GROUP, "Kustomization") and isinstance(value.get("spec"), dict)
+
+
+def target(value: JsonObject, file: Path, checkout: files.Checkout) -> Path | None:
+    """Return the local directory that the Flux Kustomization in ``file`` builds, or None if there is none.
+
+    The root of its source is not stated anywhere, so the outermost directory above the file that fits is assumed.
+    """
+    path = os.path.normpath(string_at(value, "spec", "path").lstrip("/") or ".")
+    # An ExternalArtifact can rearrange directories, so a short path could match another one by chance.
+    is_rearranged = string_at(value, "spec", "sourceRef", "kind") == "ExternalArtifact" and os.sep not in path
+    if path == "." or "\0" in path or is_rearranged:
+        return None
+    roots = [parent for parent in reversed(file.parents) if parent.is_relative_to(files.real(checkout.root))]
+    return next((files.real(root / path) for root in roots if os.path.isdir(root / path)), None)  # noqa: PTH112
+
+
+def transformations(value: JsonObject, directory: Path) -> JsonObject:
+    """Return the kustomize fields that a Flux Kustomization adds to the kustomization in ``directory``."""
+    spec = value["spec"]
+    fields: JsonObject = {name: spec[field] for field, name in _SAME_NAMES.items() if string_at(spec, field)}
+    components = [directory / name for name in _items(spec, "components") if isinstance(name, str)]
+    optional = spec.get("ignoreMissingComponents") is True
+    fields["components"] = [str(path) for path in components if not optional or os.path.isdir(path)]  # noqa: PTH112
+    fields["images"] = _items(spec, "images")
+    fields["patches"] = [
+        {name: patch[name] for name in ("patch", "target") if name in patch}
+        for patch in _items(spec, "patches")
+        if isinstance(patch, dict)
+    ]
+    return {name: field for name, field in fields.items() if field}
+
+
+def variables(value: JsonObject, *candidates: Sequence[Document]) -> dict[str, str] | None:
+    """Return the known variables of a Flux Kustomization, or None if it does not substitute.
+
+    Its ConfigMaps and Secrets are taken from the first of the ``candidates`` that has them.
+    """
+    post_build = value["spec"].get("postBuild")
+    if not isinstance(post_build, dict):
+        return None
+    found: dict[str, str] = {}
+    for reference in _items(post_build, "substituteFrom"):
+        kind, name = string_at(reference, "kind"), string_at(reference, "name")
+        for documents in candidates:
+            if sources := [it.value for it in documents if _is_named(it.value, kind, name)]:
+                found |= agreed(map(_data, sources))
+                break
+    found |= _strings(post_build.get("substitute"))
+    # The value of an encrypted or unresolved entry is unknown, but it still overrides earlier ones.
+    return {name: text.replace("\n", "") for name, text in found.items() if "ENC[" not in text and "${" not in text}
+
+
+def agreed(mappings: Iterable[Mapping[str, str]]) -> dict[str, str]:
+    """Merge sets of variables, leaving out those that have different values."""
+    values: dict[str, set[str]] = {}
+    for mapping in mappings:
+        for name, text in mapping.items():
+            values.setdefault(name, set()).add(text)
+    return {name: min(texts) for name, texts in values.items() if len(texts) == 1}
+
+
+def _is_named(value: JsonObject, kind: str, name: str) -> bool:
+    return value.get("kind") == kind and string_at(value, "metadata", "name") == name
+
+
+def _data(source: JsonObject) -> dict[str, str]:
+    data = _strings(source.get("data"))
+    if source["kind"] == "Secret":
+        data = {name: _decode(text) for name, text in data.items()} | _strings(source.get("stringData"))
+    return data
+
+
+def _decode(text: str) -> str:
+    try:
+        return base64.b64decode(text, validate=True).decode()
+    except (binascii.Error, ValueError):
+        return "ENC["
+
+
+def _strings(value: Json) -> dict[str, str]:
+    return {name: text for name, text in value.items() if isinstance(text, str)} if isinstance(value, dict) else {}
+
+
+def _items(value: JsonObject, field: str) -> list[Json]:
+    return items if isinstance(items := value.get(field), list) else []

@@ -1,0 +1,117 @@
+"""The local files of one run: their names, their parsed content, and what became of each."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from functools import cache, partial
+from pathlib import Path
+from typing import Final
+
+from crdkit.meta.types import JsonObject
+from crdkit.meta.values import string_at
+from crdkit.meta.version import SUPPORTED
+from crdkit.offline import parallel
+from crdkit.offline.manifests import documents, files
+from crdkit.offline.manifests.documents import Document, Input, NoInput, Source
+from crdkit.offline.manifests.identity import builtin_groups, group_kind
+from crdkit.offline.parallel import Progress
+from crdkit.scheme.kinds import all_kinds
+
+_PIECE_BYTES: Final = 64 << 10
+_PARALLEL_BYTES: Final = 512 << 10
+_TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["']?[ \t]*+:""", re.MULTILINE)
+
+
+class Tree:
+    """The files at some paths. Each is identified by `files.locate`, and parsed at most once."""
+
+    def __init__(self, paths: Sequence[str], exclude: Sequence[str]) -> None:
+        self.listing = files.Listing(paths, exclude)
+        self.named = {files.locate(path) for path in paths} | {files.real(path) for path in paths}
+        """The files and directories that the user named, as opposed to those that were found below them."""
+        self.used: set[Path] = set()
+        """The files that have contributed to the result."""
+        self.reasons: dict[Path, str] = {}
+        """Why a file is skipped, unless it is also used."""
+        self._parsed: dict[Path, list[Input]] = {}
+        self._absolute = any(Path(path).is_absolute() for path in paths)
+
+    def name(self, path: Path) -> str:
+        """Return the name of a file or directory for reports."""
+        return self.listing.found.get(path) or (str(path) if self._absolute else files.relative_path(str(path)))
+
+    def content(self, path: Path) -> bytes:
+        """Return the content of a file. Raises `NoInput` if it is unreadable."""
+        try:
+            return documents.to_utf8(documents.read_bytes(self.name(path)))
+        except OSError as error:
+            raise NoInput(f"cannot read {self.name(path)}: {error.strerror}") from error
+
+    def read(self, path: Path) -> list[Input]:
+        """Return the documents and parse errors in a file. Raises `NoInput` if it is unreadable."""
+        if path not in self._parsed:
+            self._parsed[path] = documents.parse(self.content(path), self._report_name(path))
+        return self._parsed[path]
+
+    def read_all(self, paths: Sequence[Path], jobs: int, progress: Progress) -> None:
+        """Parse files ahead of `read`, in several processes if they are large. Raises `NoInput`."""
+        pieces = [
+            (path, piece)
+            for path in paths
+            if path not in self._parsed
+            for piece in documents.pieces(self.content(path), _PIECE_BYTES)
+        ]
+        progress.begin("Reading", len(pieces))
+        tasks = [partial(documents.parse, data, self._report_name(path), line) for path, (data, line) in pieces]
+        is_large = sum(len(data) for _, (data, _) in pieces) > _PARALLEL_BYTES
+        for (path, _), inputs in zip(pieces, parallel.run_all(tasks, jobs if is_large else 1, progress), strict=True):
+            self._parsed.setdefault(path, []).extend(inputs)
+
+    def _report_name(self, path: Path) -> str:
+        return "<stdin>" if str(path) == documents.STDIN else self.name(path)
+
+    def objects(self, *paths: Path) -> list[Document]:
+        """Return the well-formed documents in files."""
+        return [document for path in paths for document in documents.objects(self.read(path))]
+
+    def skip(self, paths: Iterable[Path], reason: str) -> None:
+        """Record why files are not checked. A file's first reason stands."""
+        for path in paths:
+            self.reasons.setdefault(path, reason)
+
+    def has_manifests(self, path: Path) -> bool:
+        """Return whether a file is meant for a cluster, in which case every document in it must be an object."""
+        if path in self.named or str(path) == documents.STDIN:
+            return True
+        if any(_is_manifest(document.value) for document in self.objects(path)):
+            return True
+        has_bad_syntax = any(isinstance(document, documents.DocumentSyntaxError) for _, document in self.read(path))
+        return has_bad_syntax and _TYPE_FIELD.search(self.content(path)) is not None
+
+
+def at_start_of(file: str, document: Document) -> Input:
+    """Attribute a rendered object to the first line of a file."""
+    duplicates = tuple(replace(duplicate, line=1) for duplicate in document.duplicates)
+    return Input(file, replace(document, file=file, source=Source(b"", 1), duplicates=duplicates))
+
+
+def _is_manifest(value: JsonObject) -> bool:
+    """Return whether a document is a Kubernetes object, however faulty, rather than the configuration of a tool."""
+    group, kind = group_kind(value)
+    if string_at(value, "metadata", "annotations", "config.kubernetes.io/local-config") == "true":
+        return False
+    if kind in _builtin_kinds():
+        return True
+    if kind and value.get("apiVersion"):
+        is_served = group in builtin_groups() or (
+            "." in group and not group.endswith(("config.k8s.io", "config.kubernetes.io"))
+        )
+        return is_served and ("metadata" in value or "spec" in value)
+    return len(value.keys() & {"apiVersion", "kind", "metadata", "spec"}) > 1
+
+
+@cache
+def _builtin_kinds() -> frozenset[str]:
+    return frozenset(kind.kind for kind in all_kinds(max(SUPPORTED)))

@@ -1,0 +1,72 @@
+"""Substitutes variables such as ``${DOMAIN}`` and ``${REPLICAS:=2}`` as Flux does after building a Kustomization.
+
+See https://fluxcd.io/flux/components/kustomize/kustomizations/#post-build-variable-substitution.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Final
+
+from crdkit.gocompat import json, yaml
+from crdkit.meta.types import Json
+from crdkit.meta.values import string_at
+from crdkit.offline.manifests.documents import Document
+
+VARIABLE: Final = re.compile(r"\$\{#?(?P<name>[A-Za-z_]\w*+)(?P<operation>(?:[^{}$]|\$\{[^{}$]*+\})*+)\}")
+_TOKEN: Final = re.compile(rf"\$\$(?=\{{)|{VARIABLE.pattern}")
+_DEFAULT: Final = re.compile(r":?[=-]")
+_SWITCH: Final = "kustomize.toolkit.fluxcd.io/substitute"
+
+
+def may_have_variables(document: Document) -> bool:
+    """Return whether an object contains ``${``, and neither comes from Helm nor has substitution disabled."""
+    switches = (string_at(document.value, "metadata", field, _SWITCH) for field in ("labels", "annotations"))
+    return document.tool != "helm" and b"${" in json.encode(document.value) and "disabled" not in switches
+
+
+def substitute(document: Document, values: Mapping[str, str]) -> Document:
+    """Return an object with its variables replaced. Those without a value or default stay ``unresolved``."""
+    if not may_have_variables(document):
+        return document
+    unresolved: set[str] = set()
+
+    def expand(match: re.Match[str]) -> str:
+        name, operation = match["name"], match["operation"]
+        if name is None:
+            return "$"
+        if default := _DEFAULT.match(operation):
+            return values.get(name) or _TOKEN.sub(expand, operation[default.end() :])
+        if name in values and not operation and not match[0].startswith("${#"):
+            return values[name]
+        unresolved.add(name)
+        return match[0]
+
+    def visit(value: Json) -> Json:
+        if isinstance(value, dict):
+            return {_TOKEN.sub(expand, name): visit(item) for name, item in value.items()}
+        if isinstance(value, list):
+            return [visit(item) for item in value]
+        if not isinstance(value, str) or (text := _TOKEN.sub(expand, value)) == value:
+            return value
+        return text if _is_quoted(value, document) else _parse_scalar(text)
+
+    value = visit(document.value)
+    return replace(document, value=value, unresolved=frozenset(unresolved))
+
+
+def _is_quoted(template: str, document: Document) -> bool:
+    """Return whether a string is quoted in the text that is substituted. Flux keeps only the necessary quotes."""
+    if document.tool != "flux" and any(f"{quote}{template}{quote}".encode() in document.source.data for quote in "\"'"):
+        return True
+    return yaml.encode(template)[:1] in b"\"'|>"
+
+
+def _parse_scalar(text: str) -> Json:
+    """Return the value that unquoted text has in YAML, such as a number for ``2``."""
+    try:
+        return yaml.read(f"value: {text}".encode()).value["value"]
+    except yaml.YamlError:
+        return text

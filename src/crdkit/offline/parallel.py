@@ -1,0 +1,72 @@
+"""Runs independent tasks in several processes, and reports their progress."""
+
+from __future__ import annotations
+
+import os
+import signal
+import sys
+import threading
+from collections.abc import Callable, Sequence
+from typing import Any, Final, TypeVar
+
+_Result = TypeVar("_Result")
+_BATCHES_PER_JOB: Final = 16
+_inherited: list[Callable[[], Any]] = []
+"""In a worker process, the tasks of its parent."""
+
+
+class Progress:
+    """Receives the progress of a long operation. This base class ignores it."""
+
+    def begin(self, description: str, total: int = 0) -> None:
+        """Start a new phase of ``total`` steps; 0 means that the number is unknown."""
+
+    def advance(self) -> None:
+        """Count one completed step."""
+
+
+NO_PROGRESS: Final = Progress()
+
+
+def available_cores() -> int:
+    """Return the number of CPUs that this process may use."""
+    return len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count() or 1
+
+
+def can_fork() -> bool:
+    """Return whether worker processes can be forked safely, which needs Linux and a process without threads."""
+    return sys.platform == "linux" and threading.active_count() == 1
+
+
+def run_all(tasks: Sequence[Callable[[], _Result]], jobs: int, progress: Progress = NO_PROGRESS) -> list[_Result]:
+    """Call each task, and return the results in order. Each task counts as one step of ``progress``.
+
+    Up to ``jobs`` forked processes share the work if `can_fork`, so results and exceptions must be picklable.
+    """
+    results = []
+    if min(jobs, len(tasks)) < 2 or not can_fork():
+        for task in tasks:
+            results.append(task())
+            progress.advance()
+        return results
+    from concurrent.futures import ProcessPoolExecutor  # noqa: PLC0415 (small inputs need no workers)
+    from multiprocessing import get_context  # noqa: PLC0415
+
+    pool = ProcessPoolExecutor(min(jobs, len(tasks)), get_context("fork"), _start_worker, (tasks,))
+    try:
+        batch = max(1, len(tasks) // (jobs * _BATCHES_PER_JOB))
+        for result in pool.map(_run_task, range(len(tasks)), chunksize=batch):
+            results.append(result)
+            progress.advance()
+    finally:
+        pool.shutdown(cancel_futures=True)
+    return results
+
+
+def _start_worker(tasks: Sequence[Callable[[], Any]]) -> None:
+    signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C ends a worker at once and without a traceback.
+    _inherited[:] = tasks
+
+
+def _run_task(index: int) -> Any:
+    return _inherited[index]()

@@ -1,0 +1,169 @@
+"""Validates objects in which some values are unknown: encrypted with SOPS, or variables without a value.
+
+An unknown value is replaced with each of several guesses. An error elsewhere in the object is reported only if no
+guess avoids it.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Final, NamedTuple, Protocol
+
+from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import deep_copy
+from crdkit.offline.dry_run.result import ValidationError, ValidationResult
+from crdkit.offline.manifests import lines, variables
+from crdkit.offline.manifests.documents import Document
+from crdkit.offline.validate.results import RULES_NOT_CHECKED
+
+ENCRYPTED: Final = "encrypted with SOPS"
+_UNRESOLVED: Final = "variable without a value"
+_CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
+_TEXTS: Final = ("a", "1", "1s", "10.0.0.1", "e30=", "{}")
+_SCALARS: Final = (1, True, None)
+_MAX_SEARCHED: Final = 40
+"""The number of unknown values for which more than one guess is tried."""
+
+
+class Send(Protocol):
+    """Sends a manifest to the server. Only the ``final`` one may be stored."""
+
+    async def __call__(self, manifest: JsonObject, *, final: bool) -> ValidationResult:
+        """Return the server's response."""
+
+
+class Outcome(NamedTuple):
+    """The ``result`` without the errors that unknown values may cause, and why the check is partial, if it is.
+
+    ``warnings`` are ``(field path, message)`` pairs.
+    """
+
+    result: ValidationResult
+    unchecked: str = ""
+    warnings: Sequence[tuple[str, str]] = ()
+
+
+class _Unknown(NamedTuple):
+    """A string that is unknown in whole or in part, and the values to try in its place."""
+
+    path: tuple[str | int, ...]
+    guesses: list[Json]
+
+    def __str__(self) -> str:
+        return "".join(f"[{part}]" if isinstance(part, int) else f".{part}" for part in self.path).lstrip(".")
+
+
+def is_encrypted(manifest: JsonObject) -> bool:
+    """Return whether a manifest has the metadata that SOPS adds when it encrypts one."""
+    return isinstance(manifest.get("sops"), dict)
+
+
+async def check(document: Document, send: Send, *, store: bool) -> Outcome:
+    """Validate an object, leaving out what is unknown. With ``store``, the best guess is sent as the final one.
+
+    Where nothing has been substituted, ``${NAME}`` may be meant literally, so it is a variable only if the object is
+    otherwise invalid.
+    """
+    literal = None
+    if not is_encrypted(document.value):
+        literal = await send(document.value, final=True)
+        if literal.accepted and not document.unresolved:
+            return Outcome(literal)
+    if document.unresolved is None:
+        document = variables.substitute(document, {})
+    if literal and document.unresolved is None:
+        return Outcome(literal)
+    manifest = {name: value for name, value in document.value.items() if literal or name != "sops"}
+    names = document.unresolved or frozenset()
+    manifest = _with_guessed_keys(manifest, names)
+    unknowns = list(_find_unknowns(manifest, (), names, encrypted=literal is None))
+    reason = f"{_UNRESOLVED if literal else ENCRYPTED}: {', '.join(map(str, unknowns)) or 'keys'}"
+    if literal and literal.accepted:
+        return Outcome(literal, reason)
+    best, result = await _search(manifest, unknowns, send)
+    if store:
+        await send(best, final=True)
+    if not (literal and names):
+        return Outcome(result, "" if literal else reason)
+    settings = " ".join(f"--substitute {name}=VALUE" for name in sorted(names))
+    warning = str(unknowns[0]) if unknowns else "", f"not checked: {reason} (use {settings})"
+    return Outcome(result, reason, [warning] if result.errors != literal.errors else [])
+
+
+def _guess(text: str, names: frozenset[str], guess: str) -> str:
+    return variables.VARIABLE.sub(lambda match: guess if match["name"] in names else match[0], text)
+
+
+def _with_guessed_keys(value: Json, names: frozenset[str]) -> Json:
+    if isinstance(value, dict):
+        return {_guess(key, names, _TEXTS[0]): _with_guessed_keys(item, names) for key, item in value.items()}
+    return [_with_guessed_keys(item, names) for item in value] if isinstance(value, list) else value
+
+
+def _find_unknowns(
+    value: Json, path: tuple[str | int, ...], names: frozenset[str], *, encrypted: bool
+) -> Iterator[_Unknown]:
+    if isinstance(value, dict | list):
+        for key, item in value.items() if isinstance(value, dict) else enumerate(value):
+            yield from _find_unknowns(item, (*path, key), names, encrypted=encrypted)
+    elif isinstance(value, str) and path not in (("apiVersion",), ("kind",)):
+        rest = "" if encrypted and _CIPHERTEXT.fullmatch(value) else _guess(value, names, "")
+        if rest != value:
+            texts = _TEXTS[::-1][1:] if path[0] == "data" else _TEXTS  # A Secret's data must be base64.
+            guesses: list[Json] = [_guess(value, names, text) if rest else text for text in texts]
+            yield _Unknown(path, [*guesses, *([None] if rest else _SCALARS)])
+
+
+async def _search(
+    manifest: JsonObject, unknowns: Sequence[_Unknown], send: Send
+) -> tuple[JsonObject, ValidationResult]:
+    """Return the manifest with the best guesses, and its result with only the errors that no guess avoids."""
+    trials: list[tuple[JsonObject, ValidationResult]] = []
+
+    async def attempt(base: JsonObject, changes: dict[tuple[str | int, ...], Json]) -> None:
+        candidate = deep_copy(base)
+        for path, value in changes.items():
+            parent = candidate
+            for part in path[:-1]:
+                parent = parent[part]
+            parent[path[-1]] = value
+        trials.append((candidate, await send(candidate, final=False)))
+
+    def best() -> tuple[JsonObject, ValidationResult]:
+        return min(trials, key=lambda trial: (_depth(trial[1]), len(trial[1].errors)))
+
+    await attempt(manifest, {unknown.path: unknown.guesses[0] for unknown in unknowns})
+    if unknowns and _depth(trials[0][1]) == 2:  # A null can be decoded as any type.
+        await attempt(manifest, dict.fromkeys(unknown.path for unknown in unknowns))
+    for unknown in unknowns[:_MAX_SEARCHED]:
+        for guess in unknown.guesses:
+            if not trials[-1][1].accepted:
+                await attempt(best()[0], {unknown.path: guess})
+    chosen, result = best()
+    comparable = [other.errors for _, other in trials if _depth(other) == _depth(result)]
+    errors = [
+        error
+        for error in result.errors
+        if all(error in others for others in comparable) and not any(_concerns(error, it) for it in unknowns)
+    ]
+    return chosen, replace(result, errors=[] if all(RULES_NOT_CHECKED in it.message for it in errors) else errors)
+
+
+def _depth(result: ValidationResult) -> int:
+    """Return 0 if all checks ran, 1 if the CEL rules did not, and 2 if the object could not even be decoded."""
+    if result.code in (400, 500):
+        return 2
+    return int(any(RULES_NOT_CHECKED in error.message for error in result.errors))
+
+
+def _concerns(error: ValidationError, unknown: _Unknown) -> bool:
+    """Return whether an error is in an unknown value, or in an enclosing object with a message that names the value."""
+    own = ".".join(map(str, unknown.path)).replace("stringData.", "data.", 1) + "."
+    reported = re.sub(r"\]?\.|\]?\[", ".", lines.error_path(error.path, error.message)).removesuffix("]") + "."
+    if reported.startswith(own):
+        return True
+    name = next(part for part in reversed(unknown.path) if isinstance(part, str))
+    is_named = re.search(rf"(?i)\b{re.escape(name)}\b", error.message) is not None
+    return is_named and (reported == "." or own.startswith(reported)) and error.reason != "BadRequest"
