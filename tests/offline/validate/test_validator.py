@@ -77,7 +77,7 @@ def test_unknown_kinds_are_skipped_and_counted() -> None:
 @pytest.mark.parametrize(
     ("api_version", "kind", "severity", "suggestion"),
     [
-        ("example.com/v1", "CornTab", "error", "CronTab"),
+        ("example.com/v1", "CornTab", "warning", "CronTab"),
         ("example.com/v1", "crontab", "error", "CronTab"),
         ("example.com/v2", "CronTab", "error", "example.com/v1"),
         ("exmaple.com/v1", "CronTab", "warning", "the group example.com"),
