@@ -26,7 +26,7 @@ def main() -> None:
             + (f"  {skipped} need kubectl {run.kubectl_version}" if skipped else "")
             + (f"  regressed: {', '.join(sorted(regressed))}" if regressed else "")
         )
-        passing |= passed
+        passing |= {case for case in passed if case.partition(" ")[2] not in recorded.DEPENDS_ON_TIMING}
     if options.accept:
         recorded.PASSING.write_text("".join(f"{case}\n" for case in sorted(passing)))
 

@@ -34,7 +34,8 @@ _STRING_PLACEHOLDERS = (
     (re.compile(r"0xc[0-9a-f]{9}"), "<ptr>"),
 )
 _KUBECTL_PLACEHOLDERS = (
-    (re.compile(r"(?m)^[IWE]\d{4} .*very short watch.*\n"), ""),  # logged if a timeout ends a watch in its first second
+    # Depending on timing, kubectl logs that its own timeout has interrupted a watch.
+    (re.compile(r"(?m)^[IWE]\d{4} .* reflector\.go:.*(very short watch|context deadline exceeded).*\n"), ""),
     (re.compile(r"\b\d+(s|m|h|d)\b"), "<age>"),
     (re.compile(r"(?m)[ \t]+$"), ""),
     (re.compile(r" {2,}"), "  "),

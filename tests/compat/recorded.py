@@ -20,6 +20,8 @@ PASSING: Final = HERE / "passing.txt"
 KUBE_VERSIONS: Final = ("1.36", "1.34", "1.33")
 """The recorded versions, newest first."""
 KUBECTL_RETRIES: Final = 2
+DEPENDS_ON_TIMING: Final = {"controllers/namespaces/kubectl-delete-no-wait"}
+"""Cases that are never required. This one must finish within the five seconds before the namespace controller acts."""
 WITH_CONTROLLERS: Final = "controllers"
 """The only area recorded with kube-controller-manager running. It was not recorded for 1.33."""
 

@@ -186,7 +186,7 @@ class _CaseRun:
 
 def _longer_timeout(seconds: re.Match[str]) -> str:
     """Stretch a kubectl timeout, so that on a busy machine it still expires while kubectl waits, or not at all."""
-    return str(min(5 * int(seconds[0]), 55))
+    return str(min(3 * int(seconds[0]), 55))
 
 
 def _headers(step: Step) -> dict[str, str]:
