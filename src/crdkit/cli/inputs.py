@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import gc
 from collections.abc import Callable, Sequence
 from dataclasses import fields
@@ -67,5 +68,6 @@ def load(
     """Read the manifests that a command is given. Raises `NoInput` if there are no paths or one is unreadable."""
     if not paths:
         raise NoInput("no files given")
-    gc.disable()  # The documents live until exit, so scanning them for cycles is wasted time.
+    gc.disable()  # The documents live until exit, so scanning them for cycles is wasted time, also at exit.
+    atexit.register(gc.freeze)
     return loading.load(paths, reading, progress, custom_apis)

@@ -12,7 +12,7 @@ import click
 from typing_extensions import override
 
 from crdkit.offline import parallel
-from crdkit.offline.manifests import documents
+from crdkit.offline.manifests import builds, documents, files
 from crdkit.offline.manifests.loading import Manifests
 from crdkit.offline.report import formats
 from crdkit.offline.report.findings import Report
@@ -28,8 +28,13 @@ EXIT_CANNOT_RUN: Final = 2
 
 def fail(message: str) -> NoReturn:
     """Print an error and exit with status 2."""
-    click.echo("\n".join(map(formats.printable, f"crdkit: {message}".split("\n"))), err=True)
+    warn(f"crdkit: {message}")
     sys.exit(EXIT_CANNOT_RUN)
+
+
+def warn(message: str) -> None:
+    """Print a message that may quote a manifest on standard error."""
+    click.echo("\n".join(map(formats.printable, message.split("\n"))), err=True)
 
 
 @contextmanager
@@ -88,7 +93,10 @@ def progress() -> closing[Progress]:
 def warn_about(manifests: Manifests) -> None:
     """Print the warnings about objects that are missing from the input, for a command that has no report."""
     for file, message in manifests.warnings:
-        click.echo(formats.printable(f"{file}: warning: {message}"), err=True)
+        warn(f"{file}: warning: {message}")
+    for file, reason in manifests.skipped.items():
+        if reason in (builds.UNUSED_PATCH, files.OUTSIDE):
+            warn(f"{file}: warning: skipped: {reason}")
 
 
 def finish(

@@ -6,11 +6,14 @@ import os
 import signal
 import sys
 import threading
+import time
 from collections.abc import Callable, Sequence
 from typing import Any, Final, TypeVar
 
 _Result = TypeVar("_Result")
 _BATCHES_PER_JOB: Final = 16
+_SAMPLE_SECONDS: Final = 0.03
+_WORTH_FORKING_SECONDS: Final = 0.25
 _inherited: list[Callable[[], Any]] = []
 """In a worker process, the tasks of its parent."""
 
@@ -38,20 +41,31 @@ def can_fork() -> bool:
     return sys.platform == "linux" and threading.active_count() == 1
 
 
-def run_all(tasks: Sequence[Callable[[], _Result]], jobs: int, progress: Progress = NO_PROGRESS) -> list[_Result]:
+def run_all(
+    tasks: Sequence[Callable[[], _Result]], jobs: int, progress: Progress = NO_PROGRESS, *, at_once: bool = False
+) -> list[_Result]:
     """Call each task, and return the results in order. Each task counts as one step of ``progress``.
 
-    Up to ``jobs`` forked processes share the work if `can_fork`, so results and exceptions must be picklable.
+    If `can_fork`, up to ``jobs`` processes take over, ``at_once`` or when the first tasks have proved slow enough.
+    Results and exceptions must therefore be picklable.
     """
-    results = []
-    if min(jobs, len(tasks)) < 2 or not can_fork():
-        for task in tasks:
-            results.append(task())
-            progress.advance()
-        return results
+    results: list[_Result] = []
+    started = time.monotonic()
+    for done, task in enumerate(tasks):
+        spent, left = time.monotonic() - started, len(tasks) - done
+        is_slow = spent > _SAMPLE_SECONDS and spent * left > _WORTH_FORKING_SECONDS * done
+        if (at_once or is_slow) and min(jobs, left) > 1 and can_fork():
+            return results + _run_forked(tasks[done:], jobs, progress)
+        results.append(task())
+        progress.advance()
+    return results
+
+
+def _run_forked(tasks: Sequence[Callable[[], _Result]], jobs: int, progress: Progress) -> list[_Result]:
     from concurrent.futures import ProcessPoolExecutor  # noqa: PLC0415 (small inputs need no workers)
     from multiprocessing import get_context  # noqa: PLC0415
 
+    results = []
     pool = ProcessPoolExecutor(min(jobs, len(tasks)), get_context("fork"), _start_worker, (tasks,))
     try:
         batch = max(1, len(tasks) // (jobs * _BATCHES_PER_JOB))

@@ -81,7 +81,7 @@ def convert(
             click.echo(separator + yaml.encode(result.object).decode(), nl=False)
             separator = "---\n"
         for problem in result.problems:
-            click.echo(problem, err=True)
+            reporting.warn(problem)
     sys.exit(1 if any(result.problems for result in results) else 0)
 
 

@@ -37,7 +37,7 @@ def cost(
         report = costs.estimate_costs(found, kube_version, advance=progress.advance)
     reporting.warn_about(manifests)
     for error in report.parse_errors:
-        click.echo(f"crdkit: {error}", err=True)
+        reporting.warn(f"crdkit: {error}")
     if not report.versions:
         reporting.fail("no CRDs found")
     click.echo(costs.as_json(report) if output == "json" else costs.as_text(report, all_rules=all_rules))

@@ -66,7 +66,7 @@ def sample(
             progress.advance()
     click.echo(_render(objects, output), nl=False)
     for message in (*warnings, *errors):
-        click.echo(message, err=True)
+        reporting.warn(message)
     sys.exit(1 if errors else 0)
 
 

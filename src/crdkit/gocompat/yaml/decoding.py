@@ -175,6 +175,10 @@ class _Decoder:
 
     def _node(self, event: Any, depth: int) -> Any:
         if event.anchor is None:
+            if type(event) is pyyaml.ScalarEvent and not event.tag:  # Most nodes, so they take no further call.
+                self._nodes += 1
+                self._size += len(text := event.value)
+                return text if event.style else resolve(text)
             return self._content(event, depth)
         if isinstance(event, pyyaml.AliasEvent):
             return self._alias(event.anchor, depth)
@@ -227,6 +231,9 @@ class _Decoder:
         while not isinstance(key_event := self._next(), pyyaml.MappingEndEvent):
             key = self._node(key_event, depth)
             value = self._value(value_event := self._next(), depth)
+            if type(key) is str and key != "<<" and key not in fields:
+                fields[key] = value
+                continue
             is_merge = key == "<<" and isinstance(key_event, pyyaml.ScalarEvent) and not key_event.style
             for raw_key, child in self._merged_fields(value) if is_merge else ((key, value),):
                 name = raw_key if type(raw_key) is str else self._key_string(raw_key, child)

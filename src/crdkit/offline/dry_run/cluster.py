@@ -99,6 +99,7 @@ class Cluster:
 
     def __init__(self, registry: Registry) -> None:
         self._registry = registry
+        self._resources: dict[tuple[str, str, int], Resource | None] = {}
         self._last_applied: dict[str, JsonObject] = {}
         """The manifest of each stored object, by storage key."""
         self._with_managers: set[str] = set()
@@ -106,7 +107,10 @@ class Cluster:
 
     def find(self, manifest: JsonObject) -> Resource | None:
         """Return the resource for a manifest's apiVersion and kind, or None if it is not served."""
-        return self._registry.find_kind(string_at(manifest, "apiVersion"), string_at(manifest, "kind"))
+        key = string_at(manifest, "apiVersion"), string_at(manifest, "kind"), self._registry.crds.generation
+        if key not in self._resources:
+            self._resources[key] = self._registry.find_kind(*key[:2])
+        return self._resources[key]
 
     def crd_problems(self, name: str) -> list[str]:
         """Return the messages of the conditions that keep a stored CRD from being served."""
@@ -167,6 +171,13 @@ class Cluster:
             applied = json.decode(string_at(meta, "annotations", last_applied.ANNOTATION).encode())
             if isinstance(applied, dict):
                 self._last_applied[key] = applied
+
+    async def restore_crd(self, crd: JsonObject) -> None:
+        """Put a new CRD, which is valid and established, straight into storage."""
+        meta = dict(crd["metadata"])
+        metadata.fill_system_fields(meta)
+        key = self._registry.crd_resource.info.key("", meta["name"])
+        await self._registry.cache.put(key, json.encode(crd | {"metadata": meta}), expected=ABSENT)
 
     def _stored(self, resource: Resource, manifest: JsonObject) -> Entry | None:
         return self._registry.cache.get(_storage_key(resource, manifest)) if resource.info.prefix else None

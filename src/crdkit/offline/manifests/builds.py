@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import field, replace
@@ -16,6 +17,7 @@ from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.manifests.tree import Tree
 
 NEEDS_NETWORK: Final = "needs the network: use --allow-remote"
+UNUSED_PATCH: Final = "patch that no kustomization uses"
 LEFT_OUT: Final = "/*"
 """Ends the cluster name of the manifests that lie below a kustomization but are not part of it."""
 CustomApis: TypeAlias = Callable[[set[str]], Iterable[str]]
@@ -133,12 +135,12 @@ class Layout:
 
     def _is_plain_manifest(self, path: Path) -> bool:
         tree, owner = self._tree, self._owner(path)
-        if not tree.has_manifests(path):
+        if not tree.read(path):
+            tree.skip([path], "empty")
+        elif not tree.has_manifests(path):
             tree.skip([path], "not a manifest")
         elif owner and path not in tree.named and self._looks_like_patch(path, owner):
-            tree.skip([path], "patch that no kustomization uses")
-        elif not tree.read(path):
-            tree.skip([path], "empty")
+            tree.skip([path], UNUSED_PATCH)
         return path not in tree.reasons
 
     def _looks_like_patch(self, path: Path, owner: Path) -> bool:
@@ -153,7 +155,8 @@ class Layout:
 
     def flux_entries(self, directory: Path) -> list[Path]:
         """Return the kustomization in a directory, or else the manifests and kustomizations below it."""
-        below = [path for path in self.files if directory in path.parents]
+        prefix = f"{directory}{os.sep}"
+        below = [path for path in self.files if str(path).startswith(prefix)]
         tops = {path.parent for path in below if path in self._kustomizations}
         return [
             path

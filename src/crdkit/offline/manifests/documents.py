@@ -66,10 +66,7 @@ class Source:
     @cached_property
     def node(self) -> Any:
         """The document's PyYAML node tree, which has the line number of each field, or None if the YAML is invalid."""
-        try:
-            return yaml.read(self.data).node
-        except YamlError:
-            return None
+        return yaml.Document(None, [], self.data.decode(errors="replace")).node
 
 
 @record(frozen=False)
@@ -87,6 +84,8 @@ class Document:
     """``helm`` or ``flux`` if that tool would deploy the object."""
     cluster: str = ""
     """Names the overlay whose cluster the object belongs to. It is empty for a plain manifest."""
+    is_stored: bool = False
+    """Whether the object is a CRD that has been validated, in the form in which a server stores it."""
     unresolved: frozenset[str] | None = None
     """The variables that substitution left without a value, or None if the object was not substituted."""
 
@@ -212,7 +211,7 @@ def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
 
 def _yaml_documents(data: bytes, file: str, line: int = 1) -> Iterator[ScanResult]:
     for part, first_line in split(data, line):
-        if separator := _BAD_SEPARATOR.search(part):
+        if b"---" in part and (separator := _BAD_SEPARATOR.search(part)):
             message = f"invalid Yaml document separator: {separator[1].strip().decode(errors='replace')}"
             yield DocumentSyntaxError(message, first_line + part.count(b"\n", 0, separator.start()))
             continue

@@ -12,6 +12,7 @@ from typing import Final, NamedTuple
 from crdkit.offline.manifests.documents import STDIN, NoInput
 
 EXCLUDED: Final = "excluded"
+OUTSIDE: Final = "link that leads out of the checkout"
 _SUFFIXES: Final = (".yaml", ".yml", ".json")
 
 
@@ -61,7 +62,7 @@ class Listing:
             try:
                 checkout.check(link)
             except NoInput:
-                self.skipped[link] = "link that leads out of the checkout"
+                self.skipped[link] = OUTSIDE
             else:
                 self._add_directory(link, checkout)
 

@@ -37,8 +37,8 @@ def target(value: JsonObject, file: Path, checkout: files.Checkout) -> Path | No
     is_rearranged = string_at(value, "spec", "sourceRef", "kind") == "ExternalArtifact" and os.sep not in path
     if path == "." or "\0" in path or is_rearranged:
         return None
-    roots = [parent for parent in reversed(file.parents) if parent.is_relative_to(files.real(checkout.root))]
-    return next((files.real(root / path) for root in roots if os.path.isdir(root / path)), None)  # noqa: PTH112
+    found = [parent for parent in reversed(file.parents) if os.path.isdir(parent / path)]  # noqa: PTH112 (long names)
+    return next((files.real(root / path) for root in found if root.is_relative_to(files.real(checkout.root))), None)
 
 
 def transformations(value: JsonObject, directory: Path) -> JsonObject:

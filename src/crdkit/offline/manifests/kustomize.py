@@ -16,7 +16,7 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import string_at
 from crdkit.offline.manifests import documents, files, renderers
 from crdkit.offline.manifests.documents import Document, Input, NoInput
-from crdkit.offline.manifests.identity import group_kind
+from crdkit.offline.manifests.identity import GroupKind, ObjectKey, group_kind, object_key
 from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.manifests.tree import Tree, at_start_of
 
@@ -48,7 +48,7 @@ class Sources:
         self.problems: list[str] = []
         """Why the kustomization must not be built."""
         self.is_plain = True
-        """Whether it only lists resources."""
+        """Whether it only lists local resources."""
         self._tree, self._checkout = tree, checkout
         self._seen: set[tuple[Path, str]] = set()
         self._pending = [(directory, content)]
@@ -70,6 +70,7 @@ class Sources:
         name = reference.split("=", 1)[-1] if field == "files" else reference  # Generators take KEY=FILE.
         if _REMOTE.match(name):
             self.remote.append(name)
+            self.is_plain = False
         elif "\0" not in name and os.path.exists(target := directory / name):  # noqa: PTH110 (tolerates long names)
             if target.is_dir():
                 is_base = field in (*_RESOURCE_FIELDS, *_PLUGIN_FIELDS)
@@ -78,6 +79,9 @@ class Sources:
                 found = [target]
             for file in found:
                 self._add_file(file, field, is_base=file != target)
+            self.is_plain &= bool(found)
+        else:
+            self.is_plain = False  # kustomize reports the missing file.
 
     def _add_file(self, file: Path, field: str, *, is_base: bool) -> None:
         try:
@@ -143,13 +147,15 @@ def trace(rendered: Sequence[Document], originals: Sequence[Document], kustomiza
     The original has the same kind, and a name to which at most a prefix and a suffix were added. An object without
     one best match is attributed to the file ``kustomization``.
     """
-    by_kind: dict[tuple[str, str], list[Document]] = {}
+    by_kind: dict[GroupKind, list[Document]] = {}
+    by_name: dict[ObjectKey, list[Document]] = {}
     for original in originals:
         by_kind.setdefault(group_kind(original.value), []).append(original)
+        by_name.setdefault(object_key(original.value, namespaced=False), []).append(original)
     for document in rendered:
-        scores = [
-            (_likeness(other.value, document.value), other) for other in by_kind.get(group_kind(document.value), ())
-        ]
+        key = object_key(document.value, namespaced=False)
+        candidates = by_name.get(key) or by_kind.get(key.group_kind, [])
+        scores = [(_likeness(other.value, document.value), other) for other in candidates]
         best = max((score for score, _ in scores), default=None)
         match [other for score, other in scores if score == best and score[0]]:
             case [found]:

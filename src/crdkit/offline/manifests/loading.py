@@ -204,6 +204,8 @@ class _Loader:
                 yield replace(build, cluster=cluster, ancestors=(*parent.ancestors, directory))
 
     def _flux_variables(self, value: JsonObject, cluster: str) -> dict[str, str] | None:
+        if "postBuild" not in value["spec"]:
+            return None
         own = [document for document in self._built if document.cluster == cluster]
         return flux.variables(value, own, self._built, self._written)
 

@@ -20,7 +20,6 @@ from crdkit.offline.parallel import Progress
 from crdkit.scheme.kinds import all_kinds
 
 _PIECE_BYTES: Final = 64 << 10
-_PARALLEL_BYTES: Final = 512 << 10
 _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["']?[ \t]*+:""", re.MULTILINE)
 
 
@@ -65,8 +64,7 @@ class Tree:
         ]
         progress.begin("Reading", len(pieces))
         tasks = [partial(documents.parse, data, self._report_name(path), line) for path, (data, line) in pieces]
-        is_large = sum(len(data) for _, (data, _) in pieces) > _PARALLEL_BYTES
-        for (path, _), inputs in zip(pieces, parallel.run_all(tasks, jobs if is_large else 1, progress), strict=True):
+        for (path, _), inputs in zip(pieces, parallel.run_all(tasks, jobs, progress), strict=True):
             self._parsed.setdefault(path, []).extend(inputs)
 
     def _report_name(self, path: Path) -> str:
@@ -102,9 +100,7 @@ def _is_manifest(value: JsonObject) -> bool:
     group, kind = group_kind(value)
     if string_at(value, "metadata", "annotations", "config.kubernetes.io/local-config") == "true":
         return False
-    if kind in _builtin_kinds():
-        return True
-    if kind and value.get("apiVersion"):
+    if kind and value.get("apiVersion") and kind not in _builtin_kinds():
         is_served = group in builtin_groups() or (
             "." in group and not group.endswith(("config.k8s.io", "config.kubernetes.io"))
         )

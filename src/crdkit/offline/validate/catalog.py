@@ -3,20 +3,20 @@
 from __future__ import annotations
 
 import contextlib
-import hashlib
 import os
 import re
 import time
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Final
 
 from crdkit.gocompat import json
+from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.manifests import crossplane, documents, files, sources
 from crdkit.offline.manifests.documents import Document, Input, NoInput, Source
 from crdkit.offline.manifests.identity import GroupKind, defined_kind
-from crdkit.offline.validate import json_schemas
+from crdkit.offline.validate import crd_cache, json_schemas
 
 CACHE_SECONDS: Final = 24 * 60 * 60
 _PLACEHOLDER: Final = re.compile(r"\{\{ *\.(\w+) *\}\}|\{(\w+)\}")
@@ -42,23 +42,14 @@ class Catalog:
         if not sources.is_remote(template) and not directory.is_dir():
             raise NoInput(f"the path {directory} does not exist")
 
-    def find(self, kind: GroupKind, versions: Collection[str]) -> list[Input]:
-        """Return the CRD for a kind, or the errors in its file, or nothing. Raises `NoInput` if a download fails."""
+    def find(self, kind: GroupKind, versions: Collection[str], kube: KubeVersion) -> list[Input]:
+        """Return the CRD for a kind as a list of one or none. Raises `NoInput` if its file is unreadable."""
         if not all(_SAFE_NAME.fullmatch(name) and ".." not in name for name in kind):
             return []
-        schemas, found = {}, list[Input]()
         locations = {version: self._locate(kind, version) for version in sorted(versions) if version.isalnum()}
-        contents = {location: _read(location) for location in set(locations.values())}
-        for version, location in locations.items():
-            for item in crossplane.with_derived_crds(_parse(contents[location], location)):
-                if not isinstance(item.document, Document):
-                    raise NoInput(f"{location}:{item.document.line}: {item.document}")
-                value = item.document.value
-                if is_crd(value) and str(defined_kind(value)).lower() == str(kind).lower():
-                    return [item]
-                if "apiVersion" not in value and value.keys() & {"properties", "type"}:
-                    schemas[version], found = value, [item]
-        return [Input(file, Document(file, json_schemas.to_crd(kind, schemas), Source(b"", 1))) for file, _ in found]
+        contents = {location: _read(location) for location in dict.fromkeys(locations.values())}
+        name = f"{kind} {locations}"
+        return crd_cache.validated(name, b"\0".join(contents.values()), kube, lambda: _find(kind, locations, contents))
 
     def _locate(self, kind: GroupKind, version: str) -> str:
         values = {"group": kind.group, "kind": kind.kind.lower(), "version": version}
@@ -74,6 +65,21 @@ class Catalog:
             return values[_ALIASES.get(name, name)]
 
         return _PLACEHOLDER.sub(expand, self._template)
+
+
+def _find(kind: GroupKind, locations: Mapping[str, str], contents: Mapping[str, bytes]) -> list[Input]:
+    """Return the first CRD for a kind in the files for its versions, or else one made of their JSON Schemas."""
+    schemas, found = {}, list[Input]()
+    for version, location in locations.items():
+        for item in crossplane.with_derived_crds(_parse(contents[location], location)):
+            if not isinstance(item.document, Document):
+                raise NoInput(f"{location}:{item.document.line}: {item.document}")
+            value = item.document.value
+            if is_crd(value) and str(defined_kind(value)).lower() == str(kind).lower():
+                return [item]
+            if "apiVersion" not in value and value.keys() & {"properties", "type"}:
+                schemas[version], found = value, [item]
+    return [Input(file, Document(file, json_schemas.to_crd(kind, schemas), Source(b"", 1))) for file, _ in found]
 
 
 def _parse(data: bytes, location: str) -> list[Input]:
@@ -98,11 +104,7 @@ def _read(location: str) -> bytes:
 
 def _download(url: str) -> bytes:
     """Return the content at a URL from the cache, if it is recent there or the download fails."""
-    import platformdirs  # noqa: PLC0415 (start-up time)
-
-    cached = (
-        platformdirs.user_cache_path("crdkit", appauthor=False) / "catalog" / hashlib.sha256(url.encode()).hexdigest()
-    )
+    cached = crd_cache.path_for(url)
     if cached.is_file() and time.time() - cached.stat().st_mtime < CACHE_SECONDS:
         return cached.read_bytes()
     try:
@@ -113,9 +115,5 @@ def _download(url: str) -> bytes:
         if cached.is_file():
             return cached.read_bytes()
         raise
-    with contextlib.suppress(OSError):  # Without a writable cache, the next run downloads it again.
-        cached.parent.mkdir(parents=True, exist_ok=True)
-        temporary = cached.with_suffix(f".{os.getpid()}")
-        temporary.write_bytes(content)
-        temporary.replace(cached)
+    crd_cache.write(cached, content)
     return content

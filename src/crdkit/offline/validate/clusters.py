@@ -23,7 +23,7 @@ _Key = TypeVar("_Key", bound=Hashable)
 _PERMISSIVE_KINDS: Final = ("CustomResourceDefinition", "PriorityClass", "RuntimeClass")
 _MIN_BATCH: Final = 200
 """The number of objects that is worth starting a process and a cluster for."""
-_BATCHES_PER_JOB: Final = 4
+_BATCHES_PER_JOB: Final = 3
 _CRD_WEIGHT: Final = 40
 """Creating a CRD takes about as long as checking this many objects."""
 
@@ -90,17 +90,21 @@ def batches(steps: Sequence[Step], jobs: int) -> list[list[Step]]:
     ]
     candidates = _grouped([step for step in everything if step.stage is not Stage.DRY_RUN], lambda step: step.key)
     # Overlays without context or history of their own would have identical clusters, so they share one.
-    merged = _grouped(checked, lambda name: name if not name or context[name] or name in existing else None)
+    merged = _grouped(checked, lambda it: (_is_plain(it), it if not it or context[it] or it in existing else None))
     size = max(_MIN_BATCH, sum(map(_weight, steps)) // (jobs * _BATCHES_PER_JOB)) if jobs > 1 else None
     result = []
-    for name, members in merged.items():
+    for (is_plain, name), members in merged.items():
         own = [step for member in members for step in checked[member]]
         old = [*existing.get("", ()), *(existing.get(name, ()) if name else ())]
-        if name == "":  # A plain manifest can update an object of any overlay.
+        if is_plain:  # A plain manifest can update an object of any overlay.
             old = [step for other in existing.values() for step in other if step.stage is Stage.DRY_RUN] + old
-        borrowed = _borrowed(candidates, shared, old, is_plain=name == "")
+        borrowed = _borrowed(candidates, shared, old, is_plain=is_plain)
         result += [_with_context(part, own, old, borrowed) for part in _divide(own, size)]
     return sorted(result, key=lambda batch: -sum(map(_weight, batch)))
+
+
+def _is_plain(cluster: str) -> bool:
+    return not cluster or cluster.endswith(LEFT_OUT)
 
 
 def _borrowed(

@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import cached_property, partial
 from typing import Final
 
+from crdkit.meta.version import KubeVersion
 from crdkit.offline import parallel
 from crdkit.offline.dry_run.crd import KIND, is_crd
 from crdkit.offline.manifests import crossplane, documents, files, git, kustomize, loading, sources
 from crdkit.offline.manifests.documents import Document, Input, NoInput
 from crdkit.offline.manifests.identity import GroupKind, defined_kind, served_versions
 from crdkit.offline.manifests.options import ReadOptions
-from crdkit.offline.validate import catalog
+from crdkit.offline.validate import catalog, crd_cache
 
 CATALOG_HINT: Final = (
     "To download the missing CRDs, add: --crds "
@@ -31,7 +33,7 @@ class _Collection:
 
     def __init__(self, contents: Sequence[tuple[str, bytes]], inputs: Sequence[Input]) -> None:
         self._contents, self._inputs = contents, inputs
-        self._parsed: dict[tuple[str, int], list[Input]] = {}
+        self._parsed: dict[tuple[str, int, KubeVersion], list[Input]] = {}
 
     @cached_property
     def _index(self) -> dict[str, list[tuple[str, bytes, int, set[str]]]]:
@@ -46,83 +48,93 @@ class _Collection:
                         index.setdefault(group, []).append((file, part, line, kinds))
         return index
 
-    def find(self, kind: GroupKind, _versions: Collection[str]) -> list[Input]:
-        return [item for item in self.search(kind.group, kind.kind) if _defines(item) == kind]
+    def find(self, kind: GroupKind, _versions: Collection[str], kube: KubeVersion) -> list[Input]:
+        return [item for item in self.search(kind.group, kube, kind.kind) if _defines(item) == kind]
 
-    def search(self, group: str, kind: str = "") -> Iterator[Input]:
+    def search(self, group: str, kube: KubeVersion, kind: str = "") -> Iterator[Input]:
         """Yield the CRDs of a group whose text mentions a kind, and the syntax errors of such documents."""
         candidates = list(self._inputs)
         for file, part, line, kinds in self._index.get(group, ()):
             if not kind or kind in kinds:
-                if (file, line) not in self._parsed:
-                    self._parsed[file, line] = list(crossplane.with_derived_crds(documents.parse(part, file, line)))
-                candidates += self._parsed[file, line]
+                if (key := (file, line, kube)) not in self._parsed:
+                    parse = partial(_parse, part, file, line)
+                    self._parsed[key] = crd_cache.validated(f"{file}:{line}", part, kube, parse)
+                candidates += self._parsed[key]
         return (item for item in candidates if not isinstance(item.document, Document) or _group(item) == group)
 
 
 class CRDLibrary:
-    """The places in which to look up the CRD for a kind. The first that has all the versions in use is taken.
+    """The places in which to look up the CRD for a kind. The first that has it is taken.
 
-    A location is a template for `catalog.Catalog`, or anything that `loading.load` reads. Raises `NoInput` if one is
+    A location is anything that `loading.load` reads, or a template for `catalog.Catalog`. A catalog is passed over
+    if its CRD is invalid or lacks a version in use. Raises `NoInput` if one is
     unreadable or, unless it is a cluster or a template, has no CRDs.
     """
 
     def __init__(self, locations: Iterable[str] = (), options: ReadOptions | None = None) -> None:
         self._options = options or ReadOptions()
-        self._places = [
-            catalog.Catalog(location) if catalog.is_template(location) else _collect(location, self._options)
-            for location in locations
-        ]
+        self._places: list[catalog.Catalog | _Collection] = []
+        for location in locations:
+            is_template = catalog.is_template(location)
+            self._places += [catalog.Catalog(location)] if is_template else _collect(location, self._options)
         self._collections = [place for place in self._places if isinstance(place, _Collection)]
         self.has_catalog = len(self._collections) < len(self._places)
 
-    def find_all(self, wanted: Mapping[GroupKind, Collection[str]]) -> list[tuple[Input, bool]]:
+    def find_all(self, wanted: Mapping[GroupKind, Collection[str]], kube: KubeVersion) -> list[tuple[Input, bool]]:
         """Return the CRDs for kinds and their versions in use, each with whether it is from a catalog.
 
         For a kind without one, the list has clues for the error message instead: the group's other CRDs, in case the
         kind is misspelled, and the syntax errors of YAML documents that mention the group.
         """
         for collection in self._collections if wanted else ():
-            list(collection.search(""))  # This builds the index once, instead of in each process.
-        tasks = [partial(self._find, kind, wanted[kind]) for kind in sorted(wanted)] if self._places else []
-        found = [pair for pairs in parallel.run_all(tasks, self._options.jobs if tasks[8:] else 1) for pair in pairs]
+            list(collection.search("", kube))  # This builds the index once, instead of in each process.
+        tasks = [partial(self._find, kind, wanted[kind], kube) for kind in sorted(wanted)] if self._places else []
+        found = [pair for pairs in parallel.run_all(tasks, self._options.jobs) for pair in pairs]
         return list({_identity(item): (item, from_catalog) for item, from_catalog in found}.values())
 
-    def _find(self, kind: GroupKind, versions: Collection[str]) -> list[tuple[Input, bool]]:
+    def _find(self, kind: GroupKind, versions: Collection[str], kube: KubeVersion) -> list[tuple[Input, bool]]:
         first: list[tuple[Input, bool]] = []
         for place in self._places:
-            items = place.find(kind, versions)
+            items = place.find(kind, versions, kube)
             found = [(item, isinstance(place, catalog.Catalog)) for item in items]
             served = {name for document in documents.objects(items) for name in served_versions(document.value)}
-            if served.issuperset(f"{kind.group}/{version}" for version in versions):
+            is_usable = all(it.is_stored for it in documents.objects(items))
+            is_usable &= served.issuperset(f"{kind.group}/{version}" for version in versions)
+            if is_usable or (items and isinstance(place, _Collection)):
                 return found
             first = first or found
-        return first or [(item, False) for collection in self._collections for item in collection.search(kind.group)]
+        return first or [
+            (item, False) for collection in self._collections for item in collection.search(kind.group, kube)
+        ]
 
     def apis(self, groups: set[str]) -> Iterator[str]:
         """Yield ``group/version/Kind`` for the CRDs of some groups. Those in catalogs do not count as installed."""
-        found = [item for collection in self._collections for group in groups for item in collection.search(group)]
+        found = [
+            item
+            for collection in self._collections
+            for group in groups
+            for item in collection.search(group, self._options.kube)
+        ]
         for document in documents.objects(found):
             yield from (f"{name}/{defined_kind(document.value).kind}" for name in served_versions(document.value))
 
 
-def _collect(location: str, options: ReadOptions) -> _Collection:
-    is_local = not sources.is_remote(location)
-    if is_local and (git.is_revision_path(location) or (options.render and _needs_rendering(location))):
-        shared = ReadOptions(
-            kube=options.kube,
-            allow_remote=options.allow_remote,
-            kustomize_option=options.kustomize_option,
-            jobs=options.jobs,
-        )
-        inputs = loading.load([location], shared).distinct()
-        contents, inputs = [], [item for item in inputs if not isinstance(item.document, Document) or _defines(item)]
-    else:
+def _parse(part: bytes, file: str, line: int) -> list[Input]:
+    return list(crossplane.with_derived_crds(documents.parse(part, file, line)))
+
+
+def _collect(location: str, options: ReadOptions) -> list[_Collection]:
+    """Return the CRDs that the kustomizations and charts at a location render, then those in its files."""
+    is_revision, contents, inputs = git.is_revision_path(location), [], []
+    if is_revision or (options.render and not sources.is_remote(location) and _needs_rendering(location)):
+        found = loading.load([location], replace(options, exclude=(), helm_values=())).distinct()
+        inputs = [item for item in found if not isinstance(item.document, Document) or _defines(item)]
+    if not is_revision:
         texts = ((name, documents.to_utf8(data)) for name, data in sources.fetch(location))
-        contents, inputs = [(name, data) for name, data in texts if any(marker in data for marker in _MARKERS)], []
+        contents = [(name, data) for name, data in texts if any(marker in data for marker in _MARKERS)]
     if not (contents or inputs or location.startswith(sources.CLUSTER)):
         raise NoInput(f"no CRDs in {location}")
-    return _Collection(contents, inputs)
+    return [_Collection((), inputs), _Collection(contents, ())]
 
 
 def _needs_rendering(location: str) -> bool:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import Final, NamedTuple, Protocol
+from typing import Final, NamedTuple, Protocol, TypeAlias
 
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy
@@ -20,6 +20,7 @@ from crdkit.offline.validate.results import RULES_NOT_CHECKED
 
 ENCRYPTED: Final = "encrypted with SOPS"
 _UNRESOLVED: Final = "variable without a value"
+_Path: TypeAlias = tuple[str | int, ...]
 _CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
 _TEXTS: Final = ("a", "1", "1s", "10.0.0.1", "e30=", "{}")
 _SCALARS: Final = (1, True, None)
@@ -48,7 +49,7 @@ class Outcome(NamedTuple):
 class _Unknown(NamedTuple):
     """A string that is unknown in whole or in part, and the values to try in its place."""
 
-    path: tuple[str | int, ...]
+    path: _Path
     guesses: list[Json]
 
     def __str__(self) -> str:
@@ -102,9 +103,7 @@ def _with_guessed_keys(value: Json, names: frozenset[str]) -> Json:
     return [_with_guessed_keys(item, names) for item in value] if isinstance(value, list) else value
 
 
-def _find_unknowns(
-    value: Json, path: tuple[str | int, ...], names: frozenset[str], *, encrypted: bool
-) -> Iterator[_Unknown]:
+def _find_unknowns(value: Json, path: _Path, names: frozenset[str], *, encrypted: bool) -> Iterator[_Unknown]:
     if isinstance(value, dict | list):
         for key, item in value.items() if isinstance(value, dict) else enumerate(value):
             yield from _find_unknowns(item, (*path, key), names, encrypted=encrypted)
@@ -116,39 +115,62 @@ def _find_unknowns(
             yield _Unknown(path, [*guesses, *([None] if rest else _SCALARS)])
 
 
+class _Trial(NamedTuple):
+    """The response to one set of guesses. ``blamed`` are the errors that are evidently due to them."""
+
+    guesses: dict[_Path, Json]
+    result: ValidationResult
+    blamed: list[ValidationError]
+
+    @property
+    def rank(self) -> tuple[int, int, int]:
+        """Lower for better guesses. A bad guess can keep the server from finding other errors."""
+        return _depth(self.result), len(self.blamed), len(self.result.errors)
+
+
+def _filled(manifest: JsonObject, guesses: dict[_Path, Json]) -> JsonObject:
+    result: JsonObject = deep_copy(manifest)
+    for path, value in guesses.items():
+        parent: Json = result
+        for part in path[:-1]:
+            parent = parent[part]
+        parent[path[-1]] = value
+    return result
+
+
 async def _search(
     manifest: JsonObject, unknowns: Sequence[_Unknown], send: Send
 ) -> tuple[JsonObject, ValidationResult]:
     """Return the manifest with the best guesses, and its result with only the errors that no guess avoids."""
-    trials: list[tuple[JsonObject, ValidationResult]] = []
+    trials: list[_Trial] = []
 
-    async def attempt(base: JsonObject, changes: dict[tuple[str | int, ...], Json]) -> None:
-        candidate = deep_copy(base)
-        for path, value in changes.items():
-            parent = candidate
-            for part in path[:-1]:
-                parent = parent[part]
-            parent[path[-1]] = value
-        trials.append((candidate, await send(candidate, final=False)))
+    async def attempt(guesses: dict[_Path, Json]) -> _Trial:
+        result = await send(_filled(manifest, guesses), final=False)
+        blamed = [error for error in result.errors if any(_concerns(error, *guess) for guess in guesses.items())]
+        trials.append(_Trial(guesses, result, blamed))
+        return min(trials, key=lambda trial: trial.rank)
 
-    def best() -> tuple[JsonObject, ValidationResult]:
-        return min(trials, key=lambda trial: (_depth(trial[1]), len(trial[1].errors)))
-
-    await attempt(manifest, {unknown.path: unknown.guesses[0] for unknown in unknowns})
-    if unknowns and _depth(trials[0][1]) == 2:  # A null can be decoded as any type.
-        await attempt(manifest, dict.fromkeys(unknown.path for unknown in unknowns))
+    best = await attempt({unknown.path: unknown.guesses[0] for unknown in unknowns})
+    if unknowns and _depth(best.result) == 2:
+        best = await attempt(dict.fromkeys(best.guesses))  # A null can be decoded as any type.
     for unknown in unknowns[:_MAX_SEARCHED]:
-        for guess in unknown.guesses:
-            if not trials[-1][1].accepted:
-                await attempt(best()[0], {unknown.path: guess})
-    chosen, result = best()
-    comparable = [other.errors for _, other in trials if _depth(other) == _depth(result)]
-    errors = [
-        error
-        for error in result.errors
-        if all(error in others for others in comparable) and not any(_concerns(error, it) for it in unknowns)
+        guesses = list(unknown.guesses)
+        for guess in guesses:  # The list grows by the values of an enum.
+            if not best.result.accepted:
+                best = await attempt(best.guesses | {unknown.path: guess})
+                guesses += (value for value in _supported_values(trials[-1], unknown) if value not in guesses)
+    as_good = [trial.result.errors for trial in trials if trial.rank == best.rank]
+    errors = [it for it in best.result.errors if it not in best.blamed and all(it in others for others in as_good)]
+    errors = [] if all(RULES_NOT_CHECKED in error.message for error in errors) else errors
+    warnings = [warning for warning in best.result.warnings if "deprecated" in warning]  # Others may be about a guess.
+    return _filled(manifest, best.guesses), replace(best.result, errors=errors, warnings=warnings)
+
+
+def _supported_values(trial: _Trial, unknown: _Unknown) -> list[str]:
+    listings = [
+        error.message.partition("supported values: ")[2] for error in trial.blamed if error.path == str(unknown)
     ]
-    return chosen, replace(result, errors=[] if all(RULES_NOT_CHECKED in it.message for it in errors) else errors)
+    return re.findall(r'"([^"]*+)"', "".join(listings))[:_MAX_SEARCHED]
 
 
 def _depth(result: ValidationResult) -> int:
@@ -158,12 +180,12 @@ def _depth(result: ValidationResult) -> int:
     return int(any(RULES_NOT_CHECKED in error.message for error in result.errors))
 
 
-def _concerns(error: ValidationError, unknown: _Unknown) -> bool:
-    """Return whether an error is in an unknown value, or in an enclosing object with a message that names the value."""
-    own = ".".join(map(str, unknown.path)).replace("stringData.", "data.", 1) + "."
+def _concerns(error: ValidationError, path: _Path, guess: Json) -> bool:
+    """Return whether an error is in a guessed field, or in an enclosing one and names the field or the guess."""
+    own = ".".join(map(str, path)).replace("stringData.", "data.", 1) + "."
     reported = re.sub(r"\]?\.|\]?\[", ".", lines.error_path(error.path, error.message)).removesuffix("]") + "."
     if reported.startswith(own):
         return True
-    name = next(part for part in reversed(unknown.path) if isinstance(part, str))
-    is_named = re.search(rf"(?i)\b{re.escape(name)}\b", error.message) is not None
+    name = next(part for part in reversed(path) if isinstance(part, str))
+    is_named = f'"{guess}"' in error.message or re.search(rf"(?i)\b{re.escape(name)}\b", error.message) is not None
     return is_named and (reported == "." or own.startswith(reported)) and error.reason != "BadRequest"

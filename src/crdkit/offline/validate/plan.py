@@ -101,7 +101,7 @@ class Plan:
             self._namespaced[GroupKind(kind.group, kind.kind)] = kind.namespaced
         self._learn_kinds([*against, *inputs])
         items = [*((Role.CHECKED, item) for item in inputs), *((Role.EXISTING, item) for item in against)]
-        items += self._library_crds(library, [*inputs, *against])
+        items += self._library_crds(library, [*inputs, *against], kube)
         for kind in all_kinds(max(SUPPORTED)):  # A kind that is too new is an error, not a matter of a missing CRD.
             self.kinds.setdefault(GroupKind(kind.group, kind.kind), [])
             self._namespaced.setdefault(GroupKind(kind.group, kind.kind), kind.namespaced)
@@ -118,7 +118,7 @@ class Plan:
                 self.kinds[kind] = served_versions(crd)
                 self._namespaced[kind] = crd["spec"].get("scope") != "Cluster"
 
-    def _library_crds(self, library: CRDLibrary, items: Sequence[Input]) -> list[tuple[Role, Input]]:
+    def _library_crds(self, library: CRDLibrary, items: Sequence[Input], kube: KubeVersion) -> list[tuple[Role, Input]]:
         """Return CRDs from ``library`` for the custom kinds that the manifests use but do not define.
 
         If a library file cannot be parsed, the list contains its parse error.
@@ -128,7 +128,7 @@ class Plan:
             for path in ((), ("spec", "paramKind")):
                 if (kind := group_kind(value, *path)) not in self.kinds and "." in kind.group:
                     missing.setdefault(kind, set()).add(string_at(value, *path, "apiVersion").rpartition("/")[2])
-        found = library.find_all(missing)
+        found = library.find_all(missing, kube)
         given_kinds, given_scopes = dict(self.kinds), dict(self._namespaced)
         self._learn_kinds([item for item, _ in found])
         self.kinds |= given_kinds

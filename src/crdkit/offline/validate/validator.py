@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import re
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import Final
@@ -12,7 +11,7 @@ from crdkit.gocompat import json
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation.objectmeta import ANNOTATIONS_LIMIT
-from crdkit.meta.values import deep_copy, string_at
+from crdkit.meta.values import string_at
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline import parallel
 from crdkit.offline.dry_run.cluster import (
@@ -31,13 +30,13 @@ from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.manifests.documents import Input
 from crdkit.offline.manifests.identity import GroupKind, ObjectKey, defined_kind, served_versions
 from crdkit.offline.report.findings import Finding, Report, Severity
-from crdkit.offline.validate import clusters, json_schemas, placeholders, unknown_kinds
+from crdkit.offline.validate import clusters, crd_cache, json_schemas, placeholders, unknown_kinds
 from crdkit.offline.validate.library import CATALOG_HINT, CRDLibrary
 from crdkit.offline.validate.plan import Plan, Role, Stage, Step
 from crdkit.offline.validate.results import result_findings
 from crdkit.registry.encoding.codec import ObjectDecodeError
 
-_BASE64: Final = re.compile(r"[A-Za-z0-9+/]+={0,2}")
+_CATALOG_DIFFERS: Final = "If your cluster's CRDs differ from the catalog's, give them with an earlier --crds."
 _NO_CRD: Final = "no CRD for "
 
 
@@ -84,12 +83,13 @@ def validate(
     advance = (parallel.NO_PROGRESS if is_parallel else progress).advance
     tasks = [partial(_run_batch, batch, plan.kinds, settings, advance) for batch in batches]
     report = Report([*plan.parse_errors, *_redefinitions(steps, settings), *_ignored(steps)])
-    for part in parallel.run_all(tasks, settings.jobs, progress if is_parallel else parallel.NO_PROGRESS):
+    for part in parallel.run_all(tasks, settings.jobs, progress if is_parallel else parallel.NO_PROGRESS, at_once=True):
         report.findings += part.findings
         report.checked += part.checked
         report.skip_reasons |= part.skip_reasons
         report.partial |= part.partial
         report.objects |= part.objects
+        report.hints = report.hints or part.hints
     # The order must not depend on the batches. An existing object can be in several, with the same findings.
     report.findings = sorted(dict.fromkeys(report.findings), key=lambda finding: finding.subject.number)
     position = {step.subject: index for index, step in enumerate(steps)}
@@ -172,21 +172,17 @@ class _Validator:
         # Of several manifests for one object, the last takes effect.
         self._inputs = {step.key: step for step in steps if step.role in (Role.CHECKED, Role.CONTEXT)}
         self._existing = {step.key: step for step in steps if step.role in (Role.EXISTING, Role.CATALOG)}
-        self._catalog_versions = {
-            defined_kind(step.document.value): served_versions(step.document.value)
-            for step in steps
-            if step.role is Role.CATALOG
-        }
+        self._catalog = {defined_kind(it.document.value): it.document.value for it in steps if it.role is Role.CATALOG}
         self._unusable_crds: dict[GroupKind, str] = {}
-        self._from_json_schema: set[GroupKind] = set()
         # An old manifest was deployed by the same field manager, but what is checked about deploying does not apply.
         is_server_side = settings.deployer.method is Method.SERVER_SIDE
         self._earlier = settings.deployer if is_server_side else DEFAULT_DEPLOYER
 
     async def run(self, advance: Callable[[], None]) -> None:
-        for step in self._steps:
+        for index, step in enumerate(self._steps):
             await self._run_step(step)
-            await asyncio.sleep(0)  # Lets Ctrl-C cancel the run.
+            if index % 16 == 0:
+                await asyncio.sleep(0)  # Lets Ctrl-C cancel the run.
             if step.role is Role.CHECKED:
                 advance()
 
@@ -221,6 +217,8 @@ class _Validator:
             report.findings.append(_finding(step, "", f"{message} (choose a method with --method)"))
         if reason := outcome.unchecked or self._partial_reason(step):
             report.partial[step.subject] = reason
+        if (result.errors or result.unknown_fields) and step.key.group_kind in self._catalog:
+            report.hints = [_CATALOG_DIFFERS]
         if result.object is not None and settings.keep_objects:
             report.objects[step.subject] = result.object
 
@@ -229,13 +227,14 @@ class _Validator:
         manifest, settings = step.document.value, self._settings
         if settings.deployer.method is not Method.CREATE_OR_UPDATE or settings.store or step.document.tool:
             return False
-        if len(json.encode(manifest)) < ANNOTATIONS_LIMIT // 8:  # The annotation may escape a byte as six.
+        text = json.encode(manifest)
+        if 2 * len(text) + 5 * sum(map(text.count, b"<>&\xe2")) < ANNOTATIONS_LIMIT - 100:  # Go escapes these.
             return False
         annotations = with_last_applied(manifest)["metadata"]["annotations"]
         return sum(len(f"{name}{text}".encode()) for name, text in annotations.items()) > ANNOTATIONS_LIMIT
 
     def _partial_reason(self, step: Step) -> str:
-        if step.key.group_kind in self._from_json_schema:
+        if json_schemas.is_converted(self._catalog.get(step.key.group_kind, {})):
             return "JSON Schema instead of a CRD"
         resource = self._cluster.find(step.document.value)
         return (
@@ -252,7 +251,10 @@ class _Validator:
             return "its webhook server is not running"
         if (problem := self._unusable_crds.get(kind)) and not self._settings.strict_kinds:
             return f"the CRD for {kind} {problem}"
-        if unknown_kinds.is_newer(manifest, self._catalog_versions.get(kind, ())) and not self._settings.strict_kinds:
+        if (
+            unknown_kinds.is_newer(manifest, served_versions(self._catalog.get(kind, {})))
+            and not self._settings.strict_kinds
+        ):
             reason = f"the catalog has only older versions of {kind}"
             report.findings.append(_finding(step, "apiVersion", reason))
             return reason
@@ -267,14 +269,14 @@ class _Validator:
     ) -> ValidationResult:
         if resource := self._cluster.find(manifest):
             dry_run = not store or _is_unsafe_to_store(step.key.group_kind)
-            result = await self._cluster.apply(resource, _without_ca_bundle(manifest), deployer, dry_run=dry_run)
+            result = await self._cluster.apply(
+                resource, crd_cache.without_ca_bundle(manifest), deployer, dry_run=dry_run
+            )
         else:
             result = unknown_kinds.not_served(manifest, self._kinds)
         if store and is_crd(manifest):
             kind = defined_kind(manifest)
             self._unusable_crds.pop(kind, None)
-            if json_schemas.is_converted(manifest):
-                self._from_json_schema.add(kind)
             if not result.accepted:
                 self._unusable_crds[kind] = "is invalid" if resource else "has an unsupported apiVersion"
             elif problems := self._cluster.crd_problems(step.key.name):
@@ -289,7 +291,9 @@ class _Validator:
         It is needed if a manifest updates it, or if it affects other objects, as a CRD or a policy does.
         """
         update, problem = self._inputs.get(step.key), ""
-        if step.stage is not Stage.DRY_RUN:
+        if step.document.is_stored:
+            await self._cluster.restore_crd(step.document.value)
+        elif step.stage is not Stage.DRY_RUN:
             manifest = without_metadata(step.document.value, "uid", "managedFields")
             result = await self._apply(step, manifest, self._earlier, self._report, store=True)
             problem = result.message
@@ -345,16 +349,3 @@ def _is_test_file(document: JsonObject) -> bool:
 def _is_unsafe_to_store(kind: GroupKind) -> bool:
     """Return whether a kind is a webhook configuration, which must not take effect during offline validation."""
     return kind.group == "admissionregistration.k8s.io" and kind.kind.endswith("WebhookConfiguration")
-
-
-def _without_ca_bundle(manifest: JsonObject) -> JsonObject:
-    """Return a CRD without the ``caBundle`` of its conversion webhook. Other manifests are returned unchanged.
-
-    Manifests often have a placeholder there, such as ``Cg==``, which would keep the CRD from being served. A bundle
-    that is not even base64 is kept, so that validation reports it.
-    """
-    bundle = string_at(manifest, "spec", "conversion", "webhook", "clientConfig", "caBundle")
-    if is_crd(manifest) and len(bundle) % 4 == 0 and _BASE64.fullmatch(bundle):
-        manifest = deep_copy(manifest)
-        del manifest["spec"]["conversion"]["webhook"]["clientConfig"]["caBundle"]
-    return manifest

@@ -1,0 +1,231 @@
+"""The validate command on GitOps repositories: catalogs, SOPS, Flux, Crossplane and ways of deploying."""
+
+from __future__ import annotations
+
+import json
+import os
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from crdkit.testing import Server
+from tests.cli.commands.test_inputs import HOST_POD, namespace, needs_kustomize, obj, project, validate
+from tests.cli.commands.test_manifest_commands import crdkit
+from tests.cli.commands.test_validate import url, write
+from tests.offline.crontabs import crontab, make_crd
+
+__all__ = ["project", "url"]
+
+CIPHERTEXT = "ENC[AES256_GCM,data:YQ==,iv:YQ==,tag:YQ==,type:str]"
+SOPS = {"mac": CIPHERTEXT, "version": "3.9.0"}
+CATALOG = "catalog/{group}/{kind}.yaml"
+
+
+def fields(*arguments: str, severity: str = "error") -> list[str]:
+    return [it["field"] or it["message"] for it in validate(*arguments)["findings"] if it["severity"] == severity]
+
+
+def deployment(replicas: object = 1, app: str = "a", **container: Any) -> dict[str, Any]:
+    template = {
+        "metadata": {"labels": {"app": app}},
+        "spec": {"containers": [{"name": "a", "image": "a", **container}]},
+    }
+    spec = {"replicas": replicas, "selector": {"matchLabels": {"app": app}}, "template": template}
+    return obj("Deployment", "a", "apps/v1", spec=spec)
+
+
+def flux(path: str, **spec: Any) -> dict[str, Any]:
+    return obj("Kustomization", path.replace("/", "-"), "kustomize.toolkit.fluxcd.io/v1", spec={"path": path, **spec})
+
+
+def block(text: str) -> str:
+    """Return a Deployment in block style, in which a variable needs no quotes."""
+    spec = "".join(f"  {name}: {json.dumps(value)}\n" for name, value in deployment()["spec"].items())
+    return "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: a}\nspec:\n" + spec.replace(": 1\n", f": {text}\n")
+
+
+def test_catalog_is_read_only_for_the_kinds_in_use() -> None:
+    write({"a.yaml": crontab(replicas=0), "catalog/example.com/crontab.yaml": make_crd(), "catalog/b.com/b.yaml": "["})
+    assert fields("a.yaml", "--crds", CATALOG) == ["spec.replicas"]
+    assert "--crds 'https://" in crdkit("validate", "a.yaml").stderr
+    for template, message in (("gone/{kind}.yaml", "does not exist"), ("catalog/{name}", "unknown placeholder")):
+        assert message in crdkit("validate", "a.yaml", "--crds", template).stderr
+
+
+def test_changed_crd_is_not_taken_from_the_cache() -> None:
+    crd = json.dumps(make_crd()) + " " * 5000
+    write({"a.yaml": crontab(replicas=0), "catalog/example.com/crontab.yaml": crd})
+    assert fields("a.yaml", "--crds", CATALOG) == fields("a.yaml", "--crds", CATALOG) == ["spec.replicas"]
+    write({"catalog/example.com/crontab.yaml": crd.replace('"minimum": 1', '"minimum": 0')})
+    assert fields("a.yaml", "--crds", CATALOG) == []
+
+
+def test_downloads_are_cached_for_a_day(url: str, tmp_path: Path) -> None:
+    write({"a.yaml": crontab(replicas=0), "catalog/example.com/crontab.yaml": make_crd()})
+    assert fields("a.yaml", "--crds", f"{url}/{CATALOG}") == ["spec.replicas"]
+    Path("catalog/example.com/crontab.yaml").unlink()
+    assert fields("a.yaml", "--crds", f"{url}/{CATALOG}") == ["spec.replicas"]
+    for file in tmp_path.glob("cache/crdkit/crds/*"):
+        os.utime(file, (0, 0))
+    assert validate("a.yaml", "--crds", f"{url}/{CATALOG}")["skipped"] == {"no CRD for CronTab.example.com": 1}
+
+
+def test_manifest_cannot_steer_the_catalog_elsewhere() -> None:
+    write({"a.yaml": obj("../../secret", "a", "a.b/v1"), "secret.yaml": "[", "catalog/a.b/b.yaml": ""})
+    assert validate("a.yaml", "--crds", CATALOG)["findings"] == []
+
+
+def test_outdated_catalog_skips_only_newer_versions() -> None:
+    write({f"{name}.yaml": crontab() | {"apiVersion": f"example.com/{name}"} for name in ("v1beta1", "v2alpha1")})
+    write({"catalog/example.com/crontab.yaml": make_crd()})
+    report = validate("v1beta1.yaml", "v2alpha1.yaml", "--crds", CATALOG)
+    assert (report["errors"], list(report["reasons"])) == (["v1beta1.yaml"], ["v2alpha1.yaml"])
+
+
+def test_json_schema_is_the_fallback() -> None:
+    port = {"oneOf": [{"type": "string"}, {"type": "integer"}]}
+    properties = {"size": {"type": ["integer", "null"]}, "port": port, "values": {"type": "object"}}
+    spec = {"type": "object", "properties": properties, "additionalProperties": False}
+    write({"catalog/example.com/widget_v1.json": {"type": "object", "properties": {"spec": spec}}})
+    write({"a.yaml": obj("Widget", "a", "example.com/v1", spec={"size": None, "port": 1, "values": {"a": 1}})})
+    write({"b.yaml": obj("Widget", "b", "example.com/v1", spec={"size": "big", "port": True, "colour": "red"})})
+    sources = "--crds", CATALOG, "--crds", "catalog/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json"
+    report = validate("a.yaml", *sources)
+    assert (report["findings"], report["reasons"]) == ([], {"a.yaml": "JSON Schema instead of a CRD"})
+    assert set(fields("b.yaml", *sources)) == {"spec.size", "spec.port", "spec.colour"}
+
+
+def test_other_kind_of_a_custom_group_is_skipped_with_a_warning() -> None:
+    write({"crd.yaml": make_crd(), "a.yaml": obj("Gadget", "a", "example.com/v1")})
+    assert (fields("."), len(fields(".", severity="warning"))) == ([], 1)
+    assert fields(".", "--strict-kinds") == ["kind"]
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        {"data": {"a": CIPHERTEXT}},
+        {"stringData": {"a": CIPHERTEXT}},
+        {"type": "kubernetes.io/dockerconfigjson", "stringData": {".dockerconfigjson": CIPHERTEXT}},
+        {"type": "kubernetes.io/tls", "data": {"tls.crt": CIPHERTEXT, "tls.key": CIPHERTEXT}},
+    ],
+)
+def test_only_the_encrypted_parts_are_left_unchecked(content: dict[str, Any]) -> None:
+    write({"a.yaml": obj("Secret", "a", sops=SOPS, **content), "b.yaml": obj("Secret", "B", sops=SOPS, a=1, **content)})
+    report = validate("a.yaml")
+    assert (report["findings"], report["reasons"]["a.yaml"].partition(":")[0]) == ([], "encrypted with SOPS")
+    assert sorted(fields("b.yaml")) == ["a", "metadata.name"]
+
+
+def test_variables_get_defaults_and_given_values() -> None:
+    write({"a.yaml": block("${N:=2}"), "b.yaml": block("${N:=-1}")})
+    assert (validate("a.yaml")["findings"], validate("a.yaml")["unchecked"]) == ([], [])
+    assert fields("b.yaml") == fields("a.yaml", "--substitute", "N=-1") == ["spec.replicas"]
+
+
+def test_variable_without_a_value_hides_no_other_error() -> None:
+    resources = {"limits": {"memory": "${SIZE}Gi"}}
+    write({"a.yaml": deployment("${N}", "${APP}", resources=resources)})
+    report = validate("a.yaml")
+    assert (report["errors"], "spec.replicas" in report["reasons"]["a.yaml"]) == ([], True)
+    assert crdkit("validate", "a.yaml", "--fail-on", "warning").exit_code == 1
+    write({"a.yaml": deployment("${N}", "${APP}", resources=resources, imagePullPolicy="Sometimes")})
+    assert fields("a.yaml") == ["spec.template.spec.containers[0].imagePullPolicy"]
+    write({"a.yaml": deployment("${N}", "${APP}", stdin="yes")})
+    assert validate("a.yaml")["errors"] == ["a.yaml"]
+
+
+def test_variable_that_other_fields_depend_on_causes_no_error() -> None:
+    write(
+        {"a.yaml": obj("Service", "${NAME}", spec={"type": "${TYPE}", "ports": [{"port": "${P}", "nodePort": 30000}]})}
+    )
+    assert fields("a.yaml") == []
+
+
+def test_shell_variable_is_left_alone() -> None:
+    write({"a.yaml": deployment(args=["echo ${HOME}"])})
+    assert (validate("a.yaml")["findings"], validate("a.yaml")["unchecked"]) == ([], [])
+
+
+def test_flux_kustomization_supplies_variables_to_its_directory() -> None:
+    write({"apps/a/a.yaml": block("${N}"), "apps/b/b.yaml": block('"${N}"')})
+    write({"flux/a.yaml": flux("apps/a", postBuild={"substitute": {"N": "-1"}})})
+    write({"flux/b.yaml": flux("apps/b", postBuild={"substituteFrom": [{"kind": "ConfigMap", "name": "settings"}]})})
+    write({"flux/settings.yaml": obj("ConfigMap", "settings", data={"N": "2"})})
+    report = validate(".")
+    assert (report["errors"], set(report["reasons"])) == (["apps/a/a.yaml"], {"flux/a.yaml", "flux/b.yaml"})
+
+
+def test_flux_kustomization_with_an_unknown_directory_supplies_variables_to_all() -> None:
+    write({"a.yaml": block("${N}"), "flux.yaml": flux("elsewhere", postBuild={"substitute": {"N": "-1"}})})
+    assert fields(".") == ["spec.replicas"]
+
+
+@needs_kustomize
+def test_flux_kustomizations_are_built_as_one_cluster() -> None:
+    set_namespace = [{"op": "add", "path": "/spec/targetNamespace", "value": "shop"}]
+    patch = {"patch": json.dumps(set_namespace), "target": {"name": "apps-web"}}
+    write(
+        {
+            "cluster/root.yaml": flux("tenants", patches=[patch]),
+            "tenants/shop.yaml": namespace("baseline"),
+            "tenants/web.yaml": flux("apps/web", components=["../extra"]),
+            "apps/web/kustomization.yaml": {"resources": ["../pod.yaml"]},
+            "apps/pod.yaml": HOST_POD | {"metadata": {"name": "a"}},
+            "apps/extra/kustomization.yaml": {"kind": "Component", "resources": ["map.yaml"]},
+            "apps/extra/map.yaml": obj("ConfigMap", "A"),
+        }
+    )
+    assert sorted(finding["object"] for finding in validate(".")["findings"]) == [
+        "ConfigMap shop/A (rendered from apps/web)",
+        "Pod shop/a (rendered from apps/web)",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("version", "kind", "spec"),
+    [
+        ("v1", "XWidget", {"compositionRef": {"name": "a"}}),
+        ("v1", "Widget", {"writeConnectionSecretToRef": {"name": "a"}}),
+        ("v2", "XWidget", {"crossplane": {"compositionRef": {"name": "a"}}}),
+    ],
+)
+def test_xrd_defines_kinds(version: str, kind: str, spec: dict[str, Any]) -> None:
+    schema = {"properties": {"spec": {"properties": {"size": {"type": "integer"}}}}}
+    definition = {
+        "group": "example.com",
+        "names": {"kind": "XWidget", "plural": "xwidgets"},
+        "claimNames": {"kind": "Widget", "plural": "widgets"},
+        "versions": [{"name": "v1", "served": True, "referenceable": True, "schema": {"openAPIV3Schema": schema}}],
+    }
+    api_version = f"apiextensions.crossplane.io/{version}"
+    write({"xrd.yaml": obj("CompositeResourceDefinition", "xwidgets.example.com", api_version, spec=definition)})
+    write({"a.yaml": obj(kind, "a", "example.com/v1", spec=spec | {"size": "big"})})
+    assert fields(".") == fields("a.yaml", "--crds", "xrd.yaml") == ["spec.size"]
+    assert crdkit("diff", "xrd.yaml", "xrd.yaml").exit_code == 0
+
+
+def test_size_limit_of_client_side_apply() -> None:
+    write({"a.yaml": obj("ConfigMap", "a", data={"a": "a" * 300_000})})
+    (warning,) = fields("a.yaml", severity="warning")
+    assert "262144 bytes" in warning
+    assert fields("a.yaml", "--method", "client-side") == ["metadata.annotations"]
+    assert validate("a.yaml", "--server-side")["findings"] == validate("a.yaml", "--method", "create")["findings"] == []
+
+
+def test_create_needs_a_new_name_and_apply_a_fixed_one() -> None:
+    write({"a.yaml": obj("ConfigMap", "a"), "b.yaml": obj("ConfigMap", "") | {"metadata": {"generateName": "b-"}}})
+    assert fields(".", "--method", "create", "--against", "a.yaml") == ['configmaps "a" already exists']
+    assert fields(".", "--method", "client-side", "--against", "a.yaml") == ["metadata.generateName"]
+
+
+def test_against_a_cluster(apiserver: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    apiserver.apply([make_crd(), namespace("baseline"), deployment()])
+    monkeypatch.setenv("KUBECONFIG", str(apiserver.kubeconfig))
+    write({"a.yaml": deployment(app="b"), "b.yaml": crontab(replicas=0), "c.yaml": HOST_POD})
+    assert validate(".", "--against", "cluster:")["errors"] == ["a.yaml", "b.yaml", "c.yaml"]
+    write({"a.yaml": deployment(2)})
+    arguments = "a.yaml", "--against", "cluster:", "--server-side", "--field-manager", "other"
+    assert "conflict with" in fields(*arguments)[0]
+    assert fields(*arguments, "--force-conflicts") == fields("a.yaml", "--against", "cluster:") == []

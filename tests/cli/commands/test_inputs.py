@@ -1,0 +1,344 @@
+"""What the commands read: directories, kustomizations, charts and revisions, and what they must not read."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from crdkit.offline.manifests import documents
+from crdkit.testing import ManifestError, Server
+from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
+from tests.cli.commands.test_validate import write
+from tests.offline.crontabs import crontab, make_crd
+
+needs_kustomize = pytest.mark.skipif(not (shutil.which("kubectl") or shutil.which("kustomize")), reason="needs kubectl")
+needs_helm = pytest.mark.skipif(not shutil.which("helm"), reason="needs helm")
+needs_links = pytest.mark.skipif(sys.platform == "win32", reason="needs symbolic links")
+
+CHART = {"chart/Chart.yaml": {"apiVersion": "v2", "name": "tabs", "version": "1.0.0"}}
+CRD_PATCH = {key: make_crd()[key] for key in ("apiVersion", "kind", "metadata")}
+WEBHOOK = {"conversionReviewVersions": ["v1"], "clientConfig": {"service": {"namespace": "system", "name": "hook"}}}
+KUBEBUILDER = {
+    "config/crd/kustomization.yaml": {"resources": ["bases/crd.yaml"], "patches": [{"path": "patches/hook.yaml"}]},
+    "config/crd/bases/crd.yaml": make_crd(),
+    "config/crd/patches/hook.yaml": CRD_PATCH | {"spec": {"conversion": {"strategy": "Webhook", "webhook": WEBHOOK}}},
+    "config/crd/patches/disabled.yaml": CRD_PATCH,
+    "config/default/kustomization.yaml": {"resources": ["../crd"], "namePrefix": "tabs-"},
+    "config/samples/a.yaml": crontab(),
+}
+
+
+def obj(kind: str, name: str, api_version: str = "v1", **fields: Any) -> dict[str, Any]:
+    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name} | fields.pop("metadata", {}), **fields}
+
+
+def namespace(level: str) -> dict[str, Any]:
+    return obj("Namespace", "shop", metadata={"labels": {"pod-security.kubernetes.io/enforce": level}})
+
+
+HOST_POD = obj(
+    "Pod", "a", metadata={"namespace": "shop"}, spec={"hostNetwork": True, "containers": [{"name": "a", "image": "a"}]}
+)
+
+
+def validate(*arguments: str) -> dict[str, Any]:
+    """Return the JSON report, with the files that have errors and the reason for each unchecked file."""
+    result = crdkit("validate", *arguments, "-o", "json")
+    report: dict[str, Any] = json.loads(result.stdout)
+    errors = [finding["file"] for finding in report["findings"] if finding["severity"] == "error"]
+    return report | {"errors": errors, "reasons": {entry["file"]: entry["reason"] for entry in report["unchecked"]}}
+
+
+def commit() -> None:
+    for command in ("init -q", "add -A", "-c user.name=a -c user.email=a@example.com commit -qm a", "tag -f old"):
+        subprocess.run(["git", *command.split()], check=True, capture_output=True)
+
+
+@pytest.fixture(autouse=True)
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "project").mkdir()
+    (tmp_path / "token").write_text("s3cret")
+    monkeypatch.chdir(tmp_path / "project")
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+
+
+def test_every_file_is_used_or_skipped_with_a_reason() -> None:
+    skipped = {
+        "renovate.json": ({"extends": []}, "not a manifest"),
+        "values.yaml": ({"kind": "Deployment", "replicas": 1}, "not a manifest"),
+        "kind.yaml": ({"apiVersion": "kind.x-k8s.io/v1alpha4", "kind": "Cluster"}, "not a manifest"),
+        "tsconfig.json": ("{// a comment\n}", "not a manifest"),
+        "empty.yaml": ("# nothing", "empty"),
+        "a.yaml.j2": ("{{ a }}", "not YAML or JSON"),
+        ".hidden.yaml": (crontab(), "hidden"),
+        "old.yaml": (crontab(), "excluded"),
+        "custom.yaml": (crontab(), "no CRD for CronTab.example.com"),
+    }
+    write({name: content for name, (content, _) in skipped.items()} | {"a.yaml": obj("ConfigMap", "a")})
+    report = validate(".", "--exclude", "old.yaml")
+    assert (report["errors"], report["files"]) == ([], ["a.yaml", "custom.yaml"])
+    assert report["reasons"] == {name: reason for name, (_, reason) in skipped.items()}
+    assert "renovate.json: skipped: not a manifest\n" in crdkit("validate", ".", "--verbose").stderr
+    assert validate("renovate.json")["errors"] == ["renovate.json"]
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        {"kind": "ConfigMap", "metadata": {"name": "a"}},
+        {"apiVersion": "v1", "metadata": {"name": "a"}},
+        {"apiVersion": "v1", "kind": "ConfigMap"},
+        obj("Deployment", "a", "app/v1"),
+        "apiVersion: v1\nkind: [",
+        json.dumps(obj("ConfigMap", "a")).replace("{", "{ ", 1).join(("# a\n", "\n---\ndata: {}")),
+    ],
+)
+def test_faulty_manifest_is_not_taken_for_another_file(content: object) -> None:
+    write({"a.yaml": content})
+    assert "a.yaml" in validate(".")["errors"]
+
+
+def test_kind_without_full_validation_is_reported() -> None:
+    write({"a.yaml": obj("DeviceClass", "a", "resource.k8s.io/v1", spec={}), "b.yaml": obj("ServiceAccount", "b")})
+    assert validate(".")["reasons"] == {"a.yaml": "only types and metadata of DeviceClass"}
+
+
+@needs_kustomize
+def test_manifests_that_a_kustomization_leaves_out_are_checked() -> None:
+    write(
+        {
+            "kustomization.yaml": {"resources": ["crd.yaml", "shop.yaml", "tab.yaml"]},
+            "crd.yaml": make_crd(),
+            "shop.yaml": namespace("baseline"),
+            "tab.yaml": crontab(replicas=1),
+            "samples/dispatch.yaml": crontab("b", replicas=0),
+            "samples/pod.yaml": HOST_POD,
+            "more.yaml": crontab() | {"spec": {"replicas": 2}},
+        }
+    )
+    report = validate(".")
+    assert report["errors"] == ["samples/dispatch.yaml", "samples/pod.yaml"]
+    assert report["reasons"] == {"more.yaml": "patch that no kustomization uses"}
+
+
+@needs_kustomize
+@pytest.mark.parametrize(
+    "command", ["validate config", "lint config", "diff config config/crd", "cost config", "sample config", "test"]
+)
+def test_commands_read_the_kubebuilder_layout(command: str) -> None:
+    write(KUBEBUILDER | {"a.test.yaml": {"crd": "config/crd", "cases": [{"name": "a", "object": crontab()}]}})
+    result = crdkit(*command.split(), *(["--fail-on", "error"] if "lint" in command else []))
+    assert result.exit_code == 0, result.output
+
+
+@needs_kustomize
+@pytest.mark.parametrize("kustomized", [True, False])
+@pytest.mark.parametrize(("strict", "lax"), [("a", "b"), ("b", "a")])
+def test_each_overlay_is_its_own_cluster(strict: str, lax: str, *, kustomized: bool) -> None:
+    for name, level in ((strict, "baseline"), (lax, "privileged")):
+        write({f"{name}/shop.yaml": namespace(level), f"{name}/pod.yaml": HOST_POD})
+        write({f"{name}/kustomization.yaml": {"resources": ["shop.yaml", "pod.yaml"]}} if kustomized else {})
+    assert [finding["file"] for finding in validate(".")["findings"]] == [f"{strict}/pod.yaml"]
+
+
+@needs_kustomize
+def test_overlays_share_crds_but_not_namespaces() -> None:
+    write(
+        {
+            "a/kustomization.yaml": {"resources": ["all.json"]},
+            "a/all.json": {"apiVersion": "v1", "kind": "List", "items": [make_crd(), namespace("baseline"), crontab()]},
+            "b/kustomization.yaml": {"resources": ["pod.yaml", "tab.yaml"]},
+            "b/pod.yaml": HOST_POD,
+            "b/tab.yaml": crontab(replicas=0),
+        }
+    )
+    assert validate(".")["errors"] == ["b/tab.yaml"]
+    write({"shared.yaml": namespace("baseline")})
+    assert sorted(validate(".")["errors"]) == ["b/pod.yaml", "b/tab.yaml"]
+
+
+@needs_kustomize
+def test_kustomize_options() -> None:
+    write({"prod/kustomization.yaml": {"resources": ["../shared/a.yaml"]}, "shared/a.yaml": obj("ConfigMap", "A")})
+    assert validate("prod")["errors"] == ["prod/kustomization.yaml"]
+    write({".crdkit.yaml": "kustomize-option: --load-restrictor=LoadRestrictionsNone"})
+    assert validate("prod")["errors"] == ["shared/a.yaml"]
+    assert validate("prod", "--no-config")["errors"] == ["prod/kustomization.yaml"]
+
+
+@needs_kustomize
+@pytest.mark.parametrize(
+    "reference",
+    [
+        {"resources": ["../base", "https://127.0.0.1:1/a.yaml"]},
+        {"resources": ["../base"], "Components": ["github.com/a/b"]},
+        {"resources": ["../base"], "configMapGenerator": [{"name": "a", "files": ["a=http://127.0.0.1:1/a"]}]},
+        {"resources": ["../base"], "transformers": ["kind: PatchTransformer\npath: http://127.0.0.1:1/a\n"]},
+    ],
+)
+def test_kustomization_that_needs_the_network_is_not_built(reference: dict[str, Any]) -> None:
+    write({"prod/kustomization.yaml": reference, "base/kustomization.yaml": {"resources": ["a.yaml"]}})
+    write({"base/a.yaml": obj("ConfigMap", "A")})
+    report = validate(".")
+    assert report["errors"] == ["base/a.yaml"]
+    assert report["reasons"] == {"prod/kustomization.yaml": "needs the network: use --allow-remote"}
+
+
+@needs_helm
+def test_chart_sees_the_apis_of_the_cluster() -> None:
+    guarded = '{{ if .Capabilities.APIVersions.Has "NAME" }}\nOBJECT\n{{ end }}'.replace
+    write(CHART | {"crd.yaml": make_crd(), "chart/templates/none.yaml": "{{ if false }}a{{ end }}"})
+    for name, api, value in (
+        ("a", "policy/v1/PodDisruptionBudget", obj("ConfigMap", "A")),
+        ("b", "example.com/v1/CronTab", crontab(replicas=0)),
+    ):
+        write({f"chart/templates/{name}.yaml": guarded("NAME", api).replace("OBJECT", f"# a\n{json.dumps(value)}")})
+    report = validate("chart", "--crds", "crd.yaml")
+    assert report["errors"] == ["chart/templates/a.yaml", "chart/templates/b.yaml"]
+    assert report["reasons"] == {"chart/templates/none.yaml": "renders nothing with these values"}
+
+
+@needs_helm
+def test_chart_is_rendered_with_each_value_file(apiserver: Server) -> None:
+    template = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: {{ required `a name` .Values.name }} }"
+    write(CHART | {"chart/templates/a.yaml": template, "chart/ci/a.yaml": "name: a", "chart/ci/b.yaml": "name: B"})
+    assert validate("chart")["errors"] == ["chart/Chart.yaml"]
+    report = validate("chart", "--helm-values", "ci/*.yaml")
+    assert [finding["object"] for finding in report["findings"]] == [
+        "ConfigMap default/B (rendered from chart with ci/b.yaml)"
+    ]
+    assert validate("chart", "--helm-option=--set=name=a")["errors"] == []
+    assert "matches no file" in crdkit("validate", "chart", "--helm-values", "gone.yaml").stderr
+    write({".crdkit.yaml": "helm-values: ci/a.yaml"})
+    assert [applied["metadata"]["name"] for applied in apiserver.apply("chart")] == ["a"]
+    with pytest.raises(ManifestError, match="a name"):
+        apiserver.apply("chart", options={"helm-values": []})
+
+
+@needs_helm
+def test_chart_is_checked_without_its_missing_dependencies() -> None:
+    chart = CHART["chart/Chart.yaml"] | {"dependencies": [{"name": "db", "version": "1.0.0"}]}
+    write({"chart/Chart.yaml": chart, "chart/templates/a.yaml": obj("ConfigMap", "A")})
+    write({"chart/examples/b.yaml": obj("ConfigMap", "B")})
+    report = validate("chart")
+    assert sorted(report["errors"]) == ["chart/examples/b.yaml", "chart/templates/a.yaml"]
+    assert any("dependencies not checked: db" in finding["message"] for finding in report["findings"])
+
+
+@needs_kustomize
+@pytest.mark.parametrize("source", ["old", "old:.", "old:prod"])
+def test_against_a_revision_compares_each_overlay_with_itself(source: str) -> None:
+    write({"base/kustomization.yaml": {"resources": ["a.yaml"]}, "base/a.yaml": obj("Secret", "a")})
+    for name in ("prod", "test"):
+        write({f"{name}/kustomization.yaml": {"resources": ["../base"], "patches": [{"path": "type.yaml"}]}})
+        write({f"{name}/type.yaml": obj("Secret", "a", type=name)})
+    commit()
+    assert validate(".", "--against", source)["findings"] == []
+    write({"prod/type.yaml": obj("Secret", "a", type="test")})
+    (finding,) = validate(".", "--against", source)["findings"]
+    assert (finding["object"], finding["field"]) == ("Secret default/a (rendered from prod)", "type")
+
+
+def test_revision_is_an_input() -> None:
+    write({"deploy/crd.yaml": make_crd(), "deploy/a.yaml": crontab(replicas=0)})
+    commit()
+    shutil.rmtree("deploy")
+    assert crdkit("validate", "old:deploy").stdout == f"old:deploy/a.yaml:9: error: CronTab default/a: {TOO_LOW}\n"
+
+
+@pytest.mark.parametrize("name", ["old", "old:crds"])
+@needs_links
+def test_argument_that_is_a_path_and_a_revision_is_rejected(name: str) -> None:
+    write({"crds/crd.yaml": make_crd()})
+    commit()
+    Path(name).symlink_to("crds")
+    for arguments in (("diff", name, "crds"), ("validate", "crds", "--against", name)):
+        result = crdkit(*arguments)
+        assert (result.exit_code, "both a path and a git revision" in result.stderr) == (2, True)
+    assert crdkit("diff", f"./{name}", "crds").exit_code == 0
+
+
+@needs_links
+@pytest.mark.parametrize(
+    ("link", "files"),
+    [
+        ("deploy/b.yaml", {}),
+        (
+            "deploy/f",
+            {"deploy/Chart.yaml": CHART["chart/Chart.yaml"], "deploy/templates/a.yaml": '{{ .Files.Get "f" }}'},
+        ),
+        ("deploy/f", {"deploy/kustomization.yaml": {"configMapGenerator": [{"name": "a", "envs": ["f"]}]}}),
+        (".crdkit.yaml", {}),
+    ],
+)
+def test_link_that_leaves_the_checkout_is_rejected(link: str, files: dict[str, object], tmp_path: Path) -> None:
+    write(files | {"deploy/a.yaml": obj("ConfigMap", "a")})
+    Path(link).symlink_to(tmp_path / "token")
+    result = crdkit("validate", "deploy")
+    assert (result.exit_code > 0, "leads out of the checkout" in result.output) == (True, True)
+    assert "s3cret" not in result.output
+
+
+@needs_links
+def test_linked_directory_is_read_only_inside_the_checkout(tmp_path: Path) -> None:
+    write({"deploy/a.yaml": obj("ConfigMap", "a"), "shared/b.yaml": obj("ConfigMap", "B")})
+    for name, target in (("in", "../shared"), ("loop", "."), ("out", tmp_path)):
+        Path("deploy", name).symlink_to(target)
+    report = validate("deploy")
+    assert report["errors"] == ["deploy/in/b.yaml"]
+    assert report["reasons"] == {"deploy/out": "link that leads out of the checkout"}
+
+
+@pytest.mark.parametrize(("crd", "message"), [("../token", "leads out"), ("http://127.0.0.1:1/", "--allow-remote")])
+def test_test_file_cannot_read_outside_the_checkout(crd: str, message: str) -> None:
+    write({"a.test.yaml": {"crd": crd, "cases": [{"name": "a", "object": {}}]}})
+    commit()
+    result = crdkit("test")
+    assert (result.exit_code, message in result.stdout) == (1, True)
+
+
+def test_other_files_are_not_quoted_and_not_read_without_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    result = crdkit("validate", "../token")
+    assert (result.exit_code, "s3cret" in result.output) == (1, False)
+    monkeypatch.setattr(documents, "MAX_BYTES", 3)
+    assert "larger than 3 bytes" in crdkit("validate", "../token").stderr
+
+
+@pytest.mark.parametrize("output", ["text", "github"])
+@pytest.mark.parametrize("api_version", ["x.example/v1", "v1"])
+def test_manifest_cannot_forge_a_workflow_command(api_version: str, output: str) -> None:
+    write({"a.yaml": obj("A\n::error file=README.md::forged\n", "a\r::error::forged", api_version)})
+    lines = crdkit("validate", "a.yaml", "--verbose", "-o", output).output.splitlines()
+    assert not [line for line in lines if line.lstrip().startswith("::") and not line.startswith("::error file=a.yaml")]
+
+
+@pytest.mark.parametrize(
+    ("command", "content"),
+    [
+        ("validate", "helm-option: --post-renderer=./run"),
+        ("validate", "validate: {kustomize-option: [--enable-exec]}"),
+        ("validate", "helm-option: {--set-file: a=/etc/passwd}"),
+        ("convert", "convert: {using: 'run:main'}"),
+    ],
+)
+def test_configuration_file_cannot_run_programs(command: str, content: str) -> None:
+    write({".crdkit.yaml": content, "a.yaml": make_crd()})
+    result = crdkit(command, "a.yaml")
+    assert (result.exit_code, "Error: .crdkit.yaml: " in result.stderr) == (2, True)
+
+
+def test_output_does_not_depend_on_the_number_of_processes() -> None:
+    objects = [make_crd(), namespace("baseline"), HOST_POD]
+    objects += [crontab(f"a{number % 300}", replicas=number % 7) for number in range(450)]
+    objects += [obj("ConfigMap", "aB"[number % 50 == 0] + str(number)) for number in range(250)]
+    write({"all.yaml": "".join(f"---\n# a\n{json.dumps(value)}\n" for value in objects)})
+    command = [sys.executable, "-m", "crdkit", "validate", "all.yaml", "-o", "junit", "--jobs"]
+    one, three = (subprocess.run([*command, jobs], capture_output=True, check=False).stdout for jobs in "13")
+    assert one == three
+    assert b'tests="703" failures="71"' in one
