@@ -153,6 +153,8 @@ async def _search(
     best = await attempt({unknown.path: unknown.guesses[0] for unknown in unknowns})
     if unknowns and _depth(best.result) == 2:
         best = await attempt(dict.fromkeys(best.guesses))  # A null can be decoded as any type.
+        if _depth(trials[-1].result) == 2:
+            return manifest, trials[-1].result
     for unknown in unknowns[:_MAX_SEARCHED]:
         guesses = list(unknown.guesses)
         for guess in guesses:  # The list grows by the values of an enum.
