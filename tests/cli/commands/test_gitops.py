@@ -138,7 +138,7 @@ def test_variable_without_a_value_hides_no_other_error() -> None:
 
 def test_variable_that_other_fields_depend_on_causes_no_error() -> None:
     write(
-        {"a.yaml": obj("Service", "${NAME}", spec={"type": "${TYPE}", "ports": [{"port": "${P}", "nodePort": 30000}]})}
+        {"a.yaml": obj("Service", "${ NAME }", spec={"type": "${TYPE}", "ports": [{"port": "${P}", "nodePort": 30000}]})}
     )
     assert fields("a.yaml") == []
 

@@ -73,6 +73,7 @@ def test_every_file_is_used_or_skipped_with_a_reason() -> None:
         "renovate.json": ({"extends": []}, "not a manifest"),
         "values.yaml": ({"kind": "Deployment", "replicas": 1}, "not a manifest"),
         "kind.yaml": ({"apiVersion": "kind.x-k8s.io/v1alpha4", "kind": "Cluster"}, "not a manifest"),
+        "metrics.yaml": ({"kind": "CustomResourceStateMetrics", "spec": {}}, "not a manifest"),
         "tsconfig.json": ("{// a comment\n}", "not a manifest"),
         "empty.yaml": ("# nothing", "empty"),
         "a.yaml.j2": ("{{ a }}", "not YAML or JSON"),

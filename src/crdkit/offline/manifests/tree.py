@@ -105,7 +105,8 @@ def _is_manifest(value: JsonObject) -> bool:
             "." in group and not group.endswith(("config.k8s.io", "config.kubernetes.io"))
         )
         return is_served and ("metadata" in value or "spec" in value)
-    return len(value.keys() & {"apiVersion", "kind", "metadata", "spec"}) > 1
+    fields = value.keys() & {"apiVersion", "kind", "metadata", "spec"}
+    return len(fields) > 1 and (fields != {"kind", "spec"} or kind in _builtin_kinds())
 
 
 @cache

@@ -15,7 +15,7 @@ from crdkit.meta.types import Json
 from crdkit.meta.values import string_at
 from crdkit.offline.manifests.documents import Document
 
-VARIABLE: Final = re.compile(r"\$\{#?(?P<name>[A-Za-z_]\w*+)(?P<operation>(?:[^{}$]|\$\{[^{}$]*+\})*+)\}")
+VARIABLE: Final = re.compile(r"\$\{ *+#?(?P<name>[A-Za-z_]\w*+) *+(?P<operation>(?:[^{}$]|\$\{[^{}$]*+\})*+)\}")
 _TOKEN: Final = re.compile(rf"\$\$(?=\{{)|{VARIABLE.pattern}")
 _DEFAULT: Final = re.compile(r":?[=-]")
 _SWITCH: Final = "kustomize.toolkit.fluxcd.io/substitute"
@@ -39,7 +39,7 @@ def substitute(document: Document, values: Mapping[str, str]) -> Document:
             return "$"
         if default := _DEFAULT.match(operation):
             return values.get(name) or _TOKEN.sub(expand, operation[default.end() :])
-        if name in values and not operation and not match[0].startswith("${#"):
+        if name in values and not operation and "#" not in match[0]:
             return values[name]
         unresolved.add(name)
         return match[0]
