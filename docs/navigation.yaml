@@ -21,6 +21,8 @@ subtrees:
   entries:
   - file: docs/guides/console
   - file: docs/guides/validate
+  - file: docs/guides/inputs
+  - file: docs/guides/gitops
   - file: docs/guides/lint
   - file: docs/guides/rules
   - file: docs/guides/crd-tests

@@ -138,7 +138,11 @@ def test_variable_without_a_value_hides_no_other_error() -> None:
 
 def test_variable_that_other_fields_depend_on_causes_no_error() -> None:
     write(
-        {"a.yaml": obj("Service", "${ NAME }", spec={"type": "${TYPE}", "ports": [{"port": "${P}", "nodePort": 30000}]})}
+        {
+            "a.yaml": obj(
+                "Service", "${ NAME }", spec={"type": "${TYPE}", "ports": [{"port": "${P}", "nodePort": 30000}]}
+            )
+        }
     )
     assert fields("a.yaml") == []
 
@@ -155,6 +159,12 @@ def test_flux_kustomization_supplies_variables_to_its_directory() -> None:
     write({"flux/settings.yaml": obj("ConfigMap", "settings", data={"N": "2"})})
     report = validate(".")
     assert (report["errors"], set(report["reasons"])) == (["apps/a/a.yaml"], {"flux/a.yaml", "flux/b.yaml"})
+
+
+def test_flux_kustomization_that_does_not_substitute_gets_a_warning() -> None:
+    write({"apps/a.yaml": block("${N:=2}"), "flux.yaml": flux("apps")})
+    (warning,) = fields(".", severity="warning")
+    assert "has no postBuild" in warning
 
 
 def test_flux_kustomization_with_an_unknown_directory_supplies_variables_to_all() -> None:

@@ -96,6 +96,7 @@ def test_every_file_is_used_or_skipped_with_a_reason() -> None:
         {"apiVersion": "v1", "metadata": {"name": "a"}},
         {"apiVersion": "v1", "kind": "ConfigMap"},
         obj("Deployment", "a", "app/v1"),
+        obj("CronTab", "a", "example/v1", spec={}),
         "apiVersion: v1\nkind: [",
         json.dumps(obj("ConfigMap", "a")).replace("{", "{ ", 1).join(("# a\n", "\n---\ndata: {}")),
     ],

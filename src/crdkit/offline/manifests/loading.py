@@ -211,12 +211,14 @@ class _Loader:
 
     def _substitute(self, build: Build, inputs: list[Input]) -> list[Input]:
         values = self._flux_variables(build.flux, build.cluster) if build.flux else None
-        return inputs if values is None else _substituted(inputs, values | self._given)
+        return inputs if values is None else [_substituted(item, values | self._given) for item in inputs]
 
     def _substitute_remaining(self) -> None:
         """Substitute the given variables, and those of Flux Kustomizations whose directories are unknown."""
-        if values := flux.agreed(self._variables) | self._given:
-            self._result.inputs = _substituted(self._result.inputs, values)
+        shared = flux.agreed(self._variables) | self._given
+        for index, (_, document) in enumerate(inputs := self._result.inputs):
+            if values := self._given if isinstance(document, Document) and document.tool == "flux" else shared:
+                inputs[index] = _substituted(inputs[index], values)
 
     def _served_apis(self, groups: set[str]) -> Iterator[str]:
         yield from self._custom_apis(groups)
@@ -245,11 +247,11 @@ def _attempt(run: Callable[[], list[Document]]) -> list[Document] | str:
         return str(error)
 
 
-def _substituted(inputs: Iterable[Input], values: dict[str, str]) -> list[Input]:
-    return [
-        Input(file, variables.substitute(it, values) if isinstance(it, Document) and it.unresolved is None else it)
-        for file, it in inputs
-    ]
+def _substituted(item: Input, values: dict[str, str]) -> Input:
+    file, document = item
+    if isinstance(document, Document) and document.unresolved is None:
+        return Input(file, variables.substitute(document, values))
+    return item
 
 
 def _same_content(left: JsonObject, right: JsonObject) -> bool:

@@ -101,10 +101,11 @@ def _is_manifest(value: JsonObject) -> bool:
     if string_at(value, "metadata", "annotations", "config.kubernetes.io/local-config") == "true":
         return False
     if kind and value.get("apiVersion") and kind not in _builtin_kinds():
+        present = [name in value for name in ("metadata", "spec")]
         is_served = group in builtin_groups() or (
             "." in group and not group.endswith(("config.k8s.io", "config.kubernetes.io"))
         )
-        return is_served and ("metadata" in value or "spec" in value)
+        return any(present) if is_served else all(present)
     fields = value.keys() & {"apiVersion", "kind", "metadata", "spec"}
     return len(fields) > 1 and (fields != {"kind", "spec"} or kind in _builtin_kinds())
 

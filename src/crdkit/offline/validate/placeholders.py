@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple, Protocol, TypeAlias
 
+from crdkit.gocompat import json
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult
@@ -58,7 +59,7 @@ class _Unknown(NamedTuple):
 
 def is_encrypted(manifest: JsonObject) -> bool:
     """Return whether a manifest has the metadata that SOPS adds when it encrypts one."""
-    return isinstance(manifest.get("sops"), dict)
+    return isinstance(manifest.get("sops"), dict) and b"ENC[" in json.encode(manifest)
 
 
 async def check(document: Document, send: Send, *, store: bool) -> Outcome:
@@ -72,6 +73,7 @@ async def check(document: Document, send: Send, *, store: bool) -> Outcome:
         literal = await send(document.value, final=True)
         if literal.accepted and not document.unresolved:
             return Outcome(literal)
+    lacks_post_build = document.tool == "flux" and document.unresolved is None
     if document.unresolved is None:
         document = variables.substitute(document, {})
     if literal and document.unresolved is None:
@@ -86,6 +88,8 @@ async def check(document: Document, send: Send, *, store: bool) -> Outcome:
     best, result = await _search(manifest, unknowns, send)
     if store:
         await send(best, final=True)
+    if literal and not names and lacks_post_build and result.errors != literal.errors:
+        return Outcome(result, "", [("", "needs variable substitution, but its Flux Kustomization has no postBuild")])
     if not (literal and names):
         return Outcome(result, "" if literal else reason)
     settings = " ".join(f"--substitute {name}=VALUE" for name in sorted(names))
