@@ -18,6 +18,8 @@ class Loss(NamedTuple):
 
     path: str
     removed: bool
+    before: Json
+    after: Json = None
 
 
 def find_losses(before: Json, after: Json, at: FieldPath = ROOT) -> Iterator[Loss]:
@@ -27,12 +29,12 @@ def find_losses(before: Json, after: Json, at: FieldPath = ROOT) -> Iterator[Los
             if name in after:
                 yield from find_losses(value, after[name], at / name)
             else:
-                yield Loss(str(at / name), removed=True)
+                yield Loss(str(at / name), removed=True, before=value)
     elif isinstance(before, list) and isinstance(after, list) and len(before) == len(after):
         for index, item in enumerate(before):
             yield from find_losses(item, after[index], at.index(index))
     elif before != after or isinstance(before, bool) != isinstance(after, bool):
-        yield Loss(str(at), removed=False)
+        yield Loss(str(at), removed=False, before=before, after=after)
 
 
 def find_pruned_fields(source: Structural, target: Structural, at: FieldPath = ROOT) -> Iterator[str]:

@@ -14,6 +14,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.convert import converter_for, split_inputs
+from crdkit.offline.diff.constraints import show
 from crdkit.offline.dry_run import conversion
 from crdkit.offline.dry_run.crd import CRD
 from crdkit.offline.manifests.documents import Document, Input, NoInput
@@ -45,7 +46,7 @@ class RoundTrip:
 
         Lost or changed fields are recorded in ``self.problems``. So is a conversion error, which ends the run.
         """
-        crd = self.crd.stored
+        crd, reported = self.crd.stored, set[tuple[str, bool]]()
         for obj in self.objects:
             original = deep_copy(obj)
             try:
@@ -55,10 +56,12 @@ class RoundTrip:
             except (ConversionFailed, ValueError) as error:
                 self.problems.append(str(error))
                 return
-            losses = (
-                f"{path}: {'lost' if removed else 'changed'}" for path, removed in find_losses(original, restored)
-            )
-            self.problems += [loss for loss in losses if loss not in self.problems]
+            for path, removed, before, after in find_losses(original, restored):
+                if (path, removed) not in reported:
+                    reported.add((path, removed))
+                    self.problems.append(
+                        f"{path}: {'lost' if removed else f'changed from {show(before)} to {show(after)}'}"
+                    )
 
 
 async def run_round_trips(

@@ -1,11 +1,13 @@
 """Migrate the custom resources of a CRD to its storage version, on any Kubernetes API server.
 
-A server stores every write in the current storage version, even an empty patch. See
+A server stores every write in the current storage version, even an empty patch. The write also moves
+managedFields off the old versions. See
 https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import field
@@ -20,10 +22,12 @@ from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding.patch_types import MERGE_PATCH
 from crdkit.remote.client import ApiError, Client
+from crdkit.remote.managed_fields import convert_entries, entry_versions
 from crdkit.schema import structural
 
 _CRDS: Final = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 _THREADS: Final = 8
+_ATTEMPTS: Final = 5
 
 
 @record(frozen=False)
@@ -37,6 +41,10 @@ class MigrationResult:
     skipped: int = 0
     """Objects that another client updated or deleted in the meantime, which migrates them too."""
     failures: list[str] = field(default_factory=list)
+    converted: int = 0
+    """Objects whose managedFields no longer name an old version."""
+    remaining: Counter[str] = field(default_factory=Counter)
+    """The number of objects whose managedFields still name each served version, because its fields differ."""
 
 
 class ObjectReference(NamedTuple):
@@ -45,6 +53,8 @@ class ObjectReference(NamedTuple):
     namespace: str
     name: str
     resource_version: str
+    other_versions: frozenset[str]
+    """The versions in its managedFields, apart from the one to migrate to."""
 
     def __str__(self) -> str:
         return f"{self.namespace}/{self.name}" if self.namespace else self.name
@@ -65,7 +75,23 @@ def find_crds(client: Client, names: Sequence[str]) -> list[JsonObject]:
     """Return the named CRDs, or all that need migration if ``names`` is empty. Raises `ApiError`."""
     if names:
         return [client.call("GET", f"{_CRDS}/{name}") for name in names]
-    return [crd for crd in client.list(_CRDS) if needs_migration(crd)]
+    return [crd for crd in client.list(_CRDS) if needs_migration(crd) or _names_unserved_version(client, crd)]
+
+
+def _names_unserved_version(client: Client, crd: JsonObject) -> bool:
+    """Return whether a CRD has a version that is not served, and objects that may have managedFields for it."""
+    if len(_served_versions(crd)) == len(crd["spec"]["versions"]):
+        return False
+    try:
+        return has_stale_entries(crd, scan(client, crd, lambda: None))
+    except ApiError:
+        return True  # The migration reports the error, and continues with other CRDs.
+
+
+def has_stale_entries(crd: JsonObject, objects: Sequence[ObjectReference]) -> bool:
+    """Return whether the managedFields of any object name a version that the CRD does not serve."""
+    served = _served_versions(crd)
+    return any(reference.other_versions.difference(served) for reference in objects)
 
 
 def predict_losses(crd: JsonObject) -> list[str]:
@@ -75,7 +101,7 @@ def predict_losses(crd: JsonObject) -> list[str]:
     fields from its responses. A CRD with a conversion webhook gets no warnings, since the webhook may move fields.
     """
     spec = crd["spec"]
-    if spec.get("preserveUnknownFields") or (spec.get("conversion") or {}).get("strategy") == "Webhook":
+    if spec.get("preserveUnknownFields") or _uses_webhook(crd):
         return []
     schemas = {version["name"]: structural.build(version_schema(version) or {}) for version in spec["versions"]}
     targets = dict.fromkeys(filter(None, (storage_version(crd), _write_version(crd))))
@@ -99,8 +125,7 @@ def scan(client: Client, crd: JsonObject, advance: Callable[[], None]) -> list[O
         references = []
         try:
             for obj in client.list(_collection_path(crd, version)):
-                meta = obj["metadata"]
-                references.append(ObjectReference(meta.get("namespace", ""), meta["name"], meta["resourceVersion"]))
+                references.append(_reference(crd, obj))
                 advance()
         except ApiError as error:
             errors.append(error)
@@ -125,16 +150,32 @@ def migrate(
     rewrite = partial(_rewrite, client, crd, version)
     result = MigrationResult()
     with ThreadPoolExecutor(_THREADS) as threads:
-        for reference, error in zip(objects, threads.map(rewrite, objects), strict=True):
-            if error is None:
+        for reference, outcome in zip(objects, threads.map(rewrite, objects), strict=True):
+            if isinstance(outcome, ObjectReference):
                 result.written += 1
-            elif error.code in (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT):
+                result.converted += bool(reference.other_versions and not outcome.other_versions)
+                if has_stale_entries(crd, [outcome]):
+                    result.failures.append(f"{reference}: its managedFields still name a version that is not served")
+                else:
+                    result.remaining.update(outcome.other_versions)
+            elif outcome.code == HTTPStatus.NOT_FOUND or (
+                outcome.code == HTTPStatus.CONFLICT and not reference.other_versions
+            ):
                 result.skipped += 1
             else:
-                result.failures.append(f"{reference}: {error}")
+                result.failures.append(f"{reference}: {outcome}")
             advance()
     result.failures = result.failures or _trim_stored_versions(client, crd)
     return result
+
+
+def _reference(crd: JsonObject, obj: JsonObject) -> ObjectReference:
+    meta, others = obj["metadata"], frozenset(entry_versions(obj) - {storage_version(crd), _write_version(crd)})
+    return ObjectReference(meta.get("namespace", ""), meta["name"], meta["resourceVersion"], others)
+
+
+def _uses_webhook(crd: JsonObject) -> bool:
+    return bool((crd["spec"].get("conversion") or {}).get("strategy") == "Webhook")
 
 
 def _stored_versions(crd: JsonObject) -> list[str]:
@@ -159,15 +200,28 @@ def _collection_path(crd: JsonObject, version: str, namespace: str = "") -> str:
     return f"/apis/{crd['spec']['group']}/{version}{scope}/{crd['status']['acceptedNames']['plural']}"
 
 
-def _rewrite(client: Client, crd: JsonObject, version: str, reference: ObjectReference) -> ApiError | None:
-    """Make the server save an object again, in the storage version, with an empty patch. Return the error, if any."""
+def _rewrite(client: Client, crd: JsonObject, version: str, reference: ObjectReference) -> ObjectReference | ApiError:
+    """Make the server save an object again, in the storage version. Return the saved object or the error."""
     path = f"{_collection_path(crd, version, reference.namespace)}/{reference.name}"
-    patch = {"metadata": {"resourceVersion": reference.resource_version}}
-    try:
-        client.call("PATCH", path, patch, content_type=MERGE_PATCH)
-    except ApiError as error:
-        return error
-    return None
+    attempts = _ATTEMPTS if reference.other_versions else 1  # Another client's write does not convert managedFields.
+    while True:
+        attempts -= 1
+        try:
+            metadata: JsonObject = {"resourceVersion": reference.resource_version}
+            if reference.other_versions:
+                metadata = _converted_metadata(crd, client.call("GET", path))
+            return _reference(crd, client.call("PATCH", path, {"metadata": metadata}, content_type=MERGE_PATCH))
+        except ApiError as error:
+            if error.code != HTTPStatus.CONFLICT or not attempts:
+                return error
+
+
+def _converted_metadata(crd: JsonObject, obj: JsonObject) -> JsonObject:
+    """Return the metadata patch that moves an object's managedFields to the version in which it was read."""
+    # Clients may still use a served version, so their managers must not lose the fields that a webhook moves.
+    in_use = _served_versions(crd) if _uses_webhook(crd) else ()
+    entries = convert_entries(obj, _reference(crd, obj).other_versions, only_if_complete=in_use)
+    return {"resourceVersion": obj["metadata"]["resourceVersion"], "managedFields": entries}
 
 
 def _trim_stored_versions(client: Client, crd: JsonObject) -> list[str]:

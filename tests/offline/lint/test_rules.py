@@ -78,6 +78,11 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
         field(type="integer", minimum=5, maximum=5),
     ),
     "default-under-optional": (
+        parent({"type": "boolean", "default": True}),
+        [(f"{SPEC}.properties[a]", "omitting .spec.a skips the default of b")],
+        parent({"default": 1}),
+    ),
+    "skipped-default": (
         parent({"default": 1}),
         [(f"{SPEC}.properties[a]", "omitting .spec.a skips the default of b")],
         parent({"default": 1}, default={}),
@@ -187,12 +192,12 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
     ),
     "conversion-loses-fields": (
         make_crd(version_with("a"), version_with("b", "v2", storage=False)),
-        [
-            (
-                "spec.versions[1].schema",
-                "storing as v1 drops these v2 fields: .spec.b; writing through v2 drops these v1 fields: .spec.a",
-            ),
-        ],
+        [("spec.versions[1].schema", "storing as v1 drops these v2 fields: .spec.b")],
+        make_crd(version_with("a"), version("v2", schema({"type": "object"}), storage=False)),
+    ),
+    "version-lacks-fields": (
+        make_crd(version_with("a"), version_with("b", "v2", storage=False)),
+        [("spec.versions[1].schema", "writing through v2 drops these v1 fields: .spec.a")],
         make_crd(version_with("a"), version_with("a", "v2", storage=False)),
     ),
     "short-name-taken": (
@@ -252,7 +257,7 @@ def test_conditionally_required_fields_need_no_guard(expression: str, count: int
 
 
 def test_accepts_an_optional_object_whose_absence_is_documented() -> None:
-    assert violations("default-under-optional", parent({"default": 1}, description="Off if omitted.")) == []
+    assert violations("skipped-default", parent({"default": 1}, description="Off if omitted.")) == []
 
 
 def test_reports_a_repeated_mistake_once() -> None:
@@ -336,3 +341,21 @@ def test_unknown_format_is_reported_once() -> None:
 
 def test_objects_are_skipped() -> None:
     assert linted({"kind": "Pod", "apiVersion": "v1"}).skipped == {"not a CRD": 1}
+
+
+@pytest.mark.parametrize(
+    ("expression", "is_reported"),
+    [
+        ("self.all(x, self.exists_one(y, x.name == y.name))", True),
+        ("self.filter(x, true).exists(y, y.name == 'a')", True),
+        ("self.map(x, x.name).size() > 0", True),
+        ("self.all(x, !has(x.name) || x.name != 'a')", False),
+        ("self.filter(x, has(x.name)).all(y, y.name != 'a')", False),
+        ("self.all(x, x.?name.orValue('') != 'a')", False),
+    ],
+)
+def test_optional_fields_of_loop_variables(expression: str, *, is_reported: bool) -> None:
+    items = {"type": "object", "properties": {"name": {"type": "string", "maxLength": 9}}}
+    crd = field(type="array", maxItems=9, items=items, **{"x-kubernetes-validations": [{"rule": expression}]})
+    expected = ["the rule reads the optional .spec.a[].name without has()"] if is_reported else []
+    assert [message for _, message in violations("rule-reads-optional-field", crd)] == expected

@@ -68,6 +68,6 @@ def _compare(old: Revision, new: Revision, objects: tuple[str, ...]) -> DiffRepo
     with reporting.progress() as progress:
         progress.begin("Comparing", len(names))
         for name in names:
-            changes += diff_revisions(old, new, name)
+            changes += diff_revisions(old, new, name, checks_objects=old.source in objects)
             progress.advance()
     return DiffReport(len(names), changes, check_objects(objects, old, new) if objects else None)

@@ -33,7 +33,9 @@ def migrate(
     """Rewrite custom resources so that all are stored in their CRD's storage version.
 
     Name each CRD in full (crontabs.stable.example.com). By default, every CRD with an old version in
-    status.storedVersions is migrated. The old versions can then be removed. Works with any Kubernetes cluster.
+    status.storedVersions is migrated, and every CRD with an unserved version that managedFields still name. These
+    entries are converted, since they would break server-side apply once the version is removed. Works with any
+    Kubernetes cluster.
 
     If objects could lose fields that the storage version lacks, nothing is written unless you pass --force. CRDs
     with a conversion webhook are not checked for this.
@@ -83,7 +85,9 @@ def _migrate(client: Client, crd: JsonObject, *, dry_run: bool) -> bool:
         if dry_run:
             stored = ", ".join(crd["status"]["storedVersions"])
             click.echo(f"{name}: {counted(len(objects), 'object')}, stored as {stored}, to be stored as {target}")
-            return not (objects and migration.needs_migration(crd))
+            if count := sum(bool(reference.other_versions) for reference in objects):
+                click.echo(f"{name}: the managedFields of {counted(count, 'object')} name another version")
+            return not (objects and (migration.needs_migration(crd) or migration.has_stale_entries(crd, objects)))
         progress.begin(f"Migrating {name}", len(objects))
         result = migration.migrate(client, crd, objects, progress.advance)
     for failure in result.failures:
@@ -91,4 +95,12 @@ def _migrate(client: Client, crd: JsonObject, *, dry_run: bool) -> bool:
     skipped = f", {result.skipped} changed by other clients" if result.skipped else ""
     stored = "" if result.failures else f"; now stored only as {target}"
     click.echo(f"{name}: {counted(result.written, 'object')} written{skipped}{stored}")
+    if result.converted:
+        click.echo(f"{name}: converted the managedFields of {counted(result.converted, 'object')}")
+    for version, count in sorted(result.remaining.items()):
+        click.echo(
+            f"{name}: warning: the managedFields of {counted(count, 'object')} still name {version}; before you"
+            " remove that version, stop serving it and migrate again",
+            err=True,
+        )
     return not result.failures

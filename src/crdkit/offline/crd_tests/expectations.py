@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator, Sequence
+from typing import Final
 
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.validate.results import RULES_NOT_CHECKED
+
+_EVALUATION_ERROR: Final = re.compile(r" evaluating rule: |(?:cost exceeds limit|macro signature) for rule: ")
+"""The text between the reason why a rule could not be evaluated and that rule's message."""
 
 
 def failures(expect: JsonObject, result: ValidationResult) -> Iterator[str]:
@@ -25,11 +30,19 @@ def failures(expect: JsonObject, result: ValidationResult) -> Iterator[str]:
 
 def _compare_messages(noun: str, fragments: Sequence[str], messages: Sequence[str]) -> Iterator[str]:
     for fragment in fragments:
-        if not any(fragment in message for message in messages):
+        if not any(_satisfies(message, fragment) for message in messages):
             yield f"no {noun} contains {_show(fragment)}"
     for message in messages:
-        if not any(fragment in message for fragment in (*fragments, RULES_NOT_CHECKED)):
-            yield f"unexpected {noun}: {message}"
+        if not any(_satisfies(message, fragment) for fragment in (*fragments, RULES_NOT_CHECKED)):
+            yield f"unexpected {'evaluation ' if _EVALUATION_ERROR.search(message) else ''}{noun}: {message}"
+
+
+def _satisfies(message: str, fragment: str) -> bool:
+    """Return whether a message is the expected one. For an evaluation error, ``fragment`` must name the reason."""
+    if fragment not in message or not (match := _EVALUATION_ERROR.search(message)):
+        return fragment in message
+    path, separator, rest = message[: match.end()].partition('": ')  # The server quotes the field's type.
+    return fragment in rest or not (fragment in path + separator or fragment in message[match.end() - 2 :])
 
 
 def _compare_values(expected: Json, actual: Json, path: FieldPath) -> Iterator[str]:

@@ -34,13 +34,14 @@ _MAX_SHOWN_LENGTH: Final = 120
 def describe(keyword: str, old: Json, new: Json) -> str:
     """Describe a change in words, such as ``maxLength changed from 5 to 3``. None and `ABSENT` mean not set."""
     if old is None or old is ABSENT:
-        return f"{keyword} {_show(new)} added"
+        return f"{keyword} {show(new)} added"
     if new is None or new is ABSENT:
-        return f"{keyword} {_show(old)} removed"
-    return f"{keyword} changed from {_show(old)} to {_show(new)}"
+        return f"{keyword} {show(old)} removed"
+    return f"{keyword} changed from {show(old)} to {show(new)}"
 
 
-def _show(value: Json) -> str:
+def show(value: Json) -> str:
+    """Format a value as JSON, shortened to fit in a message."""
     shown = json.dumps(value, ensure_ascii=False)
     return shown if len(shown) <= _MAX_SHOWN_LENGTH else shown[:_MAX_SHOWN_LENGTH] + "..."
 

@@ -14,11 +14,13 @@ from crdkit.offline.dry_run.crd import CRD
 from crdkit.offline.samples.sampler import SampleError, Sampler
 
 
-def diff_crds(old: CRD, new: CRD, *, stored_versions: Collection[str] = ()) -> list[Change]:
+def diff_crds(
+    old: CRD, new: CRD, *, stored_versions: Collection[str] = (), checks_objects: bool = False
+) -> list[Change]:
     """Return the changes from one revision of a CRD to another.
 
-    ``stored_versions`` is the old CRD's ``status.storedVersions`` in a cluster, if known. Raises `ValueError` if the
-    CRDs have different names.
+    ``stored_versions`` is the old CRD's ``status.storedVersions`` in a cluster, if known. ``checks_objects`` says
+    that the caller also checks that cluster's objects. Raises `ValueError` if the CRDs have different names.
     """
     if old.name != new.name:
         raise ValueError(f"{old.name} and {new.name} are different CRDs")
@@ -26,7 +28,7 @@ def diff_crds(old: CRD, new: CRD, *, stored_versions: Collection[str] = ()) -> l
     for version in old.stored.versions:
         successor = new.stored.version(version.name)
         if successor is None or (version.served and not successor.served):
-            changes.append(_withdrawn(old, new, version, stored_versions))
+            changes.append(_withdrawn(old, new, version, stored_versions, checks_objects))
         # Under another kind every example is rejected, and would prove nothing about the schema.
         if successor and old.kind == new.kind and (successor.served or version.storage or not version.served):
             comparison = VersionComparison(Sampler(old, version.name), Sampler(new, version.name))
@@ -84,7 +86,9 @@ def _conversion(crd: CRD) -> JsonObject:
     return conversion
 
 
-def _withdrawn(old: CRD, new: CRD, version: CRDVersion, stored_versions: Collection[str]) -> Change:
+def _withdrawn(
+    old: CRD, new: CRD, version: CRDVersion, stored_versions: Collection[str], checks_objects: bool
+) -> Change:
     """Report that an API version was removed from a CRD or is no longer served.
 
     This is breaking if clients could use the version, or if objects are still stored in it.
@@ -94,8 +98,12 @@ def _withdrawn(old: CRD, new: CRD, version: CRDVersion, stored_versions: Collect
         message = "version is no longer served" if new.stored.version(version.name) else "served version removed"
         return Change(new.name, None, path, Verdict.BREAKING, message, _prove_not_served(old, new, version.name))
     is_stored = version.storage or version.name in stored_versions
-    verdict = Verdict.BREAKING if is_stored else compatible_if(stored_versions)
+    verdict = Verdict.BREAKING if is_stored else compatible_if(stored_versions and checks_objects)
     message = "unserved version removed; a cluster rejects this while status.storedVersions lists it"
+    if stored_versions and not is_stored:
+        message = "unserved version removed"
+    if verdict is Verdict.REVIEW:
+        message += "; server-side apply fails for objects whose managedFields name it (check with --objects cluster:)"
     return Change(new.name, None, path, verdict, message)
 
 

@@ -13,6 +13,7 @@ from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.manifests import loading, sources
 from crdkit.offline.manifests.documents import Document, NoInput, parse, parsed
+from crdkit.remote.managed_fields import entry_versions
 
 
 @dataclass(frozen=True)
@@ -29,6 +30,8 @@ class AffectedObject:
     errors: list[str]
     pruned: list[str]
     updatable: bool
+    stale_versions: list[str] = field(default_factory=list)
+    """The removed versions that its managedFields name, which make server-side apply fail."""
 
 
 @dataclass
@@ -98,7 +101,9 @@ def _check(document: Document, old: CRD, new: CRD | None) -> AffectedObject | No
     # The storage version and nullable also drop values, without reporting them as unknown fields.
     dropped = [loss.path for loss in find_losses(before[-1].object, after[-1].object) if loss.removed]
     pruned = sorted({*after[0].unknown_fields, *dropped})
-    return AffectedObject(source, old.kind, name, errors, pruned, updatable) if errors or pruned else None
+    stale = sorted(it for it in entry_versions(document.value) if old.stored.version(it) and not new.stored.version(it))
+    affected = AffectedObject(source, old.kind, name, errors, pruned, updatable, stale)
+    return affected if errors or pruned or stale else None
 
 
 def _write(crd: CRD, obj: JsonObject, existing: JsonObject | None) -> list[ValidationResult]:

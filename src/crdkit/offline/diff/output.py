@@ -119,13 +119,15 @@ def _yaml(obj: JsonObject) -> str:
 
 
 def _describe_object(obj: AffectedObject) -> Iterator[str]:
-    effect = "loses fields"
+    effect = "loses fields" if obj.pruned else "can no longer be changed with server-side apply"
     if obj.errors:
         updates = "ratcheting allows updates that leave these values alone" if obj.updatable else "updates are rejected"
         effect = f"becomes invalid; {updates}"
     yield f"{obj.source}: {obj.kind} {obj.name} {effect}"
     yield from obj.errors
     yield from (f"{path}: pruned" for path in obj.pruned)
+    for version in obj.stale_versions:
+        yield f"metadata.managedFields: names the removed version {version}; run crdkit migrate first"
 
 
 def _escape(line: str) -> str:

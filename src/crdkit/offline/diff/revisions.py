@@ -21,6 +21,7 @@ class Revision:
     """
 
     def __init__(self, source: str, other: str, options: ReadOptions) -> None:
+        self.source = source
         self.is_cluster = source.startswith(sources.CLUSTER)
         self.documents: dict[str, Document] = {}
         self.options = options
@@ -73,7 +74,7 @@ def compared_names(old: Revision, new: Revision) -> list[str]:
     return sorted({name for revision in files or (old, new) for name in revision.documents})
 
 
-def diff_revisions(old: Revision, new: Revision, name: str) -> list[Change]:
+def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: bool = False) -> list[Change]:
     """Return the changes to one CRD, which may have been added or removed. Raises `NoInput` if it is invalid."""
     if name not in new.documents:
         return [Change(name, None, ".", Verdict.BREAKING, "CRD removed")]
@@ -84,4 +85,4 @@ def diff_revisions(old: Revision, new: Revision, name: str) -> list[Change]:
     if deep_equal(manifest.get("spec"), new.documents[name].value["spec"]):
         return []
     stored_versions = manifest.get("status", {}).get("storedVersions") if old.is_cluster else None
-    return diff_crds(old.load(name), crd, stored_versions=stored_versions or ())
+    return diff_crds(old.load(name), crd, stored_versions=stored_versions or (), checks_objects=checks_objects)

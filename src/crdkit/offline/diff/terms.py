@@ -18,6 +18,7 @@ Term: TypeAlias = tuple[Any, ...]
 
 SELF: Final = ("var", "self")
 OLD_SELF: Final = ("var", "oldSelf")
+IMMUTABLE: Final = (("_==_", SELF, OLD_SELF), ("_==_", OLD_SELF, SELF))
 LOOPS: Final = ("all", "exists", "exists_one", "filter")
 
 

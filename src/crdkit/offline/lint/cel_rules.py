@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.offline.diff.terms import OLD_SELF, SELF, Term, parse_term, subterms
+from crdkit.offline.diff.terms import IMMUTABLE, LOOPS, Term, parse_term, substitute, subterms
 from crdkit.offline.lint.rules import Node, NodeRule, Violation, rule
 
-_IMMUTABLE: Final = (("_==_", SELF, OLD_SELF), ("_==_", OLD_SELF, SELF))
 _CONDITIONALS: Final = ("_||_", "_?_:_", "!_")
 
 
@@ -19,13 +18,16 @@ _CONDITIONALS: Final = ("_||_", "_?_:_", "!_")
 )
 def rule_reads_optional_field(node: Node) -> Iterator[Violation]:
     """Report CEL rules that read an optional field without testing for its presence."""
-    terms = _terms(node)
+    terms = [_bind_loop_variables(term, node) for term in _terms(node)]
     for index, term in enumerate(terms):
+        body = term
+        while body[0] == "all" and len(body) == 4:
+            body = body[3]
         # Another rule may require the field under the same condition, as in a discriminated union.
-        guards = terms if term[0] in _CONDITIONALS else [term]
+        guards = terms if body[0] in _CONDITIONALS else [term]
         tested = {field for guard in guards for field in _tested_fields(guard, node)}
-        if term[0] in _CONDITIONALS:
-            tested.update(child.field for part in _required_values(term) if (child := _resolve(part, node)))
+        if body[0] in _CONDITIONALS:
+            tested.update(child.field for part in _required_values(body) if (child := _resolve(part, node)))
         selected = (_resolve(part, node) for part in subterms(term) if part[0] == "field")
         if fields := {child.field for child in selected if child and child.may_be_absent} - tested:
             path = f"{node.path}.x-kubernetes-validations[{index}]"
@@ -42,7 +44,7 @@ def immutable_but_optional(node: Node) -> Iterator[Violation]:
 
     Fields under ``status`` are not reported, because only controllers write them.
     """
-    if node.is_status or not node.may_be_absent or not any(term in _IMMUTABLE for term in _terms(node)):
+    if node.is_status or not node.may_be_absent or not any(term in IMMUTABLE for term in _terms(node)):
         return
     if not any(_protects(term, ancestor, node) for ancestor in node.ancestors() for term in _terms(ancestor)):
         yield Violation(f"{node.path}.x-kubernetes-validations", f"{node.field} is immutable but can be removed")
@@ -50,6 +52,17 @@ def immutable_but_optional(node: Node) -> Iterator[Violation]:
 
 def _terms(node: Node) -> list[Term]:
     return [parse_term(validation["rule"]) for validation in node.rules]
+
+
+def _bind_loop_variables(term: Term, node: Node) -> Term:
+    """Replace the variable of each macro over a list, such as ``all``, with ``("item", schema of the items)``."""
+    match term:
+        case (macro, target, ("var", _) as variable, *bodies) if macro in (*LOOPS, "map") and bodies:
+            items = _resolve(target, node)
+            if items and items.schema.get("type") == "array":
+                item = "item", next(items.children(), None)
+                term = (macro, target, variable, *(substitute(body, variable, item) for body in bodies))
+    return tuple(_bind_loop_variables(part, node) if isinstance(part, tuple) else part for part in term)
 
 
 def _resolve(term: Term, node: Node) -> Node | None:
@@ -60,6 +73,10 @@ def _resolve(term: Term, node: Node) -> Node | None:
     match term:
         case ("var", "self" | "oldSelf"):
             return node
+        case ("item", Node() as item):
+            return item
+        case ("filter", operand, _, _):
+            return _resolve(operand, node)
         case ("field", operand, name) | ("_?._", operand, ("const", _, name)) if parent := _resolve(operand, node):
             return next((child for child in parent.children() if child.name == name), None)
     return None
@@ -101,7 +118,7 @@ def _protects(term: Term, ancestor: Node, node: Node) -> bool:
     ``term`` is the parsed rule, and ``ancestor`` is the object's schema. The result is True if the rule is ``self ==
     oldSelf`` or mentions the field at all.
     """
-    if term in _IMMUTABLE:
+    if term in IMMUTABLE:
         return True
     selected = (_resolve(part, ancestor) for part in subterms(term))
     return any(child and child.field == node.field for child in selected)

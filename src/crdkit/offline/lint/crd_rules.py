@@ -9,6 +9,7 @@ from crdkit.conversion.losses import find_pruned_fields
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.meta.records import record
 from crdkit.offline.lint.rules import CRDRule, Rule, Violation, rule
+from crdkit.offline.report.findings import Severity
 from crdkit.offline.report.formats import abbreviate
 from crdkit.scheme.kinds import all_kinds
 
@@ -19,23 +20,34 @@ from crdkit.scheme.kinds import all_kinds
     fix="Declare the same fields in all versions, or use a conversion webhook.",
 )
 def conversion_loses_fields(crd: CRD) -> Iterator[Violation]:
-    """Report fields that are lost when objects are converted with the conversion strategy ``None``.
-
-    A field is lost if a served version declares it and the storage version does not, or the other way around.
-    """
-    if crd.conversion.get("strategy") != "None":
-        return
+    """Report the fields of a served version that the storage version drops, with the conversion strategy ``None``."""
     storage = crd.storage_version
-    for index, version in enumerate(crd.versions):
-        if version is storage or not version.served:
-            continue
-        losses = []
+    for path, version in _unconverted_versions(crd):
         if lost := _pruned_fields(version, storage):
-            losses.append(f"storing as {storage.name} drops these {version.name} fields: {abbreviate(lost)}")
-        if hidden := _pruned_fields(storage, version):
-            losses.append(f"writing through {version.name} drops these {storage.name} fields: {abbreviate(hidden)}")
-        if losses:
-            yield Violation(f"spec.versions[{index}].schema", "; ".join(losses))
+            yield Violation(path, f"storing as {storage.name} drops these {version.name} fields: {abbreviate(lost)}")
+
+
+@rule(
+    "version-lacks-fields",
+    why="A client that reads and updates an object in this version removes the fields that the version lacks.",
+    fix="Declare the same fields in all versions, or stop serving this one.",
+    severity=Severity.NOTE,
+)
+def version_lacks_fields(crd: CRD) -> Iterator[Violation]:
+    """Report the fields of the storage version that a served version lacks, as older versions usually do."""
+    storage = crd.storage_version
+    for path, version in _unconverted_versions(crd):
+        if lost := _pruned_fields(storage, version):
+            yield Violation(
+                path, f"writing through {version.name} drops these {storage.name} fields: {abbreviate(lost)}"
+            )
+
+
+def _unconverted_versions(crd: CRD) -> Iterator[tuple[str, CRDVersion]]:
+    """Yield the schema's path and each served version that is stored as another one without a conversion webhook."""
+    for index, version in enumerate(crd.versions):
+        if version.served and not version.storage and crd.conversion.get("strategy") == "None":
+            yield f"spec.versions[{index}].schema", version
 
 
 def _pruned_fields(version: CRDVersion, other: CRDVersion) -> list[str]:
@@ -73,5 +85,5 @@ def _names(crd: CRD) -> tuple[str, ...]:
     return (*names.short_names, names.plural, names.singular)
 
 
-RULES: Final[tuple[CRDRule, ...]] = (conversion_loses_fields,)
+RULES: Final[tuple[CRDRule, ...]] = (conversion_loses_fields, version_lacks_fields)
 PEER_RULES: Final[tuple[Rule[CRDWithPeers], ...]] = (short_name_taken,)

@@ -9,6 +9,7 @@ from typing import Final
 
 from crdkit.gocompat.regexp import split_alternatives
 from crdkit.offline.lint.rules import Node, NodeRule, Violation, rule
+from crdkit.offline.report.findings import Severity
 from crdkit.offline.report.formats import abbreviate
 
 _START_ANCHOR: Final = re.compile(r"(?:\(\?[a-zA-Z-]*[:)]|\()*(?:\^|\\A|\.[*+])")
@@ -81,19 +82,41 @@ def empty_range(node: Node) -> Iterator[Violation]:
     fix="Add default: {} to the object, or describe what happens when it is omitted.",
 )
 def default_under_optional(node: Node) -> Iterator[Violation]:
-    """Report defaults, such as for ``spec.log.level``, that are skipped if the parent ``spec.log`` is omitted.
+    """Report a switch that is on by default, such as ``spec.tls.enabled``, but off if its parent is omitted."""
+    if switches := [child.name for child in _skipped_defaults(node) if _is_on(child)]:
+        yield Violation(node.path, f"omitting {node.field} skips the default of {abbreviate(switches)}")
+
+
+@rule("skipped-default", why=default_under_optional.why, fix=default_under_optional.fix, severity=Severity.NOTE)
+def skipped_default(node: Node) -> Iterator[Violation]:
+    """Report other defaults, such as for ``spec.log.level``, that are skipped if their parent is omitted."""
+    if names := [child.name for child in _skipped_defaults(node) if not _is_on(child)]:
+        yield Violation(node.path, f"omitting {node.field} skips the default of {abbreviate(names)}")
+
+
+def _is_on(node: Node) -> bool:
+    return str(node.schema["default"]).lower() in ("true", "enabled", "on")
+
+
+def _skipped_defaults(node: Node) -> list[Node]:
+    """Return the fields of an optional object that have a default.
 
     Many optional objects are meant to stay absent. A parent is therefore reported only if it is directly under
     ``spec``, has no required fields, and has a non-empty default for at least half of its fields.
     """
     if node.field != f".spec.{node.name}" or not node.may_be_absent or node.schema.get("required"):
-        return
+        return []
     if _DOCUMENTED_ABSENCE.search(node.schema.get("description") or ""):
-        return
+        return []
     children = list(node.children())
-    defaulted = [child.name for child in children if child.name and child.schema.get("default")]
-    if defaulted and 2 * len(defaulted) >= len(children):
-        yield Violation(node.path, f"omitting {node.field} skips the default of {abbreviate(defaulted)}")
+    defaulted = [child for child in children if child.name and child.schema.get("default")]
+    return defaulted if 2 * len(defaulted) >= len(children) else []
 
 
-RULES: Final[tuple[NodeRule, ...]] = (pattern_alternation, enum_type, empty_range, default_under_optional)
+RULES: Final[tuple[NodeRule, ...]] = (
+    pattern_alternation,
+    enum_type,
+    empty_range,
+    default_under_optional,
+    skipped_default,
+)

@@ -17,10 +17,11 @@ from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy, string_at
 from crdkit.meta.version import KubeVersion
+from crdkit.offline.diff.terms import parse_term
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.manifests.documents import Document, DocumentError, Input
 from crdkit.offline.report.formats import counted
-from crdkit.schema.rules.cost_report import CostEstimate, Suggestion, estimate_rules
+from crdkit.schema.rules.cost_report import ASSUMED_LENGTH, CostEstimate, Suggestion, estimate_rules
 from crdkit.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT, Bound
 from crdkit.schema.structural import NotStructural
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
@@ -163,13 +164,34 @@ def advice(estimate: CostEstimate) -> Iterator[str]:
         yield f"warning: large objects may be rejected by the runtime limit of {PER_CALL_LIMIT:,} per evaluation"
     if estimate.runtime_suggestion:
         yield f"to stay within it, {_format_suggestion(estimate.runtime_suggestion)}"
+    if (estimate.suggestion or estimate.runtime_suggestion) and (keywords := _uniqueness_keywords(estimate.expression)):
+        yield f"or replace the rule with {keywords}, which has no cost"
+
+
+def _uniqueness_keywords(expression: str) -> str:
+    """Return the schema keywords that do the same as a rule which requires unique list items, or "" for other rules."""
+    match parse_term(expression):
+        case ("all", items, _, ("exists_one", same, _, ("_==_", left, right))) | (
+            "all",
+            items,
+            _,
+            ("_==_", ("size", ("filter", same, _, ("_==_", left, right))), ("const", _, 1)),
+        ) if items == same and left != right:
+            match left, right:
+                case ("var", int()), ("var", int()):
+                    return "x-kubernetes-list-type: set"
+                case ("field", ("var", int()), key), ("field", ("var", int()), other) if key == other:
+                    return f"x-kubernetes-list-type: map and x-kubernetes-list-map-keys: [{key}]"
+    return ""
 
 
 def _format_suggestion(suggestion: Suggestion) -> str:
-    names = ", ".join(
-        f"{bound.keyword} of {field_name(bound.at)}{_current_value(bound)}" for bound in suggestion.bounds
+    strings, names = (
+        ", ".join(f"{bound.keyword} of {field_name(bound.at)}{_current_value(bound)}" for bound in bounds)
+        for bounds in (suggestion.strings, suggestion.bounds)
     )
-    return f"set {names} to at most {suggestion.max_value:,}"
+    first = f"{strings} to {ASSUMED_LENGTH}, for example, and " if strings else ""
+    return f"set {first}{names} to at most {suggestion.max_value:,}"
 
 
 def _current_value(bound: Bound) -> str:
@@ -250,4 +272,5 @@ def _suggestion_json(suggestion: Suggestion | None) -> JsonObject | None:
     bounds = [
         {"path": str(bound.at), "keyword": bound.keyword, "current": bound.current} for bound in suggestion.bounds
     ]
-    return {"bounds": bounds, "maxValue": suggestion.max_value}
+    strings = [{"path": str(bound.at), "maxLength": ASSUMED_LENGTH} for bound in suggestion.strings]
+    return {"bounds": bounds, "maxValue": suggestion.max_value} | ({"strings": strings} if strings else {})

@@ -62,6 +62,8 @@ _COMMON_STRINGS: Final = (
     *(_FORMAT_EXAMPLES[name] for name in ("duration", "hostname", "uri", "ipv4", "ipv6", "cidr")),
 )
 _UNUSUAL_STRINGS: Final = ("", "Not valid!")
+_AMOUNT: Final = re.compile(r"([0-9]{1,18})([.a-zA-Z][.0-9a-zA-Z]{0,16}|)")
+"""A quantity, duration or version that a rule may compare with, such as ``1Mi``."""
 _RE2_SYNTAX: Final = {
     re.compile(r"\[:(?:alnum|alpha|ascii|graph|lower|print|word|xdigit):\]|\\p\{Ll?\}|\\pL"): "a",
     re.compile(r"\[:upper:\]|\\p\{Lu\}"): "A",
@@ -102,6 +104,8 @@ def _strings(schema: Structural, hints: Hints) -> Iterator[str]:
     for pattern in hints.patterns:
         seeds += _matching_strings(pattern)
         yield from _matching_strings(pattern)
+    for match in filter(None, map(_AMOUNT.fullmatch, hints.strings)):
+        yield from (f"{int(match[1]) + offset}{match[2]}" for offset in (1, -1))
     yield from _UNUSUAL_STRINGS
     for affix in hints.strings:
         yield from (affix + usual, usual + affix)

@@ -27,6 +27,8 @@ from crdkit.schema.structural import Structural, build
 
 # An unknown size counts as MAX_COST, which functions scale by factors such as 0.1.
 _UNBOUNDED_COST: Final = MAX_COST // 1000
+ASSUMED_LENGTH: Final = 63
+"""The maxLength that is suggested for a string when a list must be limited too. It suits a DNS label."""
 _FIXED_SIZE_FORMATS: Final = frozenset(("date", "date-time", "duration"))
 
 
@@ -39,6 +41,8 @@ class Suggestion:
 
     bounds: tuple[Bound, ...]
     max_value: int
+    strings: tuple[Bound, ...] = ()
+    """The unbounded strings that must also get a maxLength, of `ASSUMED_LENGTH`."""
 
 
 @record
@@ -177,9 +181,26 @@ class _Estimator:
     def suggest(self, candidates: Sequence[_Candidate], evaluation_limit: int) -> Suggestion | None:
         """Suggest limits, such as a maxItems, that make a CEL expression cheap enough. Return None if none do.
 
-        Changing just one of the ``candidates`` is preferred, then adding every missing limit, then changing them
-        all. ``evaluation_limit`` is the highest acceptable cost of a single evaluation.
+        ``evaluation_limit`` is the highest acceptable cost of a single evaluation. An unbounded string counts as
+        3 MB, which leaves room for very few list items, so such strings are limited first if that helps.
         """
+        plain = self.simplest(candidates, evaluation_limit)
+        least = plain.max_value if plain else 0
+        strings = [it for it in candidates if it.bounds[0].keyword == "maxLength" and it.bounds[0].current is None]
+        if not strings or least >= ASSUMED_LENGTH:
+            return plain
+        bounds = tuple(candidate.bounds[0] for candidate in strings)
+        if (length := self._largest_value(strings, evaluation_limit)) >= ASSUMED_LENGTH:
+            return Suggestion(bounds, length)
+        view = self.view
+        for candidate in strings:
+            view = _with_limit(view, candidate.path or (), ASSUMED_LENGTH)
+        limited = replace(self, view=view, types=RuleTypes(to_cel_schema(view, self.kube)))
+        rest = limited.simplest([it for it in candidates if it not in strings], evaluation_limit)
+        return replace(rest, strings=bounds) if rest and rest.max_value > least else plain
+
+    def simplest(self, candidates: Sequence[_Candidate], evaluation_limit: int) -> Suggestion | None:
+        """Try changing just one of the ``candidates``, then adding every missing limit, then changing them all."""
         singles = sorted(([candidate] for candidate in candidates), key=self.cost)
         missing = [candidate for candidate in candidates if candidate.bounds[0].current is None]
         for group in (*singles, missing, candidates):
