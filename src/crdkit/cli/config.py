@@ -12,8 +12,8 @@ from crdkit.cli import options
 from crdkit.offline.manifests.options import CONFIG_FILE, SHARED_KEYS, as_list, read_config
 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
-_COMMAND_LINE_ONLY: Final = ("using",)
-"""The options that run code, which a file in a pull request must not be able to do."""
+_COMMAND_LINE_ONLY: Final = ("using", "write-baseline")
+"""The options that run code or write files, which a file in a pull request must not be able to do."""
 _DISABLED: Final = "crdkit.no_config"
 
 

@@ -4,18 +4,22 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing, contextmanager
-from typing import TYPE_CHECKING, Final, NoReturn
+from functools import wraps
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 import click
 from typing_extensions import override
 
+from crdkit.cli import options
+from crdkit.meta.records import record
 from crdkit.offline import parallel
 from crdkit.offline.manifests import builds, documents, files
 from crdkit.offline.manifests.loading import Manifests
-from crdkit.offline.report import formats
-from crdkit.offline.report.findings import Report
+from crdkit.offline.report import baseline, formats
+from crdkit.offline.report.findings import Finding, Report
 
 if TYPE_CHECKING:
     from rich.progress import Progress as Bar
@@ -97,6 +101,50 @@ def warn_about(manifests: Manifests) -> None:
     for file, reason in manifests.skipped.items():
         if reason in (builds.UNUSED_PATCH, files.OUTSIDE):
             warn(f"{file}: warning: skipped: {reason}")
+
+
+@record
+class BaselineFiles:
+    """The values of ``--baseline`` and ``--write-baseline``."""
+
+    read: Path | None
+    write: Path | None
+
+    def accepted(self, findings: Iterable[Finding]) -> list[bool]:
+        """Return whether the baseline accepts each finding, after writing a new baseline if that was requested."""
+        findings, path = list(findings), self.write or self.read
+        if path is None:
+            return [False] * len(findings)
+        try:
+            data = baseline.encode(findings) if self.write else documents.read_bytes(str(path))
+            if self.write:
+                path.write_bytes(data)
+            known = baseline.Baseline(data)
+        except OSError as error:
+            fail(f"{path}: {error.strerror}")
+        except ValueError as error:
+            fail(f"{path}: {error}")
+        result = [known.accepts(finding) for finding in findings]
+        warn(f"{known.accepted} suppressed by {path}" + (f", {known.unused} no longer found" if known.unused else ""))
+        return result
+
+    def apply(self, report: Report, *, eligible: Callable[[Finding], object] = lambda _: True) -> None:
+        """Remove the accepted findings from a report. Only those that are ``eligible`` can be accepted."""
+        accepted = iter(self.accepted(filter(eligible, report.findings)))
+        report.findings = [finding for finding in report.findings if not (eligible(finding) and next(accepted))]
+
+
+def report_options(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add ``--output`` and the baseline options to a command, which receives the latter as ``baseline``."""
+
+    @click.option("--baseline", type=options.FILE, help="Do not report the findings that this file accepts.")
+    @click.option("--write-baseline", type=options.FILE, help="Accept all current findings, by writing this file.")
+    @options.output(*(output.value for output in formats.Output if output is not formats.Output.TEXT))
+    @wraps(command)
+    def wrapper(*, baseline: Path | None, write_baseline: Path | None, **values: Any) -> Any:
+        return command(baseline=BaselineFiles(baseline, write_baseline), **values)
+
+    return wrapper
 
 
 def finish(

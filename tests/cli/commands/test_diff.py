@@ -156,3 +156,120 @@ def test_full_sample_names_the_fields_that_it_omits():
     (warning,) = result.stderr.splitlines()
     assert "omitted spec.limits: " in warning
     assert not run("sample crd.json").stderr
+
+
+def labels(old, new):
+    write("a.json", manifest(version(old)))
+    write("b.json", manifest(version(new)))
+    changes = json.loads(run("diff a.json b.json -o json").stdout)["changes"]
+    return sorted((it["path"], "undecided" if it["undecided"] else it["verdict"]) for it in changes)
+
+
+def ruled(schema, rule):
+    return schema | {"x-kubernetes-validations": [{"rule": rule}]}
+
+
+FIXED = "self == oldSelf"
+STRINGS = {"s": string(), "z": string()}
+DEFAULTED = STRINGS | {"s": string(default="x")}
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        (struct(STRINGS), ruled(struct(DEFAULTED), "has(self.z)"), {"spec": "breaking", "spec.s": "review"}),
+        (
+            struct(STRINGS),
+            ruled(struct(DEFAULTED), "has(self.z) && (!has(self.s) || self.s != 'y')"),
+            {"spec": "breaking", "spec.s": "review"},
+        ),
+        (ruled(struct(STRINGS), "!has(self.s)"), ruled(struct(DEFAULTED), "!has(self.s)"), {"spec.s": "breaking"}),
+        (struct({"z": string()}), struct(DEFAULTED), {"spec.s": "review"}),
+        (string(format="uuid"), string(format="uuid", maxLength=36), {"spec": "compatible"}),
+        (string(format="uuid"), string(format="uuid", maxLength=35), {"spec": "breaking"}),
+        (
+            ruled(struct(STRINGS), FIXED),
+            struct(STRINGS | {"s": ruled(string(), FIXED)}),
+            {"spec": "compatible", "spec.s": "compatible"},
+        ),
+        (struct(STRINGS), struct(STRINGS | {"s": ruled(string(), FIXED)}), {"spec.s": "breaking"}),
+        (integer(), ruled(integer(), "self % 1000003 != 77777 + 11111"), {"spec": "undecided"}),
+        (
+            struct(STRINGS),
+            ruled(struct(STRINGS | {"s": string(nullable=True)}), "has(self.z) && (!has(self.s) || true)"),
+            {"spec": "breaking", "spec.s": "undecided"},
+        ),
+    ],
+)
+def test_blames_only_the_change_that_breaks(old, new, expected):
+    assert labels(old, new) == sorted(expected.items())
+
+
+def test_wider_type_is_not_blamed_for_a_new_bound():
+    assert labels(integer(), {"type": "number", "maximum": 5}) == [("spec", "breaking"), ("spec", "compatible")]
+
+
+@pytest.mark.parametrize(
+    ("options", "code", "summary"),
+    [
+        ("--ignore-path spec", 0, "(3 ignored)"),
+        ("--ignore-path spec.s", 1, "3 breaking"),
+        ("--ignore-path *.size --ignore-path spec.tags", 1, "1 breaking, 0 review, 0 compatible (2 ignored)"),
+        ("--ignore-version v*", 0, "(3 ignored)"),
+        ("--ignore-version v2", 1, "3 breaking"),
+    ],
+)
+def test_filters(options, code, summary):
+    result = run(f"diff old.json new.json {options}")
+    assert (result.exit_code, summary in result.stdout) == (code, True)
+
+
+def test_findings_have_the_line_of_the_field():
+    Path("new.json").write_text(text := json.dumps(NEW, indent=1))
+    line = text[: text.index('"size"')].count("\n") + 1
+    assert f"::error file=new.json,line={line}," in run("diff old.json new.json -o github").stdout
+
+
+def test_change_to_several_versions_is_listed_once():
+    for name, schema in (("a.json", integer()), ("b.json", integer(maximum=5))):
+        write(name, manifest(version(schema), version(schema, "v2")))
+    output = run("diff a.json b.json").stdout
+    assert (output.count("maximum 5 added"), output.splitlines()[0].endswith(" v1, v2")) == (1, True)
+
+
+CHECKS = ["validate new.json object.json", "lint renamed.json", "diff old.json new.json --objects object.json"]
+
+
+@pytest.mark.parametrize("command", CHECKS)
+def test_checks_share_formats_and_baselines(command):
+    marks = {"markdown": "- **", "junit": "<testcase", "github": " file=", "sarif": "ruleId", "json": '"findings"'}
+    for output, mark in marks.items():
+        result = run(f"{command} -o {output}")
+        assert (result.exit_code, mark in result.stdout) == (1, True)
+    Path("report.json").write_text(result.stdout)
+    for options in ("--baseline report.json", "--write-baseline known.json", "--baseline known.json"):
+        assert run(f"{command} {options}").exit_code == 0
+    assert run(f"{command} --baseline old.json").exit_code == 2
+    Path(".crdkit.yaml").write_text(f"{command.split()[0]}: {{write-baseline: old.json}}")
+    assert run(command).exit_code == 2
+
+
+def test_baseline_accepts_only_what_it_lists():
+    command = "validate new.json object.json"
+    run(f"{command} --write-baseline known.json")
+    write("other.json", widget({"size": 9}) | {"metadata": {"name": "other"}})
+    write("copy.json", widget({"size": 9}))
+    assert run("validate new.json copy.json --baseline known.json").exit_code == 0
+    assert run(f"{command} copy.json --baseline known.json").exit_code == 1
+    assert run(f"{command} other.json --baseline known.json").exit_code == 1
+    assert "0 suppressed by known.json, 1 no longer found" in run("validate new.json --baseline known.json").stderr
+    (entry,) = json.loads(Path("known.json").read_text())["findings"]
+    write("known.json", {"findings": [entry | {"object": "*"}]})
+    assert run(f"{command} other.json --baseline known.json").exit_code == 0
+
+
+def test_repeated_finding_is_listed_once():
+    items = [widget({"size": 9}) | {"metadata": {"name": name}} for name in "abc"]
+    write("list.json", {"apiVersion": "v1", "kind": "List", "items": items})
+    (line,) = run("validate new.json list.json").stdout.splitlines()
+    assert " and 2 more: spec.size" in line

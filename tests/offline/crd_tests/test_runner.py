@@ -120,7 +120,11 @@ def test_coverage_is_per_field_and_combined_across_files(repeats: int) -> None:
     Path("kilns.json").write_text(json.dumps(kiln_crd(schema={"type": "object", "properties": fields})))
     Path("b").mkdir()
     Path("b/b.test.yaml").write_text("crd: ../kilns.json\ncases: [{name: b, object: {list: [1], map: {a: 1}}}]")
-    case = {"name": "a", "object": {"list": [-1] * repeats, "map": {"a": 0}}, "expect": {"errors": ["self > 0"]}}
+    case = {
+        "name": "a",
+        "object": {"list": [-1] * repeats, "map": {"a": 0}},
+        "expect": {"errors": ["self > 0", "division by zero"]},
+    }
     result = run(json.dumps({"crd": "kilns.json", "cases": [case]}))
     assert result.stdout.endswith("map[*]: rule never failed in v1: 10 / self > 0\n")
     assert result.stderr == "2 passed, 0 failed, 50% of 2 rules covered\n"

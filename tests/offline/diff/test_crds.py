@@ -220,7 +220,8 @@ def test_crd_changes(first, second, forward, backward):
 @pytest.mark.parametrize(("stored", "expected"), [(["v1"], "compatible"), (["v1", "v2"], "breaking")])
 def test_stored_versions_decide_whether_a_version_can_be_removed(stored, expected):
     old = crdkit.load(manifest(version(), version(name="v2", served=False)))
-    assert [change.verdict for change in diff_crds(old, crdkit.load(manifest()), stored_versions=stored)] == [expected]
+    changes = diff_crds(old, crdkit.load(manifest()), stored_versions=stored, checks_objects=True)
+    assert [change.verdict for change in changes] == [expected]
 
 
 def test_a_proof_is_not_credited_to_another_change():

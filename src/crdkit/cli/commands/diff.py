@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import sys
+from itertools import compress
+from typing import Any
 
 import click
 
 from crdkit.cli import inputs, options, reporting
-from crdkit.offline.diff.changes import Verdict
-from crdkit.offline.diff.objects import check_objects
+from crdkit.offline.diff import findings
+from crdkit.offline.diff.changes import Change, Verdict
+from crdkit.offline.diff.objects import ObjectReport, check_objects
 from crdkit.offline.diff.output import DiffReport
 from crdkit.offline.diff.revisions import Revision, compared_names, diff_revisions
 from crdkit.offline.manifests.options import ReadOptions
+from crdkit.offline.report.findings import Report
+from crdkit.offline.report.formats import Output
 
 
 @click.command(
@@ -32,6 +37,18 @@ from crdkit.offline.manifests.options import ReadOptions
     help="Existing custom resources to check: a file, a directory, a URL or cluster:[CONTEXT]. Repeatable.",
 )
 @click.option(
+    "--ignore-path",
+    multiple=True,
+    metavar="PATTERN",
+    help="Ignore changes at or below a field, such as status. Repeatable.",
+)
+@click.option(
+    "--ignore-version",
+    multiple=True,
+    metavar="PATTERN",
+    help="Ignore changes to a version, such as v1alpha*. Repeatable.",
+)
+@click.option(
     "--fail-on",
     type=click.Choice(("breaking", "review")),
     default="breaking",
@@ -39,16 +56,16 @@ from crdkit.offline.manifests.options import ReadOptions
     help="Mildest verdict that makes the command fail.",
 )
 @options.kube_version
-@options.output("markdown", "json")
+@reporting.report_options
 @inputs.read_options
 @reporting.input_errors()
 def diff(
-    *, old: str, new: str, reading: ReadOptions, objects: tuple[str, ...], fail_on: str, output: str, **_: object
+    *, old: str, new: str, reading: ReadOptions, objects: tuple[str, ...], fail_on: str, output: str, **values: Any
 ) -> None:
     """Classify each change from the CRDs in OLD to those in NEW as breaking, review or compatible.
 
     A breaking schema change comes with an example that OLD accepts and NEW rejects or prunes. A change that is
-    neither proven breaking nor shown to be safe needs review.
+    neither proven breaking nor shown to be safe is undecided, which counts as review.
 
     OLD and NEW are each a file, a directory, a URL, cluster:[CONTEXT] or a git REVISION:PATH. A REVISION alone stands
     for the other argument's path in that revision. Kustomizations and Helm charts are rendered.
@@ -58,16 +75,38 @@ def diff(
     revisions = Revision(old, new, reading), Revision(new, old, reading)
     for revision in revisions:
         reporting.warn_about(revision.manifests)
-    report = _compare(*revisions, objects)
-    click.echo(report.render(output))
+    changes = _compare(*revisions, checks_objects=old in objects)
+    affected = check_objects(objects, *revisions) if objects else None
+    relevant = [it for it in changes if not findings.is_ignored(it, values["ignore_path"], values["ignore_version"])]
+    remaining, located = _apply_baseline(values["baseline"], relevant, affected, *revisions)
+    report = DiffReport(len(compared_names(*revisions)), remaining, affected, len(changes) - len(remaining))
+    if rendered := report.render(Output(output), located):
+        click.echo(rendered)
+    if output in ("github", "sarif"):
+        click.echo(report.summary(), err=True)
     sys.exit(1 if report.verdict in (Verdict.BREAKING, fail_on) else 0)
 
 
-def _compare(old: Revision, new: Revision, objects: tuple[str, ...]) -> DiffReport:
+def _compare(old: Revision, new: Revision, *, checks_objects: bool) -> list[Change]:
     names, changes = compared_names(old, new), []
     with reporting.progress() as progress:
         progress.begin("Comparing", len(names))
         for name in names:
-            changes += diff_revisions(old, new, name, checks_objects=old.source in objects)
+            changes += diff_revisions(old, new, name, checks_objects=checks_objects)
             progress.advance()
-    return DiffReport(len(names), changes, check_objects(objects, old, new) if objects else None)
+    return changes
+
+
+def _apply_baseline(
+    baseline: reporting.BaselineFiles, changes: list[Change], objects: ObjectReport | None, old: Revision, new: Revision
+) -> tuple[list[Change], Report]:
+    """Return the changes and findings that the baseline does not accept, and remove accepted ``objects`` in place."""
+    documents, objects = old.documents | new.documents, objects or ObjectReport()
+    notable = [change for change in changes if change.verdict is not Verdict.COMPATIBLE]
+    found = [findings.change_finding(change, documents[change.crd]) for change in notable]
+    found += map(findings.object_finding, objects.affected)
+    is_new = [not accepted for accepted in baseline.accepted(found)]
+    objects.affected = list(compress(objects.affected, is_new[len(notable) :]))
+    remaining = [*compress(notable, is_new), *(change for change in changes if change.verdict is Verdict.COMPATIBLE)]
+    checked = [findings.crd_subject(name, documents[name]) for name in compared_names(old, new)]
+    return remaining, Report(list(compress(found, is_new)), checked)

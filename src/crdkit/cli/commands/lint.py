@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import Any
 
 import click
@@ -11,7 +10,6 @@ from crdkit.cli import inputs, options, reporting
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.lint import linter
-from crdkit.offline.lint.baseline import Baseline
 from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.report.findings import Report, Severity
 
@@ -23,7 +21,6 @@ class _Options:
     style: bool
     only: tuple[str, ...]
     without: tuple[str, ...]
-    baseline: Path | None
     errors_only: bool
     kube_version: KubeVersion
 
@@ -34,11 +31,6 @@ class _Options:
 @click.option("--only", multiple=True, metavar="RULE", help="Run only this rule. Repeatable.")
 @click.option("--without", multiple=True, metavar="RULE", help="Disable a rule. Repeatable.")
 @click.option(
-    "--baseline",
-    type=options.FILE,
-    help="Suppress the findings in this earlier output of -o json.",
-)
-@click.option(
     "--fail-on",
     type=click.Choice([severity.value for severity in Severity]),
     default="warning",
@@ -48,11 +40,13 @@ class _Options:
 @click.option("--errors-only", is_flag=True, help="Report only errors for which the API server would reject a CRD.")
 @click.option("--list-rules", is_flag=True, help="List the rules with their rationale and fix, and exit.")
 @options.kube_version
-@options.output("json", "junit", "github", "sarif")
+@reporting.report_options
 @options.verbose
 @inputs.read_options
 @reporting.input_errors()
-def lint(*, list_rules: bool, fail_on: str, output: str, verbose: bool, **values: Any) -> None:
+def lint(
+    *, list_rules: bool, fail_on: str, output: str, verbose: bool, baseline: reporting.BaselineFiles, **values: Any
+) -> None:
     """Check CRDs for errors that the API server would report, and for likely mistakes that it would accept.
 
     Each PATH is read as by crdkit validate, which renders kustomizations and Helm charts.
@@ -65,6 +59,7 @@ def lint(*, list_rules: bool, fail_on: str, output: str, verbose: bool, **values
             click.echo(f"{rule.id} ({rule.severity})\n    why: {rule.why}\n    fix: {rule.fix}")
         return
     report = _run(_Options(**values))
+    baseline.apply(report, eligible=lambda finding: finding.rule)  # No rule runs on a CRD that the server rejects.
     reporting.finish(report, output, failed=report.fails_at(Severity(fail_on)), verbose=verbose)
 
 
@@ -77,7 +72,6 @@ def _enabled_rules(given: _Options) -> frozenset[str]:
 
 def _run(given: _Options) -> Report:
     enabled = _enabled_rules(given)
-    baseline = Baseline(given.baseline) if given.baseline else None
     with reporting.progress() as progress:
         manifests = inputs.load(given.paths, given.reading, progress)
         found = manifests.distinct()
@@ -86,8 +80,4 @@ def _run(given: _Options) -> Report:
             found, given.kube_version, enabled=enabled, errors_only=given.errors_only, advance=progress.advance
         )
     manifests.add_to(report)
-    if baseline:
-        total = len(report.findings)
-        report.findings = [finding for finding in report.findings if not baseline.suppresses(finding)]
-        click.echo(f"{total - len(report.findings)} suppressed by {given.baseline}", err=True)
     return report

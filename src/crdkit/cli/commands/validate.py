@@ -91,11 +91,11 @@ class _Options:
     help="The lowest severity that fails the run.",
 )
 @options.kube_versions
-@options.output("json", "junit", "github", "sarif")
+@reporting.report_options
 @options.verbose
 @inputs.read_options
 @reporting.input_errors()
-def validate(*, fail_on: str, output: str, verbose: bool, **values: Any) -> None:
+def validate(*, fail_on: str, output: str, verbose: bool, baseline: reporting.BaselineFiles, **values: Any) -> None:
     """Validate built-in objects, CRDs and custom resources as the API server would.
 
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, REVISION:PATH, or - for
@@ -106,6 +106,7 @@ def validate(*, fail_on: str, output: str, verbose: bool, **values: Any) -> None
     """
     with reporting.progress() as progress:
         report = _run(_Options(**values), progress)
+    baseline.apply(report)
     hint = "the input contains no objects"
     if report.skipped:
         hint = "everything was skipped; pass missing CRDs with --crds PATH, --crds URL or --crds cluster:"

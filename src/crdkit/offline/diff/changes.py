@@ -52,6 +52,13 @@ class Change:
     verdict: Verdict
     message: str
     proof: Proof | None = None
+    undecided: bool = False
+    """Whether the change needs review only because it was neither proven breaking nor shown to be safe."""
+
+    @property
+    def label(self) -> str:
+        """The verdict as reports show it."""
+        return "undecided" if self.undecided else self.verdict.value
 
     def as_json(self) -> JsonObject:
         """Return the change as ``crdkit diff -o json`` prints it."""
@@ -60,6 +67,7 @@ class Change:
             "version": self.version,
             "path": self.path,
             "verdict": self.verdict.value,
+            "undecided": self.undecided,
             "message": self.message,
             "example": self.proof and self.proof.example,
         }
@@ -100,6 +108,8 @@ class Difference:
     verdict: Verdict
     message: str
     probe: Probe | None = None
+    affects_storage: bool = False
+    """Whether the change needs review even if it breaks nothing, because it alters stored values or their managers."""
 
 
 def compatible_if(safe: object) -> Verdict:

@@ -28,6 +28,12 @@ _SIZES: Final = {
 }
 _JUNCTORS: Final = {"all_of": "allOf", "any_of": "anyOf", "one_of": "oneOf", "not_": "not"}
 _UNRESTRICTED_FORMATS: Final = ("int64", "double", "password")
+_FORMAT_LENGTHS: Final = {
+    "bsonobjectid": (24, 24),
+    "date": (10, 10),
+    "ssn": (11, 11),
+    **dict.fromkeys(("uuid", "uuid3", "uuid4", "uuid5"), (32, 36)),
+}
 _MAX_SHOWN_LENGTH: Final = 120
 
 
@@ -105,6 +111,12 @@ class Constraints:
         ``^[a-z]{1,5}$``.
         """
         old = self._old
+        if (
+            old.schema.type == "string"
+            and (lengths := _FORMAT_LENGTHS.get(old.schema.format))
+            and (limit <= lengths[0] if attribute == "min_length" else limit >= lengths[1])
+        ):
+            return True
         match attribute:
             case "min_length" if limit == 1:
                 return not old.accepts("")

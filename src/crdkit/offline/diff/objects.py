@@ -33,6 +33,18 @@ class AffectedObject:
     stale_versions: list[str] = field(default_factory=list)
     """The removed versions that its managedFields name, which make server-side apply fail."""
 
+    def describe(self) -> Iterator[str]:
+        """Yield the effect on the object, and then each of its causes."""
+        if self.errors:
+            allowed = "ratcheting allows updates that leave these values alone"
+            yield f"becomes invalid; {allowed if self.updatable else 'updates are rejected'}"
+        else:
+            yield "loses fields" if self.pruned else "can no longer be changed with server-side apply"
+        yield from self.errors
+        yield from (f"{path}: pruned" for path in self.pruned)
+        for version in self.stale_versions:
+            yield f"metadata.managedFields: names the removed version {version}; run crdkit migrate first"
+
 
 @dataclass
 class ObjectReport:

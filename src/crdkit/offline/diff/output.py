@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import html
 import json
-import re
 import textwrap
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from itertools import groupby
 from typing import Final
 
@@ -16,10 +14,10 @@ from crdkit.gocompat import yaml
 from crdkit.meta.types import JsonObject
 from crdkit.offline.diff.changes import Change, Proof, Verdict
 from crdkit.offline.diff.objects import AffectedObject, ObjectReport
-from crdkit.offline.report.formats import counted
+from crdkit.offline.report.findings import Report
+from crdkit.offline.report.formats import Output, counted, escape_markdown, finding_json, printable, render
 
 _MAX_EXAMPLE_LENGTH: Final = 1500
-_MARKDOWN_SYNTAX: Final = re.compile(r"[\\`*_\[\]|~$]")
 
 
 @dataclass(frozen=True)
@@ -32,6 +30,8 @@ class DiffReport:
     crd_count: int
     changes: list[Change]
     objects: ObjectReport | None = None
+    ignored: int = 0
+    """The number of changes that filters or a baseline left out."""
 
     @property
     def verdict(self) -> Verdict:
@@ -42,24 +42,39 @@ class DiffReport:
     def _affected(self) -> list[AffectedObject]:
         return self.objects.affected if self.objects else []
 
-    def render(self, output: str) -> str:
-        """Return the report in the format ``text``, ``markdown`` or ``json``."""
-        if output != "json":
-            return "\n".join(self._markdown() if output == "markdown" else self._text())
+    def render(self, output: Output, findings: Report) -> str:
+        """Return the report in any format. ``findings`` has the same changes, for the formats that need locations."""
+        if output is Output.TEXT:
+            return "\n".join(map(printable, "\n".join(self._text()).split("\n")))
+        if output is Output.MARKDOWN:
+            return "\n".join(self._markdown())
+        if output is not Output.JSON:
+            return render(findings, output)
         result: JsonObject = {"verdict": self.verdict, "changes": [change.as_json() for change in self.changes]}
         if self.objects:
             result["objects"] = asdict(self.objects)
-        return json.dumps(result, indent=2)
+        return json.dumps(result | {"findings": [finding_json(it) for it in findings.ordered()]}, indent=2)
 
     def _groups(self) -> Iterator[tuple[str, Iterator[Change]]]:
-        """Group the changes by CRD and version, with the worst first in each group."""
-        ordered = sorted(self.changes, key=lambda change: (_heading(change), list(Verdict).index(change.verdict)))
-        return groupby(ordered, _heading)
+        """Group the changes by CRD and versions, with the worst first. A change to several versions appears once."""
+        same: dict[tuple[str, ...], list[Change]] = {}
+        for change in self.changes:
+            same.setdefault((change.crd, change.path, change.label, change.message), []).append(change)
+        merged = [
+            replace(group[0], version=", ".join(dict.fromkeys(it.version or "" for it in group)))
+            for group in same.values()
+        ]
+        merged.sort(key=lambda change: (_heading(change), list(Verdict).index(change.verdict), change.undecided))
+        return groupby(merged, _heading)
 
-    def _summary(self) -> str:
-        counts = Counter(change.verdict for change in self.changes)
-        totals = ", ".join(f"{counts[verdict]} {verdict}" for verdict in Verdict) if counts else "no changes"
+    def summary(self) -> str:
+        """Return a line with the numbers of CRDs, changes and affected objects."""
+        counts = Counter(change.label for change in self.changes)
+        labels = [it for it in ("breaking", "review", "undecided", "compatible") if it != "undecided" or counts[it]]
+        totals = ", ".join(f"{counts[label]} {label}" for label in labels) if counts else "no changes"
         summary = f"{counted(self.crd_count, 'CRD')} compared: {totals}"
+        if self.ignored:
+            summary += f" ({self.ignored} ignored)"
         if objects := self.objects:
             summary += f"; {len(objects.affected)} of {objects.checked} objects affected"
             if objects.skipped:
@@ -70,20 +85,20 @@ class DiffReport:
         for heading, changes in self._groups():
             yield heading
             for change in changes:
-                yield f"  {change.verdict:<10}  {change.path}: {change.message}"
+                yield f"  {change.label:<10}  {change.path}: {change.message}"
                 if change.proof:
                     yield textwrap.indent(_example(change.proof), " " * 16)
         for obj in self._affected:
             headline, *details = _describe_object(obj)
             yield from (headline, *(f"  {detail}" for detail in details))
-        yield self._summary()
+        yield self.summary()
 
     def _markdown(self) -> Iterator[str]:
-        yield f"## CRD changes: {self.verdict}\n\n{self._summary()}"
+        yield f"## CRD changes: {self.verdict}\n\n{self.summary()}"
         for heading, changes in self._groups():
             yield f"\n### {heading}\n"
             for change in changes:
-                yield f"- **{change.verdict}** {_escape(change.path)}: {_escape(change.message)}"
+                yield f"- **{change.label}** {escape_markdown(change.path)}: {escape_markdown(change.message)}"
                 if change.proof:
                     block = (
                         f"<details><summary>Example</summary>\n\n```yaml\n{_example(change.proof)}\n```\n\n</details>"
@@ -92,7 +107,7 @@ class DiffReport:
         if self._affected:
             yield "\n### Existing objects\n"
         for obj in self._affected:
-            headline, *details = map(_escape, _describe_object(obj))
+            headline, *details = map(escape_markdown, _describe_object(obj))
             yield from (f"- {headline}", *(f"  - {detail}" for detail in details))
 
 
@@ -118,17 +133,6 @@ def _yaml(obj: JsonObject) -> str:
     return document
 
 
-def _describe_object(obj: AffectedObject) -> Iterator[str]:
-    effect = "loses fields" if obj.pruned else "can no longer be changed with server-side apply"
-    if obj.errors:
-        updates = "ratcheting allows updates that leave these values alone" if obj.updatable else "updates are rejected"
-        effect = f"becomes invalid; {updates}"
-    yield f"{obj.source}: {obj.kind} {obj.name} {effect}"
-    yield from obj.errors
-    yield from (f"{path}: pruned" for path in obj.pruned)
-    for version in obj.stale_versions:
-        yield f"metadata.managedFields: names the removed version {version}; run crdkit migrate first"
-
-
-def _escape(line: str) -> str:
-    return _MARKDOWN_SYNTAX.sub(r"\\\g<0>", html.escape(line.replace("\n", " "), quote=False))
+def _describe_object(obj: AffectedObject) -> list[str]:
+    effect, *details = obj.describe()
+    return [f"{obj.source}: {obj.kind} {obj.name} {effect}", *details]

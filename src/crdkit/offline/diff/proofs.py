@@ -35,6 +35,11 @@ def prove(probe: Probe, old: Sampler, new: Sampler) -> Proof | None:
             if before.object is None or before.unknown_fields:
                 continue
             after = new.write(example, old_object, subresource if new.version.has_status else "")
+            if value is None and probe.violates and not after.accepted:
+                # The old CRD dropped the null. If the object fails in the same way without it, the null is harmless.
+                control = new.write(before.object | {"metadata": example["metadata"]}, old_object, subresource)
+                if set(after.errors) <= set(control.errors):
+                    continue
             if outcome := _outcome(probe, new, before.object, after):
                 return Proof(example, outcome, old_object, subresource)
     return None

@@ -21,7 +21,6 @@ class Revision:
     """
 
     def __init__(self, source: str, other: str, options: ReadOptions) -> None:
-        self.source = source
         self.is_cluster = source.startswith(sources.CLUSTER)
         self.documents: dict[str, Document] = {}
         self.options = options

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
 from crdkit.meta.types import JsonObject
 from crdkit.offline.diff.changes import Difference, Probe, Verdict, compatible_if
 from crdkit.offline.diff.implication import is_implied
-from crdkit.offline.diff.terms import OLD_SELF, Term, parse_term, subterms
+from crdkit.offline.diff.terms import IMMUTABLE, OLD_SELF, Term, parse_term, subterms
 from crdkit.offline.samples.hints import Hints
 from crdkit.offline.samples.nodes import Node, SchemaPath
 
@@ -25,12 +25,14 @@ class _Rule(NamedTuple):
         return OLD_SELF in subterms(self.term)
 
 
-def compare_rules(old: Node, new: Node, path: SchemaPath, altered: set[str]) -> Iterator[Difference]:
+def compare_rules(
+    old: Node, new: Node, path: SchemaPath, altered: set[str], was_immutable: Callable[[], bool]
+) -> Iterator[Difference]:
     """Yield the CEL rules of a field that the new schema adds, removes, or gives different error details.
 
     An added rule is compatible if the old schema already guarantees that it passes. That guarantee does not hold for
     a rule that reads a field in ``altered``. Those are the nested fields whose values the new schema may change, for
-    example through a new default.
+    example through a new default. ``was_immutable`` returns whether a parent's old rule kept the field from changing.
     """
     if old.schema.validations == new.schema.validations:
         return
@@ -48,6 +50,7 @@ def compare_rules(old: Node, new: Node, path: SchemaPath, altered: set[str]) -> 
                 if not known.optional_old_self and (rule.is_transition or not known.is_transition)
             ]
             safe = not (rule.optional_old_self or altered & probe.hints.fields) and is_implied(rule.term, premises, old)
+            safe = safe or (rule.term in IMMUTABLE and not (rule.optional_old_self or altered) and was_immutable())
             if safe:
                 probe = replace(probe, attempts=50)  # only a cross-check
             yield Difference(path, compatible_if(safe), f"rule added: {_source(spec)}", probe)

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from crdkit.meta.types import Json
 from crdkit.meta.values import deep_equal
 from crdkit.offline.diff.changes import Difference, Probe, Verdict, compatible_if
-from crdkit.offline.diff.constraints import Constraints, describe
+from crdkit.offline.diff.constraints import Constraints, describe, show
 from crdkit.offline.diff.rules import compare_rules
+from crdkit.offline.diff.terms import OLD_SELF, SELF, Term, parse_term
 from crdkit.offline.samples.hints import Hints
 from crdkit.offline.samples.nodes import ANY, Element, Node, SchemaPath, Step
 from crdkit.schema.structural import Structural
@@ -38,6 +39,7 @@ class _Comparison:
     new: Node
     path: SchemaPath
     ancestors: tuple[Node, ...]
+    old_ancestors: tuple[Node, ...] = ()
     altered: set[str] = field(default_factory=set)
     """The fields at or below this node whose value after pruning and defaulting, or whose CEL type, may differ."""
 
@@ -49,7 +51,10 @@ class _Comparison:
             self._mark_altered()
             is_wider = after in ("any", *_WIDER_TYPES.get(before, ()))
             safe = is_wider and before not in ("object", "array") and not self._is_observed()
-            yield Difference(self.path, compatible_if(safe), f"type changed from {before} to {after}", self._probe())
+            # A wider type can only break the rules that stay, so a new constraint must not count against it.
+            widened = _with_common_rules(self.old, self.new).replace(type=new.type, int_or_string=new.int_or_string)
+            probe = self._probe(widened if is_wider and before not in ("object", "array") else None)
+            yield Difference(self.path, compatible_if(safe), f"type changed from {before} to {after}", probe)
             if not is_wider:
                 return
         yield from Constraints(self.old, self.new, self.path).differences()
@@ -57,8 +62,20 @@ class _Comparison:
         yield from self._topology(old, new)
         yield from self._required()
         below = [*self._fields(), *self._elements()]
-        yield from compare_rules(self.old, self.new, self.path, self.altered)
+        yield from compare_rules(self.old, self.new, self.path, self.altered, self._was_immutable)
         yield from below
+
+    def _was_immutable(self) -> bool:
+        """Return whether an old rule of a parent, such as ``self == oldSelf``, kept this field from changing."""
+        for depth, ancestor in enumerate(self.old_ancestors):
+            rules = {parse_term(it["rule"]) for it in ancestor.schema.validations if not it.get("optionalOldSelf")}
+            value: Term = SELF
+            previous: Term = OLD_SELF
+            for step in (*self.path[depth:], None):
+                if rules & {("_==_", value, previous), ("_==_", previous, value)}:
+                    return True
+                value, previous = ("field", value, step), ("field", previous, step)
+        return False
 
     def _mark_altered(self) -> None:
         self.altered.update(self._field_name())
@@ -92,11 +109,12 @@ class _Comparison:
         nodes = [changed, self.new] if changed else [self.new]
         return Probe(self.path, lambda value, _: not any(node.accepts(value) for node in nodes), hints or Hints())
 
-    def _observer_probe(self, names: set[str]) -> Probe | None:
+    def _observer_probe(self, names: set[str], path: SchemaPath, keyword: str) -> Probe | None:
         """Return a `Probe` for finding an example object that changes to the fields in ``names`` break indirectly.
 
         For example, a field's new default can violate a CEL rule or ``oneOf`` of its parent. Returns None if no such
-        validation depends on the fields.
+        validation depends on the fields. The example must fail because ``keyword`` changed at ``path``: undoing only
+        that change removes an error, or making only that change causes one.
         """
         depth = self._observer(names)
         if depth is None:
@@ -105,7 +123,15 @@ class _Comparison:
         relaxed = node.replace(
             validations=(), all_of=(), any_of=(), one_of=(), not_=None, min_properties=None, max_properties=None
         )
-        return Probe(self.path[:depth], lambda value, _: relaxed.accepts(value) and not node.accepts(value), node.hints)
+        old, below = (*self.old_ancestors, self.old)[depth], path[depth:]
+        undone = Node(_copy_keyword(node.schema, old.schema, below, keyword), node.kube)
+        alone = Node(_copy_keyword(_with_common_rules(old, node).schema, node.schema, below, keyword), node.kube)
+
+        def violates(value: Json, _: Json) -> bool:
+            errors = node.count_errors(value) if relaxed.accepts(value) else 0
+            return errors > 0 and (undone.count_errors(value) < errors or not alone.accepts(value))
+
+        return Probe(self.path[:depth], violates, node.hints)
 
     def _representation(self, old: Structural, new: Structural) -> Iterator[Difference]:
         """Yield changes to the keywords that affect how a value is stored or how CEL rules see it.
@@ -115,7 +141,9 @@ class _Comparison:
         is_field = self.path and isinstance(self.path[-1], str)  # the parent compares the defaults of its fields
         if not is_field and not deep_equal(old.default, new.default):
             self._mark_altered()
-            yield Difference(self.path, Verdict.REVIEW, describe("default", old.default, new.default))
+            yield Difference(
+                self.path, Verdict.REVIEW, describe("default", old.default, new.default), affects_storage=True
+            )
         if old.nullable and not new.nullable:
             self._mark_altered()
             yield Difference(self.path, Verdict.REVIEW, "no longer nullable", Probe(self.path, values=(None,)))
@@ -124,11 +152,15 @@ class _Comparison:
             self._mark_altered()
             safe = self.new.accepts(None) and not (old.has_default or self._is_observed())
             probe = Probe(self.path, lambda value, _: value is None, values=(None,))
-            yield Difference(self.path, compatible_if(safe), "now nullable", None if safe else probe)
+            yield Difference(
+                self.path, compatible_if(safe), "now nullable", None if safe else probe, affects_storage=old.has_default
+            )
         if old.format != new.format and _CEL_FORMATS & {old.format, new.format} and self._is_observed():
             self._mark_altered()
             message = "the format changes the type that CEL rules see"
-            yield Difference(self.path, Verdict.REVIEW, message, self._observer_probe(self._field_name()))
+            yield Difference(
+                self.path, Verdict.REVIEW, message, self._observer_probe(self._field_name(), self.path, "format")
+            )
         if old.embedded_resource != new.embedded_resource:
             message = describe("x-kubernetes-embedded-resource", old.embedded_resource, new.embedded_resource)
             yield Difference(self.path, Verdict.REVIEW, message)
@@ -136,11 +168,18 @@ class _Comparison:
     def _topology(self, old: Structural, new: Structural) -> Iterator[Difference]:
         """Yield a change to a field's list type, list map keys or map type, which control server-side apply."""
         if (before := _merge_type(old)) != (after := _merge_type(new)) and old.type == new.type:
+            self._mark_altered()  # In CEL, sets and maps are equal in any order.
             keyword = "list type" if old.type == "array" else "map type"
             changed = self.old.replace(list_type=new.list_type, list_map_keys=new.list_map_keys, validations=())
             probe = self._probe(changed, Hints({*old.list_map_keys, *new.list_map_keys}))
             message = f"{keyword} changed from {before} to {after}, which affects server-side apply"
-            yield Difference(self.path, Verdict.REVIEW, message, probe if new.list_type in ("set", "map") else None)
+            yield Difference(
+                self.path,
+                Verdict.REVIEW,
+                message,
+                probe if new.list_type in ("set", "map") else None,
+                affects_storage=True,
+            )
 
     def _required(self) -> Iterator[Difference]:
         old, new = self.old, self.new
@@ -164,7 +203,7 @@ class _Comparison:
                 continue
             if old is not None:
                 yield from self._descend(name, old, new)
-            elif name not in self.new.required:
+            elif name not in self.new.required and not new.schema.has_default:
                 yield Difference(path, Verdict.COMPATIBLE, "field added")
             yield from self._default(name)
 
@@ -173,11 +212,15 @@ class _Comparison:
         if deep_equal(old, new):
             return
         path, message = (*self.path, name), describe("default", old, new)
+        if self.old.child(name) is None:
+            message = f"field added with the default {show(new)}"
         if name in self.old.required:  # every valid object sets the field itself
             yield Difference(path, Verdict.COMPATIBLE, message)
         else:
             self.altered.add(name)
-            yield Difference(path, Verdict.REVIEW, message, self._observer_probe({name}))
+            yield Difference(
+                path, Verdict.REVIEW, message, self._observer_probe({name}, path, "default"), affects_storage=True
+            )
 
     def _elements(self) -> Iterator[Difference]:
         old, new = self.old, self.new
@@ -197,9 +240,30 @@ class _Comparison:
             yield Difference(self.path, Verdict.REVIEW, "unknown fields are now rejected instead of pruned")
 
     def _descend(self, step: Step, old: Node, new: Node) -> Iterator[Difference]:
-        child = _Comparison(old, new, (*self.path, step), (*self.ancestors, self.new))
+        child = _Comparison(old, new, (*self.path, step), (*self.ancestors, self.new), (*self.old_ancestors, self.old))
         yield from child.differences()
         self.altered |= child.altered
+
+
+def _with_common_rules(old: Node, new: Node) -> Node:
+    """Return the old schema of a field without the CEL rules that the new one drops."""
+    kept = {parse_term(rule["rule"]) for rule in new.schema.validations}
+    return old.replace(validations=tuple(it for it in old.schema.validations if parse_term(it["rule"]) in kept))
+
+
+def _copy_keyword(target: Structural, source: Structural, path: SchemaPath, keyword: str) -> Structural:
+    """Return ``target`` with the value that ``source`` has for one keyword of the nested field at ``path``."""
+    match path:
+        case (Element.ITEM, *_) if target.items:
+            return replace(target, items=_copy_keyword(target.items, source.items or ANY, path[1:], keyword))
+        case (Element.VALUE, *_) if target.values:
+            values = _copy_keyword(target.values, source.values or ANY, path[1:], keyword)
+            return replace(target, additional_properties=values)
+        case (str(name), *_):
+            other = source.properties.get(name, ANY)
+            child = _copy_keyword(target.properties.get(name, other), other, path[1:], keyword)
+            return replace(target, properties={**target.properties, name: child})
+    return target if path else replace(target, **{keyword: getattr(source, keyword)})
 
 
 def _lacks(name: str) -> Callable[[Json, Json], bool]:

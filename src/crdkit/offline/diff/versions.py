@@ -47,8 +47,8 @@ class VersionComparison:
     def _classify(self, difference: Difference) -> Change:
         proof = prove(difference.probe, self._old, self._new) if difference.probe else None
         verdict = Verdict.BREAKING if proof else difference.verdict
-        path = format_path(difference.path)
-        return Change(self._new.crd.name, self._new.version.name, path, verdict, difference.message, proof)
+        path, undecided = format_path(difference.path), verdict is Verdict.REVIEW and not difference.affects_storage
+        return Change(self._new.crd.name, self._new.version.name, path, verdict, difference.message, proof, undecided)
 
     def _setting(self, name: str, verdict: Verdict, message: str, proof: Proof | None = None) -> Change:
         path = f"spec.versions[{self._new.version.name}].{name}"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections import Counter
-from dataclasses import field
+from dataclasses import field, replace
 
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
@@ -102,3 +102,13 @@ class Report:
         files = {subject.file: None for subject in self.checked} | {finding.file: None for finding in self.findings}
         order = {file: position for position, file in enumerate(files)}
         return sorted(self.findings, key=lambda finding: (order[finding.file], finding.line))
+
+    def grouped(self) -> list[Finding]:
+        """Return the `ordered` findings, with one entry for a line that causes the same finding in several objects."""
+        groups: dict[Finding, dict[Subject, None]] = {}
+        for finding in self.ordered():
+            groups.setdefault(replace(finding, subject=Subject(finding.file, 0)), {})[finding.subject] = None
+        return [
+            replace(finding, subject=replace(first, name=f"{first.name} and {len(others)} more") if others else first)
+            for finding, (first, *others) in groups.items()
+        ]

@@ -1,8 +1,9 @@
-"""Formats reports as text, JSON, JUnit XML, SARIF or GitHub Actions annotations."""
+"""Formats reports as text, Markdown, JSON, JUnit XML, SARIF or GitHub Actions annotations."""
 
 from __future__ import annotations
 
 import enum
+import html
 import os
 import re
 from collections import Counter
@@ -18,6 +19,7 @@ from crdkit.offline.report.findings import Finding, Report, Severity, Subject
 
 _MAX_REASONS: Final = 8
 _CONTROL: Final = re.compile(r"[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028\u2029]")
+_MARKDOWN_SYNTAX: Final = re.compile(r"[\\`*_\[\]|~$]")
 _ILLEGAL_IN_XML: Final = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
 
 
@@ -25,6 +27,7 @@ class Output(enum.StrEnum):
     """A report format."""
 
     TEXT = "text"
+    MARKDOWN = "markdown"
     JSON = "json"
     JUNIT = "junit"
     GITHUB = "github"
@@ -120,10 +123,23 @@ def _format_finding(finding: Finding) -> str:
 def _text(report: Report) -> str:
     """Format a report as text, one finding per line. A lint rule's "why" and "fix" are printed only the first time."""
     lines, explained = [], set[str]()
-    for finding in report.ordered():
+    for finding in report.grouped():
         lines.append(_format_finding(replace(finding, why="", fix="") if finding.rule in explained else finding))
         explained.add(finding.rule)
     return "\n".join(lines)
+
+
+def _markdown(report: Report) -> str:
+    lines = [f"{escape_markdown(line)}\n" for line in summary(report).split("\n")]
+    for it in report.grouped():
+        text = ": ".join(filter(None, (f"{it.file}:{it.line}", it.subject.name, it.text)))
+        lines.append(f"- **{it.severity}** {escape_markdown(text)}")
+    return "\n".join(lines)
+
+
+def escape_markdown(text: str) -> str:
+    """Return text from a manifest as one line of literal Markdown."""
+    return _MARKDOWN_SYNTAX.sub(r"\\\g<0>", html.escape(printable(text.replace("\n", " ")), quote=False))
 
 
 def finding_json(finding: Finding) -> JsonObject:
@@ -147,7 +163,7 @@ def _json(report: Report) -> str:
 
 
 def _github(report: Report) -> str:
-    return "\n".join(_annotation(finding) for finding in report.ordered())
+    return "\n".join(_annotation(finding) for finding in report.grouped())
 
 
 def _annotation(finding: Finding) -> str:
@@ -199,6 +215,7 @@ def _case(subject: Subject, findings: Iterable[Finding], skip_reason: str | None
 
 _RENDERERS: Final[dict[Output, Callable[[Report], str]]] = {
     Output.TEXT: _text,
+    Output.MARKDOWN: _markdown,
     Output.JSON: _json,
     Output.JUNIT: _junit,
     Output.GITHUB: _github,

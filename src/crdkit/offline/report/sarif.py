@@ -18,7 +18,7 @@ def render(report: Report) -> str:
     rules = {finding.rule: _rule(finding) for finding in report.findings}
     run = {
         "tool": {"driver": {"name": "crdkit", "rules": list(rules.values())}},
-        "results": [_result(finding) for finding in report.ordered()],
+        "results": [_result(finding) for finding in report.grouped()],
         "properties": {"checked": len(report.checked), "skipped": dict(report.skipped)},
     }
     schema = "https://json.schemastore.org/sarif-2.1.0.json"

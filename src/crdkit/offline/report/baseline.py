@@ -1,0 +1,67 @@
+"""Findings that a team has accepted, which are not reported again."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import Counter
+from collections.abc import Iterable
+from typing import Final
+
+from crdkit.meta.types import JsonObject
+from crdkit.offline.report.findings import Finding
+from crdkit.offline.report.formats import finding_json
+
+_ANY_OBJECT: Final = "*"
+_INDEX: Final = re.compile(r"\[[0-9]+\]")
+_KEYS: Final = ("object", "severity", "rule", "field", "message")
+
+
+class Baseline:
+    """The accepted findings of any command that produces `Finding` objects.
+
+    Files, lines and list indexes are not compared, so moving an object does not bring its findings back. An entry
+    accepts one finding, or any number if its ``object`` is ``*``.
+    """
+
+    def __init__(self, data: bytes) -> None:
+        """Load the output of `encode` or of ``-o json``. Raises `ValueError` if it is neither."""
+        try:
+            self._entries = Counter(map(_identity, json.loads(data)["findings"]))
+        except (ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
+            raise ValueError("expected a file from --write-baseline or -o json") from error
+        self._used: Counter[tuple[str, ...]] = Counter()
+
+    def accepts(self, finding: Finding) -> bool:
+        """Return whether an entry that has not been used up matches a finding, and use that entry."""
+        exact = _identity(_entry(finding))
+        key = exact if self._used[exact] < self._entries[exact] else (_ANY_OBJECT, *exact[1:])
+        if key not in self._entries:
+            return False
+        self._used[key] += 1
+        return True
+
+    @property
+    def accepted(self) -> int:
+        """The number of findings accepted so far."""
+        return self._used.total()
+
+    @property
+    def unused(self) -> int:
+        """The number of entries that have matched no finding."""
+        return (self._entries - self._used).total()
+
+
+def encode(findings: Iterable[Finding]) -> bytes:
+    """Return a baseline that accepts ``findings``, sorted so that it changes little from one run to the next."""
+    return json.dumps({"findings": sorted(map(_entry, findings), key=_identity)}, indent=2).encode() + b"\n"
+
+
+def _entry(finding: Finding) -> JsonObject:
+    values = finding_json(finding)
+    return {key: values[key] for key in (*_KEYS, *(() if values["object"] else ("file",))) if values.get(key)}
+
+
+def _identity(entry: JsonObject) -> tuple[str, ...]:
+    """Return the values by which findings are compared. The file stands in for the object if there is none."""
+    return entry.get("object") or str(entry["file"]), *(_INDEX.sub("[]", entry.get(key, "")) for key in _KEYS[1:])
