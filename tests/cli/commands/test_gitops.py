@@ -217,11 +217,13 @@ def test_xrd_defines_kinds(version: str, kind: str, spec: dict[str, Any]) -> Non
 
 
 def test_size_limit_of_client_side_apply() -> None:
-    write({"a.yaml": obj("ConfigMap", "a", data={"a": "a" * 300_000})})
+    write({"a.yaml": obj("ConfigMap", "a", data={"a": "a" * 261_990})})
     (warning,) = fields("a.yaml", severity="warning")
     assert "262144 bytes" in warning
     assert fields("a.yaml", "--method", "client-side") == ["metadata.annotations"]
     assert validate("a.yaml", "--server-side")["findings"] == validate("a.yaml", "--method", "create")["findings"] == []
+    write({"a.yaml": obj("ConfigMap", "a", data={"a": "a" * 261_975})})
+    assert fields("a.yaml", "--method", "client-side") == []
 
 
 def test_create_needs_a_new_name_and_apply_a_fixed_one() -> None:

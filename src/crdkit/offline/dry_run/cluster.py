@@ -133,7 +133,7 @@ class Cluster:
                 return ValidationResult(
                     400, None, [ValidationError("metadata.generateName", message, "")], message=message
                 )
-            manifest = with_last_applied(manifest)
+            manifest = with_last_applied(manifest, object_key(manifest, namespaced=resource.info.namespaced).namespace)
         request = await self._request(resource, manifest, deployer, dry_run=dry_run)
         await self._ensure_namespace(request.namespace)
         try:
@@ -241,12 +241,13 @@ def validates_spec(resource: Resource) -> bool:
     )
 
 
-def with_last_applied(manifest: JsonObject) -> JsonObject:
+def with_last_applied(manifest: JsonObject, namespace: str) -> JsonObject:
     """Return a shallow copy of a manifest with the annotation in which client-side ``kubectl apply`` records it."""
     meta = manifest.get("metadata")
     if not isinstance(meta, dict) or not isinstance(given := meta.get("annotations") or {}, dict):
         return manifest
     annotations = {name: text for name, text in given.items() if name != last_applied.ANNOTATION}
+    meta = meta | {"namespace": namespace} if namespace else meta
     recorded = fmt.to_json(manifest | {"metadata": meta | {"annotations": annotations}}) + "\n"
     return manifest | {"metadata": meta | {"annotations": annotations | {last_applied.ANNOTATION: recorded}}}
 

@@ -228,9 +228,9 @@ class _Validator:
         if settings.deployer.method is not Method.CREATE_OR_UPDATE or settings.store or step.document.tool:
             return False
         text = json.encode(manifest)
-        if 2 * len(text) + 5 * sum(map(text.count, b"<>&\xe2")) < ANNOTATIONS_LIMIT - 100:  # Go escapes these.
+        if 2 * len(text) + 5 * sum(map(text.count, b"<>&\xe2")) < ANNOTATIONS_LIMIT - 200:  # Go escapes these.
             return False
-        annotations = with_last_applied(manifest)["metadata"]["annotations"]
+        annotations = with_last_applied(manifest, step.key.namespace)["metadata"]["annotations"]
         return sum(len(f"{name}{text}".encode()) for name, text in annotations.items()) > ANNOTATIONS_LIMIT
 
     def _partial_reason(self, step: Step) -> str:
