@@ -20,6 +20,7 @@ subtrees:
 - caption: Checking CRDs and manifests
   entries:
   - file: docs/guides/console
+  - file: docs/guides/editors
   - file: docs/guides/validate
   - file: docs/guides/inputs
   - file: docs/guides/gitops

@@ -27,6 +27,7 @@ def show_crds(page: Page, ui: UiProcess) -> None:
 
 def show_playground(page: Page, ui: UiProcess) -> None:
     page.get_by_role("link", name="Try in playground").click()
+    page.get_by_label("Reject unknown fields").uncheck()
     page.get_by_label("Test an update").check()
     retype(page, "Old object", OLD_OBJECT)
     retype(page, "Object", OBJECT)

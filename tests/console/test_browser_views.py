@@ -28,7 +28,10 @@ def test_schema_tree_by_keyboard(page, visit) -> None:
     expect(page.get_by_label("Field details")).to_contain_text("the engine is immutable")
     page.keyboard.type("/cron")
     expect(page.locator(".field-name")).to_have_text(["Database", "spec", "backup", "schedule"])
-    page.keyboard.type("xyz")
+    page.keyboard.press("Enter")
+    expect(selected).to_contain_text("schedule")
+    expect(page.get_by_role("tree")).to_be_focused()
+    page.keyboard.type("/xyz")
     expect(page.get_by_text("No matching fields")).to_be_visible()
 
 
@@ -39,7 +42,7 @@ def test_costs_lint_and_versions(page, visit) -> None:
     expect(page.get_by_role("treeitem", selected=True)).to_contain_text("users")
     page.go_back()
     page.get_by_role("tab", name="Rule costs", selected=True).press("ArrowRight")
-    expect(page.get_by_text("conversion-loses-fields")).to_be_visible()
+    expect(page.get_by_text("version-lacks-fields")).to_be_visible()
     page.keyboard.press("ArrowRight")
     expect(page.locator(".card", has_text='Unsupported value: "sqlite"')).to_contain_text("breaking")
     page.keyboard.press("Home")
@@ -51,6 +54,7 @@ def test_playground_follows_edits(page, visit) -> None:
     visit(PLAYGROUND)
     result = page.get_by_label("Result", exact=True)
     expect(result).to_contain_text("Create accepted")
+    page.get_by_label("Reject unknown fields").uncheck()
     page.get_by_label("Test an update").check()
     retype(page, "Old object", OLD_OBJECT)
     retype(page, "Object", OBJECT)
@@ -156,3 +160,36 @@ def test_chosen_theme_is_remembered(page, visit) -> None:
     page.reload()
     expect(page.get_by_text("Create accepted")).to_be_visible()
     expect(page.locator("html")).to_have_css("color-scheme", "dark")
+
+
+def test_saved_files_are_reloaded(page, tmp_path) -> None:
+    crd = (DEMO / "crd.yaml").read_text()
+    (tmp_path / "crd.yaml").write_text(crd)
+    maps = "".join(f"---\n{{apiVersion: v1, kind: ConfigMap, metadata: {{name: m{n}}}}}\n" for n in (10, 9))
+    (tmp_path / "maps.yaml").write_text(maps)
+    page.set_viewport_size({"width": 680, "height": 820})
+    with ui_process(tmp_path) as ui:
+        ui.patch("/api/v1/namespaces/default/configmaps/m9", data={"a": "b"})
+        page.goto(ui.link)
+        page.get_by_role("link", name="Playground", exact=True).click()
+        expect(page.get_by_text("Create accepted")).to_be_in_viewport()
+        retype(page, "Object", OLD_OBJECT + "\nmisspelled: 1")
+        expect(page.get_by_text("Create rejected")).to_be_in_viewport()
+        expect(page.get_by_text("Edited", exact=True)).to_be_visible()
+
+        (tmp_path / "new.yaml").write_text("apiVersion: v1\nkind: [")
+        expect(page.get_by_role("link", name="1 file problem")).to_be_visible()
+        (tmp_path / "new.yaml").unlink()
+        (tmp_path / "crd.yaml").write_text(crd.replace("cannot shrink", "only grow"))
+        expect(page.get_by_role("alert")).to_contain_text("The CRD has changed")
+        expect(page.get_by_role("link", name="file problem")).to_be_hidden()
+        assert ui.api.get("/api/v1/namespaces/default/configmaps/m9").json()["data"] == {"a": "b"}
+
+        page.goto(f"{ui.url}#/objects?resource=configmaps")
+        page.get_by_label("Filter objects").fill("default/m")
+        names = page.locator("tbody a")
+        for expected in (["m9", "m10"], ["m10", "m9"]):
+            page.get_by_role("button", name="Name", exact=True).click()
+            expect(names).to_have_text(expected)
+        page.get_by_label("Filter objects").press("ArrowDown")
+        expect(names.first).to_be_focused()

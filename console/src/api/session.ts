@@ -11,6 +11,8 @@ export interface Session {
   /** The Kubernetes version that the server emulates, and all that the playground can. */
   kubeVersion: string;
   kubeVersions: string[];
+  /** How often the files given to `crdkit ui` have been reloaded. */
+  filesRevision: number;
   fileProblems: FileProblem[];
 }
 

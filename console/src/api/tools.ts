@@ -53,6 +53,7 @@ export interface Analysis {
 export interface VersionChange {
   path: string;
   verdict: "breaking" | "review" | "compatible";
+  undecided: boolean;
   message: string;
   example: JsonObject | null;
   oldObject?: JsonObject;

@@ -18,8 +18,20 @@ export function Badge({ tone = "neutral", children }: { tone?: Tone; children: C
   return <span class={`badge tone-${tone}`}>{children}</span>;
 }
 
-/** A search box. The slash key focuses the view's `primary` one. */
-export function Search({ label, value, onChange, primary }: InputProps<string> & { primary?: boolean }) {
+/** A search box. The slash key focuses the view's `primary` one. Down and Enter call `onLeave`, to go to the results. */
+export function Search({
+  label,
+  value,
+  onChange,
+  primary,
+  onLeave,
+}: InputProps<string> & { primary?: boolean; onLeave?: () => void }) {
+  function onKeyDown(event: KeyboardEvent) {
+    if (!onLeave || event.isComposing || !["ArrowDown", "Enter"].includes(event.key)) return;
+    event.preventDefault();
+    onLeave();
+  }
+
   return (
     <div class="search">
       <Icon name="search" />
@@ -30,6 +42,7 @@ export function Search({ label, value, onChange, primary }: InputProps<string> &
         placeholder={label}
         spellcheck={false}
         value={value}
+        onKeyDown={onKeyDown}
         onInput={(event) => onChange(event.currentTarget.value)}
       />
       {primary && !value && <kbd aria-hidden="true">/</kbd>}

@@ -69,11 +69,15 @@ function Comparison({ input, from, to }: { input: ToolInput; from: string; to: s
   );
 }
 
-function ChangeCard({ change: { verdict, path, message, example, oldObject, outcome } }: { change: VersionChange }) {
+function ChangeCard({
+  change: { verdict, undecided, path, message, example, oldObject, outcome },
+}: {
+  change: VersionChange;
+}) {
   return (
     <div class="card">
       <div class="row">
-        <Badge tone={VERDICTS[verdict]}>{verdict}</Badge>
+        <Badge tone={VERDICTS[verdict]}>{undecided ? "undecided" : verdict}</Badge>
         <code>{path}</code>
         <span class="muted">{message}</span>
       </div>

@@ -32,6 +32,11 @@ export function SchemaTab({ fields, path, costs }: { fields: Field[]; path?: str
     return fields.filter((field) => relevant.has(field) && field.ancestors.every(({ path }) => expanded.has(path)));
   }, [found, expanded]);
 
+  function goToResults() {
+    if (query && found[0]) replaceParams({ field: found[0].path });
+    document.querySelector<HTMLElement>("[role=tree]")?.focus();
+  }
+
   function toggle({ path }: Field) {
     const paths = new Set(expanded);
     if (!paths.delete(path)) paths.add(path);
@@ -42,7 +47,7 @@ export function SchemaTab({ fields, path, costs }: { fields: Field[]; path?: str
     <div class="split">
       <div class="pane">
         <div class="toolbar">
-          <Search primary label="Search fields" value={query} onChange={setQuery} />
+          <Search primary label="Search fields" value={query} onChange={setQuery} onLeave={goToResults} />
           <span class="muted grow" role="status">
             {query && `${formatNumber(found.length)} of `}
             {counted(fields.length, "field")}

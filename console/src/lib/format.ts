@@ -20,6 +20,12 @@ export function formatAge(timestamp: string, now: number): string {
   return `${Math.floor(seconds / size)}${unit}`;
 }
 
+/** Returns the length of an age that the server has formatted, such as "2d3h". */
+export function ageInSeconds(age: string): number {
+  const units: Record<string, number> = { ...TIME_UNITS, y: 365 * TIME_UNITS.d, s: 1 };
+  return [...age.matchAll(/(\d+)([ydhms])/g)].reduce((sum, [, count, unit]) => sum + Number(count) * units[unit!]!, 0);
+}
+
 /** Returns a string as it is, and any other value as JSON. */
 export function formatValue(value: unknown): string {
   return typeof value === "string" ? value : toJson(value);

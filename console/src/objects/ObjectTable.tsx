@@ -5,11 +5,20 @@ import { objectId } from "../api/kubernetes";
 import type { Column, LiveTable, Row } from "../api/liveTable";
 import { Badge, Checkbox, Search } from "../components/controls";
 import { EmptyState } from "../components/states";
-import { counted, formatAge, formatValue, matches } from "../lib/format";
+import { ageInSeconds, counted, formatAge, formatValue, matches } from "../lib/format";
 import { useNow } from "../lib/hooks";
 import { linkWith } from "../lib/route";
 
 const PAGE_SIZE = 100;
+
+const NAMESPACE = -1;
+const COLLATOR = new Intl.Collator("en", { numeric: true });
+
+/** The index of the cell to sort by, or NAMESPACE, and the direction. */
+interface Order {
+  index: number;
+  descending: boolean;
+}
 
 interface Props {
   table: LiveTable;
@@ -23,17 +32,30 @@ export function ObjectTable({ table, plural, showNamespace, selected }: Props) {
   const [query, setQuery] = useState("");
   const [wide, setWide] = useState(false);
   const [requestedPage, setPage] = useState(0);
-  const rows = useMemo(
-    () => table.rows.filter((row) => !query || matches(searchText(row), query)),
-    [table.rows, query],
-  );
+  const [order, setOrder] = useState<Order>();
+  const rows = useMemo(() => {
+    const found = table.rows.filter((row) => !query || matches(searchText(row), query));
+    return order ? sorted(found, order, table.columns[order.index]) : found;
+  }, [table.rows, query, order]);
+
+  function sortBy(index: number) {
+    setOrder({ index, descending: order?.index === index && !order.descending });
+    setPage(0);
+  }
+
   const pages = Math.ceil(rows.length / PAGE_SIZE);
   const page = Math.min(requestedPage, pages - 1);
   const columns = [...table.columns.entries()].filter(([, { priority }]) => wide || !priority);
   return (
     <>
       <div class="toolbar">
-        <Search primary label="Filter objects" value={query} onChange={setQuery} />
+        <Search
+          primary
+          label="Filter objects"
+          value={query}
+          onChange={setQuery}
+          onLeave={() => document.querySelector<HTMLElement>(".table tbody a")?.focus()}
+        />
         {table.columns.some(({ priority }) => priority) && (
           <Checkbox label="All columns" value={wide} onChange={setWide} />
         )}
@@ -49,6 +71,8 @@ export function ObjectTable({ table, plural, showNamespace, selected }: Props) {
           columns={columns}
           showNamespace={showNamespace}
           selected={selected}
+          order={order}
+          onSort={sortBy}
         />
       ) : (
         <EmptyState icon="table" title={query ? `No matching ${plural}` : `No ${plural}`}>
@@ -77,6 +101,23 @@ export function ObjectTable({ table, plural, showNamespace, selected }: Props) {
   );
 }
 
+function sorted(rows: Row[], { index, descending }: Order, column?: Column): Row[] {
+  function keyOf({ cells, object: { metadata } }: Row): number | string {
+    if (!column) return metadata.namespace ?? "";
+    if (isAge(column)) return -Date.parse(metadata.creationTimestamp);
+    const cell = cells[index] ?? "";
+    if (column.type === "date" && typeof cell === "string") return ageInSeconds(cell);
+    return typeof cell === "number" ? cell : formatValue(cell);
+  }
+
+  const compare = (a: number | string, b: number | string) =>
+    typeof a === "number" && typeof b === "number" ? a - b : COLLATOR.compare(String(a), String(b));
+  return rows
+    .map((row) => ({ row, key: keyOf(row) }))
+    .sort((a, b) => (descending ? -1 : 1) * compare(a.key, b.key))
+    .map(({ row }) => row);
+}
+
 function searchText({ cells, object: { metadata } }: Row): string {
   const labels = Object.entries(metadata.labels ?? {}).map((label) => label.join("="));
   return [objectId(metadata), ...cells.map((cell) => formatValue(cell ?? "")), ...labels].join(" ");
@@ -95,11 +136,15 @@ function Grid({
   columns,
   showNamespace,
   selected,
+  order,
+  onSort,
 }: {
   rows: Row[];
   columns: [number, Column][];
   showNamespace: boolean;
   selected?: string;
+  order?: Order;
+  onSort: (index: number) => void;
 }) {
   const now = useNow();
 
@@ -122,14 +167,23 @@ function Grid({
     );
   }
 
-  const [first, ...others] = columns.map(([, { name, description }]) => <th title={description}>{name}</th>);
+  function renderHeader(index: number, name: string, description?: string) {
+    const direction = order?.index !== index ? undefined : order.descending ? "descending" : "ascending";
+    return (
+      <th title={description} aria-sort={direction}>
+        <button onClick={() => onSort(index)}>{name}</button>
+      </th>
+    );
+  }
+
+  const [first, ...others] = columns.map(([index, { name, description }]) => renderHeader(index, name, description));
   return (
     <div class="table">
       <table>
         <thead>
           <tr>
             {first}
-            {showNamespace && <th>Namespace</th>}
+            {showNamespace && renderHeader(NAMESPACE, "Namespace")}
             {others}
           </tr>
         </thead>

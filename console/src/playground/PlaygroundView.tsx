@@ -4,7 +4,7 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import { CRDS_PATH } from "../api/crds";
 import { listMetadata } from "../api/kubernetes";
 import type { Session } from "../api/session";
-import { Checkbox, Select } from "../components/controls";
+import { Badge, Checkbox, Select } from "../components/controls";
 import { Await, Banner } from "../components/states";
 import { useAsync } from "../lib/hooks";
 import { navigate, type Params } from "../lib/route";
@@ -30,8 +30,16 @@ function Playground({ session, params }: Props) {
   // Edits stay within reach if their CRD has been deleted or the server has stopped.
   const base = initial.value ?? (Object.keys(edits).length ? emptyDraft(session.kubeVersion) : undefined);
   const draft = initial.pending ? undefined : base && { ...base, ...edits };
-  const edit = (changes: Partial<Draft>) => setEdits((previous) => ({ ...previous, ...changes }));
+  const isEdited = edits.startedFrom !== undefined;
+  const isOutdated = isEdited && initial.value && edits.startedFrom !== initial.value.crd;
   useLayoutEffect(() => setSaved(saveEdits(params, edits)), [edits]);
+
+  function edit(changes: Partial<Draft>) {
+    // An edited CRD keeps its sample, since one from a newer CRD might not fit it.
+    const sample = "crd" in changes && { object: base?.object };
+    const origin = ("crd" in changes || "object" in changes) && { startedFrom: base?.crd };
+    setEdits((previous) => ({ ...sample, ...origin, ...previous, ...changes }));
+  }
 
   function reset() {
     if (!confirm("Discard your edits and start again?")) return;
@@ -52,12 +60,14 @@ function Playground({ session, params }: Props) {
         />
         {draft && <Settings draft={draft} kubeVersions={session.kubeVersions} onEdit={edit} />}
         <span class="grow" />
+        {isEdited && <Badge tone="note">Edited</Badge>}
         <span class="muted">Nothing is stored.</span>
         <button class="button" onClick={reset}>
           Reset
         </button>
       </div>
       {draft && initial.error && <Banner>Only your edits are shown. {initial.error.message}</Banner>}
+      {isOutdated && <Banner>The CRD has changed since you edited this draft. Reset starts from the new one.</Banner>}
       {!isSaved && <Banner>The browser's storage is full. Copy your edits before you leave this page.</Banner>}
       <Await state={{ ...initial, value: draft }}>
         {(draft) => <Workbench draft={draft} params={params} onEdit={edit} />}

@@ -21,6 +21,8 @@ export interface Draft extends ToolInput {
   /** Whether an update goes to the status subresource. */
   isStatus: boolean;
   strict: boolean;
+  /** The CRD that the draft started from, once the user has edited a document. */
+  startedFrom?: string;
 }
 
 /** Returns the sessionStorage key of a draft. Each starting point has its own. */
@@ -60,5 +62,5 @@ export async function newDraft(params: Params, { kubeVersion, fileProblems }: Se
 }
 
 export function emptyDraft(kubeVersion: string): Draft {
-  return { kubeVersion, crd: "", object: "", oldObject: "", isUpdate: false, isStatus: false, strict: false };
+  return { kubeVersion, crd: "", object: "", oldObject: "", isUpdate: false, isStatus: false, strict: true };
 }

@@ -5,7 +5,7 @@ import { SESSION_EXPIRED, SESSION_KEY } from "../api/http";
 import { loadSession, signInCode, type Session } from "../api/session";
 import { Await, ErrorState } from "../components/states";
 import { CrdsView } from "../crds/CrdsView";
-import { useAsync, useWindowEvent } from "../lib/hooks";
+import { useAsync, usePolled, useWindowEvent } from "../lib/hooks";
 import { useRoute } from "../lib/route";
 import { ObjectsView } from "../objects/ObjectsView";
 import { PlaygroundView } from "../playground/PlaygroundView";
@@ -14,6 +14,7 @@ import { Header, TITLES } from "./Header";
 import { SignIn } from "./SignIn";
 
 const VIEWS = { crds: CrdsView, playground: PlaygroundView, objects: ObjectsView, files: FilesView };
+const RELOAD_POLL_SECONDS = 2;
 
 export function App() {
   const session = useAsync(loadSession, []);
@@ -24,13 +25,14 @@ export function App() {
   useWindowEvent("keydown", focusSearchOnSlash);
   return (
     <Await state={session}>
-      {(value) => (value ? <Console session={value} /> : <SignIn onSuccess={session.retry} />)}
+      {(value) => (value ? <Console initial={value} /> : <SignIn onSuccess={session.retry} />)}
     </Await>
   );
 }
 
 /** Renders the view that the URL names, or the error if rendering it fails. */
-function Console({ session }: { session: Session }) {
+function Console({ initial }: { initial: Session }) {
+  const session = usePolled(loadSession, RELOAD_POLL_SECONDS).value ?? initial;
   const { view, params } = useRoute();
   const [error, clearError] = useErrorBoundary((error) => reportError(error));
   useEffect(() => {
@@ -38,11 +40,13 @@ function Console({ session }: { session: Session }) {
     clearError();
   }, [view, params.name]);
   const View = VIEWS[view];
+  // Objects are watched, but the other views must start again to show files that were reloaded.
+  const key = view === "objects" ? view : session.filesRevision;
   return (
     <>
       <Header session={session} current={view} crd={params.name} />
       <main>
-        {error ? <ErrorState error={error} retry={clearError} /> : <View session={session} params={params} />}
+        {error ? <ErrorState error={error} retry={clearError} /> : <View key={key} session={session} params={params} />}
       </main>
     </>
   );

@@ -11,7 +11,7 @@ export function FilesView({ session: { fileProblems } }: { session: Session }) {
       <h1>File problems</h1>
       <p class="muted">
         {fileProblems.length
-          ? "Objects with errors were not applied. After fixing a file, apply it with kubectl or start crdkit again."
+          ? "Objects with errors were not applied. A file is applied again when you save it."
           : "There are none."}
       </p>
       <ShowMore items={[...fileProblems.entries()]}>

@@ -9,10 +9,11 @@ from typing import Any, Final, TypeVar
 import click
 
 from crdkit.cli import options
+from crdkit.meta.types import JsonObject
 from crdkit.offline.manifests.options import CONFIG_FILE, SHARED_KEYS, as_list, read_config
 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
-_COMMAND_LINE_ONLY: Final = ("using", "write-baseline")
+_COMMAND_LINE_ONLY: Final = ("using", "write-baseline", "output-dir")
 """The options that run code or write files, which a file in a pull request must not be able to do."""
 _DISABLED: Final = "crdkit.no_config"
 
@@ -55,8 +56,7 @@ def _defaults(ctx: click.Context, config: dict[str, Any]) -> dict[str, Any]:
         raise ValueError(f"unknown command {min(unknown)!r}; the top level can also have {', '.join(SHARED_KEYS)}")
     if not isinstance(section := config.get(str(command.name)) or {}, dict):
         raise ValueError(f"expected a mapping of options for {command.name}")  # noqa: TRY004 (a fault of the file)
-    params = {max(param.opts, key=len).removeprefix("--"): param for param in command.params if param.expose_value}
-    params = {key: param for key, param in params.items() if key not in _COMMAND_LINE_ONLY}
+    params = _parameters(command)
     shared = {key: config[key] for key in SHARED_KEYS if key in config and key in params}
     if shared.get("kube-version") and not params["kube-version"].multiple:
         shared["kube-version"] = as_list(shared["kube-version"])[0]
@@ -70,3 +70,36 @@ def _defaults(ctx: click.Context, config: dict[str, Any]) -> dict[str, Any]:
             raise ValueError(f"{key} must be {'a list of strings' if repeatable else 'a single value'}")
         defaults[str(param.name)] = values if repeatable else value
     return defaults
+
+
+def _parameters(command: click.Command) -> dict[str, click.Parameter]:
+    """Return the options and arguments of a command that the configuration file can set, by key."""
+    params = {max(param.opts, key=len).removeprefix("--"): param for param in command.params if param.expose_value}
+    return {key: param for key, param in params.items() if key not in _COMMAND_LINE_ONLY}
+
+
+def json_schema(ctx: click.Context) -> JsonObject:
+    """Return the JSON Schema of the configuration file, derived from the options of the commands that read it."""
+    sections: dict[str, JsonObject] = {}
+    pending = [ctx.find_root().command]
+    for command in pending:
+        if isinstance(command, click.Group):
+            pending += filter(None, (command.get_command(ctx, name) for name in command.list_commands(ctx)))
+        elif any(param.callback is _set_defaults for param in command.params):
+            sections[str(command.name)] = {key: _value_schema(param) for key, param in _parameters(command).items()}
+    closed = {"type": ["object", "null"], "additionalProperties": False}
+    shared = {key: sections["validate"][key] for key in SHARED_KEYS}
+    return closed | {"properties": shared | {name: closed | {"properties": keys} for name, keys in sections.items()}}
+
+
+def _value_schema(param: click.Parameter) -> JsonObject:
+    scalars = ["string", "number", "boolean"]  # The file's scalars are all read as strings.
+    value: JsonObject = {"type": scalars}
+    if isinstance(param.type, click.Choice):
+        value = {"enum": list(param.type.choices)}
+    elif isinstance(param.type, click.types.BoolParamType):
+        value = {"type": "boolean"}
+    if param.multiple or param.nargs == -1:
+        variables = [{"type": "object", "additionalProperties": value}] if "=" in (param.metavar or "") else []
+        value = {"anyOf": [{"type": "array", "items": value}, value, *variables]}
+    return value | ({"description": param.help} if isinstance(param, click.Option) and param.help else {})

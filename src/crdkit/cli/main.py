@@ -27,6 +27,7 @@ SECTIONS: Final = {
     },
     "Write CRDs": {
         "sample": "Generate a valid custom resource from a CRD.",
+        "schema": "Export JSON Schemas for editors.",
         "cel": "Evaluate a CEL expression.",
         "cost": "Estimate the cost of the CEL rules in CRDs.",
         "upgrade": "Upgrade v1beta1 CRDs to v1.",

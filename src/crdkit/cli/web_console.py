@@ -2,24 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from pathlib import Path
 
 import click
 
 from crdkit.console.run import Console
 from crdkit.console.sessions import CODE_LIFETIME_SECONDS
-from crdkit.offline.manifests.documents import Input
+from crdkit.console.watched_files import WatchedFiles
 from crdkit.server.directories import ADMIN_TOKEN
 
 
-def create(port: int, port_option: str, inputs: Sequence[Input] = ()) -> Console:
+def create(port: int, port_option: str, files: WatchedFiles | None = None) -> Console:
     """Create the web console on ``port``, and close it when the current CLI command ends.
 
     If the port is unavailable, the error tells the user to pick another with ``port_option``, such as ``--port``.
     """
     try:
-        console = Console(port, inputs)
+        console = Console(port, files)
     except OSError as error:
         message = f"cannot serve the console on port {port}: {error.strerror}; choose another with {port_option}"
         raise click.ClickException(message) from error

@@ -36,8 +36,14 @@ class Gateway:
         self, api: Handler, kube: KubeVersion, workers: WorkerPool, file_problems: Sequence[JsonObject]
     ) -> None:
         self._api, self._kube, self._workers, self._file_problems = api, kube, workers, file_problems
+        self._files_revision = 0
         self._assets = Assets()
         self.sessions = Sessions()
+
+    def files_reloaded(self, problems: Sequence[JsonObject]) -> None:
+        """Replace the file problems, and make open pages load the CRDs again."""
+        self._file_problems = problems
+        self._files_revision += 1
 
     async def handle(self, request: HttpRequest) -> HttpResponse:
         """Return the response to a request, with security headers."""
@@ -87,6 +93,7 @@ class Gateway:
             "user": await client.user_name(),
             "kubeVersion": str(self._kube),
             "kubeVersions": [str(version) for version in SUPPORTED],
+            "filesRevision": self._files_revision,
             "fileProblems": list(self._file_problems) if await client.is_allowed(_READ_FILE_PROBLEMS) else [],
         }
         return HttpResponse(json.encode(session))

@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from crdkit.gocompat import yaml
+from crdkit.gocompat import json, yaml
 from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.cluster import Cluster, without_metadata
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.manifests.documents import Document, Input, ScanResult
+from crdkit.offline.manifests.identity import defined_kind, group_kind
 from crdkit.offline.report.findings import Finding, Report, Severity, Subject
 from crdkit.offline.report.formats import finding_json
 from crdkit.offline.validate import validator
@@ -19,12 +21,43 @@ from crdkit.offline.validate.plan import Plan
 from crdkit.resources.registry import Registry
 
 
-async def apply(registry: Registry, inputs: Sequence[Input]) -> Report:
-    """Apply the manifests given to ``crdkit ui``, and report each object that was rejected, skipped or altered."""
-    settings = validator.Settings(registry.kube, FieldValidation.WARN, store=True)
+class Applier:
+    """Applies the manifests given to ``crdkit ui``, at start-up and whenever they have been read again."""
+
+    def __init__(self, registry: Registry) -> None:
+        self._cluster, self._kube = Cluster(registry), registry.kube
+        self._applied: set[bytes] = set()
+
+    async def apply(self, inputs: Sequence[Input]) -> tuple[Report, list[JsonObject]]:
+        """Apply the manifests that are new, have changed or had problems. Return the report, and its problems as JSON.
+
+        Other objects keep what operators have done to them, unless their CRD has changed.
+        """
+        contents = [json.encode(it.value) if isinstance(it, Document) else b"" for _, it in inputs]
+        is_new = [content not in self._applied for content in contents]
+        crds = {
+            n: defined_kind(it.value)
+            for n, (_, it) in enumerate(inputs)
+            if isinstance(it, Document) and is_crd(it.value)
+        }
+        changed_kinds = {kind for number, kind in crds.items() if is_new[number]}
+        numbers = [  # Validation needs all CRDs, and applying one again changes nothing.
+            number
+            for number, (_, it) in enumerate(inputs)
+            if is_new[number] or number in crds or (isinstance(it, Document) and group_kind(it.value) in changed_kinds)
+        ]
+        selected = [inputs[number] for number in numbers]
+        report = await _apply(self._cluster, self._kube, selected)
+        self._applied = set(contents) - {b"", *(contents[numbers[it.subject.number]] for it in report.findings)}
+        return report, _describe_problems(report, selected)
+
+
+async def _apply(cluster: Cluster, kube: KubeVersion, inputs: Sequence[Input]) -> Report:
+    """Apply manifests, and report each object that was rejected, skipped or altered."""
+    settings = validator.Settings(kube, FieldValidation.WARN, store=True)
     orphaned = [Input(file, _without_owners(document)) for file, document in inputs]
-    plan = Plan(orphaned, (), CRDLibrary(), registry.kube)
-    report = await validator.apply_plan(Cluster(registry), plan, settings)
+    plan = Plan(orphaned, (), CRDLibrary(), kube)
+    report = await validator.apply_plan(cluster, plan, settings)
 
     def warn(subject: Subject, path: str, message: str) -> None:
         document = inputs[subject.number].document
@@ -39,7 +72,7 @@ async def apply(registry: Registry, inputs: Sequence[Input]) -> Report:
     return report
 
 
-def describe_problems(report: Report, inputs: Sequence[Input]) -> list[JsonObject]:
+def _describe_problems(report: Report, inputs: Sequence[Input]) -> list[JsonObject]:
     """Return the problems in the manifests given to ``crdkit ui`` as JSON, with one entry per affected object.
 
     The entry for a CRD includes its source text, so that the user can fix it in the web console's editor.

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Sequence
+import asyncio
+import sys
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from functools import partial
+from typing import Final
 
 from crdkit.console import manifests
 from crdkit.console.gateway import Gateway
+from crdkit.console.watched_files import WatchedFiles
 from crdkit.console.worker_pool import WorkerPool
-from crdkit.offline.manifests.documents import Input
+from crdkit.offline.manifests.documents import NoInput
+from crdkit.offline.report import formats
 from crdkit.offline.report.findings import Report
 from crdkit.server.endpoints import asgi
 from crdkit.server.http import sockets
@@ -17,17 +22,19 @@ from crdkit.server.http.listener import Listener
 from crdkit.server.run import Address, Server
 from crdkit.server.settings import LOOPBACK
 
+_POLL_SECONDS: Final = 0.5
+
 
 class Console:
     """Serves the web console on a loopback port, over plain HTTP because browsers distrust the server's certificate.
 
-    The constructor binds the port and may raise `OSError`. ``inputs`` are manifests to apply to the API server
-    first.
+    The constructor binds the port and may raise `OSError`. ``files`` are manifests to apply to the API server
+    first, and again when they are saved.
     """
 
-    def __init__(self, port: int, inputs: Sequence[Input] = ()) -> None:
+    def __init__(self, port: int, files: WatchedFiles | None = None) -> None:
         self._socket = sockets.bind(LOOPBACK, port)
-        self._inputs = inputs
+        self._files = files
         self.url = f"http://{LOOPBACK}:{self._socket.getsockname()[1]}/"
         self.report = Report()
         """The outcome of applying the manifests."""
@@ -35,16 +42,22 @@ class Console:
     @asynccontextmanager
     async def serve(self, server: Server, address: Address) -> AsyncIterator[None]:
         """Apply the manifests to a started server, and serve its console for the duration of the context."""
-        self.report = await manifests.apply(server.registry, self._inputs)
-        problems = manifests.describe_problems(self.report, self._inputs)
+        applier = manifests.Applier(server.registry)
+        self.report, problems = await applier.apply(self._files.manifests.distinct() if self._files else ())
         workers = WorkerPool()
         gateway = Gateway(server.application.handle, server.registry.kube, workers, problems)
         self._issue_code = partial(gateway.sessions.issue_code, address.token)
         listener = Listener(partial(asgi.serve, gateway.handle), self._socket, None)
         listener.start()
+        reloading = self._files and asyncio.create_task(_reload(self._files, applier, gateway))
+        if reloading:  # An unexpected error is logged at once, instead of silently ending the reloads.
+            reloading.add_done_callback(lambda task: task.cancelled() or task.result())
         try:
             yield
         finally:
+            if reloading:
+                reloading.cancel()
+                await asyncio.wait([reloading])
             await listener.stop(0)  # The console only reads, so no request needs to finish.
             await workers.close()
 
@@ -55,3 +68,22 @@ class Console:
     def close(self) -> None:
         """Release the port."""
         self._socket.close()
+
+
+async def _reload(files: WatchedFiles, applier: manifests.Applier, gateway: Gateway) -> None:
+    """Apply the files whenever they change, and report the outcome on standard error and in the console."""
+    while True:
+        await asyncio.sleep(_POLL_SECONDS)
+        try:
+            if not await asyncio.to_thread(files.refresh):
+                continue
+        except NoInput as error:
+            sys.stderr.write(f"Cannot reload the files: {formats.printable(str(error))}\n")
+            continue
+        report, problems = await applier.apply(files.manifests.distinct())
+        gateway.files_reloaded(problems)
+        lines = (
+            formats.render(report, formats.Output.TEXT),
+            f"Reloaded the files: {formats.counted(len(problems), 'problem')}.",
+        )
+        sys.stderr.write("".join(f"{line}\n" for line in lines if line))

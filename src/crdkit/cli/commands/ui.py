@@ -11,8 +11,8 @@ import click
 
 from crdkit.cli import inputs, options, reporting, shell, web_console
 from crdkit.console.run import Console
+from crdkit.console.watched_files import WatchedFiles
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.manifests.documents import Input
 from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.report import formats
 from crdkit.server import process
@@ -43,11 +43,12 @@ def ui(
 
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, - for standard input, or
     cluster:[CONTEXT] for a cluster's CRDs. Objects that cannot be applied are reported, and the console opens anyway.
+    Files are applied again when they are saved.
     """
-    found = _read(paths, reading) if paths else []
+    found = _read(paths, reading) if paths else None
     console = web_console.create(port, "--port", found)
     if found:
-        click.echo(f"Applying {formats.counted(len(found), 'object')}...", err=True)
+        click.echo(f"Applying {formats.counted(len(found.manifests.distinct()), 'object')}...", err=True)
 
     def on_ready(address: Address) -> None:
         _announce(console, address, settings)
@@ -68,13 +69,13 @@ def ui(
         process.run(settings, on_ready, console.serve)
 
 
-def _read(paths: tuple[str, ...], reading: ReadOptions) -> list[Input]:
+def _read(paths: tuple[str, ...], reading: ReadOptions) -> WatchedFiles:
     with reporting.progress() as progress:
-        manifests = inputs.load(paths, reading, progress)
-    reporting.warn_about(manifests)
-    if not manifests.inputs:
+        files = WatchedFiles(paths, reading, progress)
+    reporting.warn_about(files.manifests)
+    if not files.manifests.inputs:
         reporting.fail("the input contains no objects")
-    return manifests.distinct()
+    return files
 
 
 def _announce(console: Console, address: Address, settings: Settings) -> None:

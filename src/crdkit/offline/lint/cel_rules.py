@@ -104,7 +104,11 @@ def _required_values(term: Term) -> Iterator[Term]:
             yield from _required_values(right)
             if left[0] == right[0] == "_>_":  # at least one of two collections must be non-empty
                 yield from _required_values(left)
-        case ("_>_", ("size", value), ("const", _, _)) | ("_!=_", value, ("const", _, "")):
+        case (
+            ("_>_", ("size", value), ("const", _, _))
+            | ("_!=_", value, ("const", _, ""))
+            | ("_!=_", ("size", value), ("const", _, 0))
+        ):
             yield value
         case ("_>=_" | "_==_", ("size", value), ("const", _, literal)) if literal:
             yield value

@@ -1,0 +1,69 @@
+"""``crdkit schema``: export JSON Schemas for editors."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import click
+
+from crdkit.cli import config, inputs, options, reporting
+from crdkit.crd.model import CRDVersion
+from crdkit.offline import editor_schemas
+from crdkit.offline.crd_tests import file_format
+from crdkit.offline.dry_run.cluster import without_metadata
+from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
+from crdkit.offline.manifests.documents import NoInput, parsed
+from crdkit.offline.manifests.files import Checkout
+from crdkit.offline.manifests.options import ReadOptions
+from crdkit.offline.report.formats import counted
+
+
+@click.command(epilog=options.examples("schema config/crd", "schema cluster: --output-dir ~/.cache/schemas"))
+@options.inputs
+@click.option(
+    "--output-dir",
+    type=click.Path(file_okay=False, path_type=Path),
+    default=".schemas",
+    show_default=True,
+    help="Directory to write to.",
+)
+@options.kube_version
+@inputs.read_options
+@reporting.input_errors()
+def schema(*, paths: tuple[str, ...], reading: ReadOptions, output_dir: Path, **_: object) -> None:
+    """Write JSON Schemas that give an editor completion and validation, through yaml-language-server.
+
+    Each served version of the CRDs in PATH gets GROUP/KIND_VERSION.json, and all.json selects one of these by
+    apiVersion and kind. crdkit-test.json describes *.test.yaml files, and crdkit-config.json describes .crdkit.yaml.
+
+    Exits with 0 on success, and 2 if the input could not be read or has an invalid CRD or none.
+    """
+    schemas = dict(editor_schemas.resource_schemas(_served_versions(paths, reading) if paths else ()))
+    schemas["crdkit-test.json"] = editor_schemas.DRAFT | file_format.json_schema()
+    schemas["crdkit-config.json"] = editor_schemas.DRAFT | config.json_schema(click.get_current_context())
+    try:
+        for name, content in schemas.items():
+            path = output_dir / name
+            Checkout(output_dir.absolute(), is_repository=True).check(path)
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(json.dumps(content, indent=2) + "\n", encoding="utf-8")
+    except OSError as error:
+        reporting.fail(f"cannot write {error.filename}: {error.strerror}")
+    click.echo(f"Wrote {counted(len(schemas), 'schema')} to {output_dir}")
+
+
+def _served_versions(paths: tuple[str, ...], reading: ReadOptions) -> list[CRDVersion]:
+    with reporting.progress() as progress:
+        manifests = inputs.load(paths, reading, progress)
+    reporting.warn_about(manifests)
+    crds = {}
+    for document in (it for it in parsed(manifests.distinct()) if is_crd(it.value)):
+        try:
+            crd = CRD.from_manifest(without_metadata(document.value, "resourceVersion"), reading.kube)
+        except InvalidCRD as error:
+            raise NoInput(f"{document.file}:{document.line()}: {error}") from error
+        crds[crd.name] = crd.stored
+    if not crds:
+        raise NoInput("no CRDs found")
+    return [version for crd in crds.values() for version in crd.served_versions]

@@ -1,0 +1,51 @@
+"""The manifests given to ``crdkit ui``, which are read again when their files change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+from crdkit.offline import parallel
+from crdkit.offline.manifests import documents, files, loading
+from crdkit.offline.manifests.options import ReadOptions
+
+
+class WatchedFiles:
+    """Reads manifests, and detects changes by polling. The constructor reads them and may raise `NoInput`."""
+
+    def __init__(self, paths: Sequence[str], options: ReadOptions, progress: parallel.Progress) -> None:
+        self._paths, self._options = paths, options
+        self.manifests = loading.Manifests()
+        self._read(self._snapshot(), progress)
+        self._options = replace(options, jobs=1)  # The server has threads, so it cannot fork safely.
+
+    def refresh(self) -> bool:
+        """Read the manifests again if a file has changed, and return whether one had. Raises `NoInput`."""
+        if documents.STDIN in self._paths or (current := self._snapshot()) == self._seen:
+            return False
+        self._read(current, parallel.NO_PROGRESS)
+        return True
+
+    def _read(self, before: dict[str, tuple[int, int]], progress: parallel.Progress) -> None:
+        self._seen = before
+        self.manifests = loading.load(self._paths, self._options, progress)
+        self._seen = _versions(self.manifests.used) | before  # A file that was saved meanwhile still counts as changed.
+
+    def _snapshot(self) -> dict[str, tuple[int, int]]:
+        names = list(self.manifests.used)
+        for path in self._paths:
+            with suppress(documents.NoInput):  # A URL, a revision, or a missing file, which reading will report.
+                names += files.Listing([path], self._options.exclude).found.values()
+        return _versions(names)
+
+
+def _versions(names: Iterable[str]) -> dict[str, tuple[int, int]]:
+    """Return the modification time and size of each file that exists."""
+    versions = {}
+    for name in names:
+        with suppress(OSError):
+            status = Path(name).stat()
+            versions[name] = status.st_mtime_ns, status.st_size
+    return versions
