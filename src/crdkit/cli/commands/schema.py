@@ -42,6 +42,7 @@ def schema(*, paths: tuple[str, ...], reading: ReadOptions, output_dir: Path, **
     schemas = dict(editor_schemas.resource_schemas(_served_versions(paths, reading) if paths else ()))
     schemas["crdkit-test.json"] = editor_schemas.DRAFT | file_format.json_schema()
     schemas["crdkit-config.json"] = editor_schemas.DRAFT | config.json_schema(click.get_current_context())
+    Checkout.around(output_dir).check(output_dir)
     try:
         for name, content in schemas.items():
             path = output_dir / name
