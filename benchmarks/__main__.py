@@ -9,7 +9,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Final
 
-from benchmarks import conversion, expressions, gateway, requests, stages, startup, tools
+from benchmarks import conversion, expressions, gateway, requests, simulation, stages, startup, tools
 from benchmarks.results import Row, Skipped
 
 BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
@@ -25,6 +25,7 @@ BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
     "crds": tools.measure_crd_library,
     "testing": tools.measure_test_server,
     "reset": tools.measure_reset,
+    "simulation": simulation.measure,
 }
 
 

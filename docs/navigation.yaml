@@ -46,6 +46,7 @@ subtrees:
   - file: docs/reference/platforms
   - file: docs/reference/schemas
   - file: docs/reference/controllers
+  - file: docs/reference/simulation
   - file: docs/reference/admission-plugins
   - file: docs/reference/pods
   - file: docs/reference/services-and-volumes

@@ -9,7 +9,7 @@ import xml.etree.ElementTree as ET
 import pytest
 
 from benchmarks import __main__ as command
-from benchmarks import conversion, expressions, gateway, load, requests, stages, startup, tools
+from benchmarks import conversion, expressions, gateway, load, requests, simulation, stages, startup, tools
 from benchmarks.compare import report
 from benchmarks.compare.__main__ import compare, parse_arguments
 
@@ -52,6 +52,10 @@ def test_skipped_benchmark_is_reported(monkeypatch, tmp_path, capsys):
 def test_validate_benchmark():
     (row,) = tools.measure_validate(SECONDS, objects=2)
     assert row.value > 0
+
+
+def test_simulation_benchmark():
+    assert all(row.value > 0 for row in simulation.measure(SECONDS, large=5))
 
 
 def test_startup_benchmark():

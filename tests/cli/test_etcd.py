@@ -65,7 +65,7 @@ def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
 def test_conflicting_options() -> None:
     etcd_flags = ("--etcd-endpoints", "http://127.0.0.1:1")
     for arguments, message in (
-        (("--simulate", "--etcd-shared", *etcd_flags), "--simulate cannot be used with"),
+        (("--simulate", "--etcd-shared", *etcd_flags), "--simulate cannot be used with --etcd-shared"),
         (("--memory", *etcd_flags), "--memory and --etcd-endpoints are mutually exclusive"),
         (("--etcd-shared",), "--etcd-shared needs --etcd-endpoints"),
         (("--etcd-endpoints", "ftp://x"), "'ftp://x' is not a valid etcd endpoint: expected https://host:2379"),

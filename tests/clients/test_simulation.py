@@ -35,8 +35,19 @@ def test_helm_and_kubectl_wait_for_a_release(program: Path, tmp_path: Path) -> N
 
         assert "pre-upgrade hooks failed" in helm.fails("upgrade", "web", CHART, "--set", "hookOutcome=fail")
         assert "rolled back" in kubectl("rollout undo deployment/web")
+        assert "rolled back" in kubectl("rollout undo statefulset/web")
+        assert "rolled back" in kubectl("rollout undo daemonset/web")
         kubectl("annotate deployment/web crdkit/simulate=fail")
+        kubectl("set image deployment/web web=web:3")
+        (tmp_path / "seconds.json").write_text('{"seconds": 601}')
+        assert '"now"' in kubectl(f"create --raw /crdkit/clock/advance -f {tmp_path / 'seconds.json'}")
         assert "exceeded its progress deadline" in kubectl("rollout status deployment/web")
 
         helm("uninstall", "web", "--wait")
-        wait_until(lambda: not kubectl("get pods,replicasets,endpointslices,pvc,pv -o name"))
+        wait_until(
+            lambda: (
+                not kubectl(
+                    "get pods,replicasets,endpointslices,pvc,pv -o name --field-selector metadata.name!=kubernetes"
+                )
+            )
+        )

@@ -85,3 +85,16 @@ def test_failure_report_shows_the_test_and_the_requests(tmp_path: Path) -> None:
     assert "test_rejected.py:2: Rejected" in output
     assert ".py:" not in output.replace("test_rejected.py:", "")
     assert 'Last 1 of 1 rejections:\n  404 delete /api/v1/nodes/a by the test: nodes "a" not found' in output
+
+
+def test_what_is_not_simulated_appears_in_the_report(tmp_path: Path) -> None:
+    (tmp_path / "pytest.ini").write_text("[pytest]\ncrdkit_simulate = true\n")
+    (tmp_path / "test_ingress.py").write_text(
+        "def test_ingress(apiserver):\n"
+        "    spec = {'defaultBackend': {'service': {'name': 'web', 'port': {'number': 80}}}}\n"
+        "    header = {'apiVersion': 'networking.k8s.io/v1', 'kind': 'Ingress', 'metadata': {'name': 'web'}}\n"
+        "    apiserver.apply(header | {'spec': spec})\n"
+    )
+    output = run_pytest(tmp_path).stdout
+    assert "SimulationWarning: Ingress web: An ingress controller is not simulated" in output
+    assert "1 passed, 1 warning" in output

@@ -10,7 +10,6 @@ from crdkit.gocompat import json
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding.patch_types import APPLY_PATCH, MERGE_PATCH
-from crdkit.registry.field_management import CONTROLLER_MANAGER
 from crdkit.registry.request import Query, Request, Response
 from crdkit.registry.resource import Resource
 from crdkit.resources.registry import Registry
@@ -23,18 +22,23 @@ def controller_user(name: str) -> User:
     return service_account_user("kube-system", name).with_group(AUTHENTICATED)
 
 
-@contextlib.contextmanager
-def ignore_concurrent_changes() -> Iterator[None]:
-    """Suppress the errors of a controller's write which mean that someone else got there first.
+def is_concurrent_change(error: StatusError) -> bool:
+    """Return whether a controller's write failed because someone else got there first.
 
     The object was created, changed or deleted, which will trigger another reconcile, or its namespace is terminating.
     """
+    causes = error.status.get("details", {}).get("causes", ())
+    reasons = {error.status.get("reason"), *(cause.get("reason") for cause in causes)}
+    return not reasons.isdisjoint(("AlreadyExists", "Conflict", "NotFound", "NamespaceTerminating"))
+
+
+@contextlib.contextmanager
+def ignore_concurrent_changes() -> Iterator[None]:
+    """Suppress the errors of a controller's write for which `is_concurrent_change` is true."""
     try:
         yield
     except StatusError as error:
-        causes = error.status.get("details", {}).get("causes", ())
-        reasons = {error.status.get("reason"), *(cause.get("reason") for cause in causes)}
-        if reasons.isdisjoint(("AlreadyExists", "Conflict", "NotFound", "NamespaceTerminating")):
+        if not is_concurrent_change(error):
             raise
 
 
@@ -44,8 +48,8 @@ class Client:
     Each method acts like a request from ``user``, and raises `StatusError` if the request is rejected.
     """
 
-    def __init__(self, registry: Registry) -> None:
-        self._registry = registry
+    def __init__(self, registry: Registry, field_manager: str) -> None:
+        self._registry, self._field_manager = registry, field_manager
 
     async def write(
         self, verb: str, kind: BuiltinKind, obj: JsonObject, user: User, subresource: str = ""
@@ -53,7 +57,7 @@ class Client:
         """Create or update an object of a built-in kind, or a subresource of one, and return the response."""
         metadata = obj["metadata"]
         name = metadata["name"] if subresource or verb == "update" else ""
-        request = _request(verb, self._registry.resource_of(kind), metadata.get("namespace", ""), name, obj, user)
+        request = self._request(verb, self._registry.resource_of(kind), metadata.get("namespace", ""), name, obj, user)
         request.subresource = subresource
         response = await self._registry.handle(request)
         assert isinstance(response, Response)
@@ -67,20 +71,20 @@ class Client:
         Fails with 409 if it has changed since it was read.
         """
         patch = {"metadata": {"resourceVersion": str(entry.revision), **metadata}}
-        await self._registry.handle(_request("patch", resource, *resource.info.split_key(entry.key), patch, user))
+        await self._registry.handle(self._request("patch", resource, *resource.info.split_key(entry.key), patch, user))
 
     async def delete(self, resource: Resource, key: str, options: JsonObject, user: User) -> None:
         """Delete the object at a storage key, such as ``/registry/pods/default/web``, with the given DeleteOptions."""
-        await self._registry.handle(_request("delete", resource, *resource.info.split_key(key), options, user))
+        await self._registry.handle(self._request("delete", resource, *resource.info.split_key(key), options, user))
 
     async def delete_collection(self, resource: Resource, namespace: str, options: JsonObject, user: User) -> None:
         """Delete the objects of a resource in a namespace, stopping at the first that cannot be deleted."""
-        await self._registry.handle(_request("deletecollection", resource, namespace, "", options, user))
+        await self._registry.handle(self._request("deletecollection", resource, namespace, "", options, user))
 
     async def apply(self, kind: BuiltinKind, config: JsonObject, user: User, manager: str) -> None:
         """Apply a configuration as the field manager ``manager``, taking over any conflicting fields."""
         resource, metadata = self._registry.resource_of(kind), config["metadata"]
-        request = _request("patch", resource, metadata.get("namespace", ""), metadata["name"], config, user)
+        request = self._request("patch", resource, metadata.get("namespace", ""), metadata["name"], config, user)
         request.content_type, request.query = APPLY_PATCH, Query(fieldManager=[manager], force=["true"])
         await self._registry.handle(request)
 
@@ -108,18 +112,19 @@ class Client:
                 return True
         return False
 
-
-def _request(verb: str, resource: Resource, namespace: str, name: str, body: JsonObject, user: User) -> Request:
-    info = resource.info
-    return Request(
-        verb,
-        info.group,
-        info.version,
-        info.plural,
-        namespace=namespace,
-        name=name,
-        content_type=MERGE_PATCH if verb == "patch" else "application/json",
-        body=json.encode(body),
-        user=user,
-        user_agent=CONTROLLER_MANAGER,
-    )
+    def _request(
+        self, verb: str, resource: Resource, namespace: str, name: str, body: JsonObject, user: User
+    ) -> Request:
+        info = resource.info
+        return Request(
+            verb,
+            info.group,
+            info.version,
+            info.plural,
+            namespace=namespace,
+            name=name,
+            content_type=MERGE_PATCH if verb == "patch" else "application/json",
+            body=json.encode(body),
+            user=user,
+            user_agent=self._field_manager,
+        )

@@ -11,6 +11,7 @@ from crdkit.controllers.client import Client
 from crdkit.controllers.work_queue import WorkQueue
 from crdkit.gocompat import json
 from crdkit.meta.time_slice import time_sliced
+from crdkit.registry.field_management import CONTROLLER_MANAGER
 from crdkit.resources.registry import Registry
 from crdkit.storage.types import Event, EventKind
 
@@ -27,11 +28,12 @@ class Controller(ABC):
     Reconciling begins after `on_event` has seen every existing object.
     """
 
-    prefix: ClassVar[str]
+    prefix: str
     workers: ClassVar[int] = 1
+    field_manager: ClassVar[str] = CONTROLLER_MANAGER
 
     def __init__(self, registry: Registry) -> None:
-        self.registry, self.cache, self.client = registry, registry.cache, Client(registry)
+        self.registry, self.cache, self.client = registry, registry.cache, Client(registry, self.field_manager)
         self.queue = WorkQueue(self.reconcile, name=type(self).__name__, workers=self.workers)
         self._unsubscribe: list[Callable[[], None]] = []
         self._initial_list: asyncio.Task[None]

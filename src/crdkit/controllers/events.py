@@ -12,15 +12,15 @@ def reference(obj: JsonObject) -> JsonObject:
     return {"apiVersion": obj["apiVersion"], "kind": obj["kind"], **identity}
 
 
-def warning_event(obj: JsonObject, *, name: str, component: str, reason: str, message: str) -> JsonObject:
-    """Return a Warning Event about ``obj``, in its namespace, or in ``default`` if it is cluster-scoped."""
+def new_event(obj: JsonObject, kind: str, *, name: str, component: str, reason: str, message: str) -> JsonObject:
+    """Return a Normal or Warning Event about ``obj``, in its namespace, or in ``default`` if it has none."""
     now = time.now()
     return {
         "apiVersion": "v1",
         "kind": "Event",
         "metadata": {"name": name, "namespace": obj["metadata"].get("namespace") or "default"},
         "involvedObject": reference(obj),
-        "type": "Warning",
+        "type": kind,
         "reason": reason,
         "message": message,
         "source": {"component": component},

@@ -22,7 +22,9 @@ from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import MIGRATION
 
 
-class _ControllerSet:
+class ControllerSet:
+    """Controllers that start and stop together."""
+
     def __init__(self, *controllers: Controller) -> None:
         self.controllers = list(controllers)
 
@@ -42,7 +44,7 @@ class _ControllerSet:
             await controller.stop()
 
 
-class CRDControllers(_ControllerSet):
+class CRDControllers(ControllerSet):
     """The CRD naming, establishing and finalizer controllers. Every server runs them, through `Registry.start`."""
 
     def __init__(self, registry: Registry) -> None:
@@ -54,11 +56,11 @@ class CRDControllers(_ControllerSet):
         await self._status.sync()
 
 
-class ControllerManager(_ControllerSet):
+class ControllerManager(ControllerSet):
     """Runs crdkit's equivalents of kube-controller-manager's controllers, such as the garbage collector.
 
     ``grace`` is the number of seconds to wait before emptying a deleted namespace. ``root_ca`` is the PEM bundle for
-    each namespace's ``kube-root-ca.crt`` ConfigMap. ``simulate`` adds controllers that pretend to run workloads.
+    each namespace's ``kube-root-ca.crt`` ConfigMap. ``has_kubelet`` leaves the deletion of pods to a kubelet.
     """
 
     def __init__(
@@ -67,7 +69,7 @@ class ControllerManager(_ControllerSet):
         *,
         grace: float = DELETION_GRACE_SECONDS,
         root_ca: str | None = None,
-        simulate: bool = False,
+        has_kubelet: bool = False,
     ) -> None:
         super().__init__(
             NamespaceController(registry, grace=grace),
@@ -75,7 +77,6 @@ class ControllerManager(_ControllerSet):
             GarbageCollector(registry),
             NamespaceDefaultsController(registry, root_ca),
             TokenSecretController(registry, root_ca),
-            PodTerminationController(registry),
             QuotaStatusController(registry),
             ClaimProtectionController(registry),
             VolumeProtectionController(registry),
@@ -85,7 +86,5 @@ class ControllerManager(_ControllerSet):
             self.controllers.append(AttributesClassProtectionController(registry))
         if MIGRATION.kind in served:
             self.controllers.append(StorageMigrationController(registry))
-        if simulate:
-            from crdkit.controllers.simulation.simulators import SIMULATORS  # noqa: PLC0415 (off by default)
-
-            self.controllers += [simulator(registry) for simulator in SIMULATORS]
+        if not has_kubelet:
+            self.controllers.append(PodTerminationController(registry))

@@ -40,6 +40,11 @@ class WorkQueue:
         """Return the number of keys that are ready, being processed or delayed."""
         return len(self._ready) + len(self._processing) + len(self._timers)
 
+    @property
+    def is_busy(self) -> bool:
+        """Whether any key is ready or being processed."""
+        return bool(self._workers)
+
     def start(self) -> None:
         """Start processing the queued keys.
 

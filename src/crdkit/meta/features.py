@@ -131,6 +131,7 @@ class Feature(enum.Enum):
     # Admission and authorization
     IGNORABLE_UNDECODABLE_PATCH = "1.34", "An undecodable webhook patch is a failed call, subject to failurePolicy."
     WEBHOOKS_SKIP_REVIEWS = "1.37", "Admission webhooks are not called for token reviews and access reviews."
+    UPGRADE_NEEDS_CREATE = "1.35", "Exec and port-forward need the create permission even over a WebSocket."
     CONSTRAINED_IMPERSONATION = "1.36", "The constrained impersonation verbs are tried before the legacy verb."
     TOKEN_REQUEST_UID = "1.34", "A TokenRequest has the UID of its ServiceAccount, which acts as a precondition."
     STATIC_ADMISSION_NAMES = "1.36", "Names reserved for manifest-based admission configuration cause a warning."

@@ -11,6 +11,7 @@ import inspect
 from bisect import bisect_left
 from collections.abc import Callable, Coroutine, Generator, Hashable
 from concurrent.futures import ThreadPoolExecutor
+from contextvars import copy_context
 from functools import cache, partial
 from typing import Any, Final, Generic, ParamSpec, TypeVar
 from weakref import WeakValueDictionary
@@ -136,7 +137,7 @@ def _has_event_loop() -> bool:
 async def _run(pool: ThreadPoolExecutor, call: Callable[[], T]) -> T:
     if not _has_event_loop():  # already in a worker thread
         return call()
-    return await asyncio.get_running_loop().run_in_executor(pool, call)
+    return await asyncio.get_running_loop().run_in_executor(pool, copy_context().run, call)
 
 
 def run_sync(coroutine: Coroutine[Any, Any, T]) -> T:

@@ -6,10 +6,10 @@ from __future__ import annotations
 import asyncio
 import ssl
 from collections.abc import Callable, Sequence
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, nullcontext
 from functools import cache, cached_property, partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from crdkit.auth.access_control import AccessControl
 from crdkit.auth.authentication import Authenticator
@@ -20,7 +20,7 @@ from crdkit.auth.rule_resolver import RuleResolver
 from crdkit.auth.service_accounts.key_source import STORAGE_PREFIX, KeySource
 from crdkit.auth.service_accounts.tokens import ServiceAccountTokens
 from crdkit.auth.user import MASTERS, User
-from crdkit.controllers.manager import ControllerManager, CRDControllers
+from crdkit.controllers.manager import ControllerManager, ControllerSet, CRDControllers
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
@@ -36,16 +36,19 @@ from crdkit.server.http import sockets, tls
 from crdkit.server.http.listener import Listener
 from crdkit.server.observability.metrics import Metrics
 from crdkit.server.settings import SHUTDOWN_GRACE_SECONDS, Settings
-from crdkit.server.stores import ElectedControllers, create_controllers, open_store
+from crdkit.server.stores import ElectedControllers, open_store
 from crdkit.storage.cache import Cache
-from crdkit.storage.types import Entry
+from crdkit.storage.types import Entry, SharedDriver
 from crdkit.webhooks.caller import Caller
 from crdkit.webhooks.client import HttpCaller
 
 if TYPE_CHECKING:
     from crdkit.server.observability.access_log import AccessLog
     from crdkit.server.observability.audit_log import AuditLog
+    from crdkit.server.streaming.pods import PodStreams
     from crdkit.server.test_hooks.handler import HooksHandler
+    from crdkit.simulation.simulation import Checkpoint, Simulation
+    from crdkit.storage.etcd.driver import EtcdDriver
 
 ADMIN: Final = User("admin", (MASTERS,), "admin")
 
@@ -57,6 +60,13 @@ class Address:
     url: str
     token: str
     kubeconfig: Path
+
+
+class Snapshot(NamedTuple):
+    """The stored objects of a server at one moment, and the clock and rules of its simulation."""
+
+    entries: Sequence[Entry]
+    simulation: Checkpoint | None
 
 
 class Server:
@@ -79,7 +89,9 @@ class Server:
         self._settings, self._filters, self._wrap_caller = settings, filters, wrap_caller
         self.hooks = _create_hooks() if settings.fault_injection else None
         self._logs: dict[str, AccessLog | AuditLog] = {}
-        self._controllers: ControllerManager | ElectedControllers | None = None
+        self.simulation = _create_simulation() if settings.simulate else None
+        self._streams: PodStreams | None = None
+        self._controllers: ControllerSet | ElectedControllers | None = None
         self._backend = AsyncExitStack()
 
     async def start(self) -> Address:
@@ -97,7 +109,8 @@ class Server:
                 from crdkit.server.observability.audit_log import AuditLog
 
                 self._logs["audit"] = AuditLog(settings.audit_log)
-            await self._open(*sock.getsockname()[:2])
+            with self.simulation.clock.active() if self.simulation else nullcontext():
+                await self._open(*sock.getsockname()[:2])
             self._listener = Listener(self.application, sock, self._tls)
             ca_bundle = settings.certificate.ca_bundle() if settings.certificate else None
             kubeconfig.write(address.kubeconfig, url=address.url, token=address.token, ca_bundle=ca_bundle)
@@ -107,29 +120,36 @@ class Server:
 
     async def stop(self, *, seconds: float = SHUTDOWN_GRACE_SECONDS) -> None:
         """Stop listening, end all watches, give other requests up to ``seconds`` to finish, and close storage."""
-        self.application.stop()
+        self._end_streams()
         await self._listener.stop(seconds)
         await self._close()
 
-    async def snapshot(self) -> Sequence[Entry]:
+    async def snapshot(self) -> Snapshot:
         """Return everything in storage, once the controllers have caught up."""
-        if isinstance(self._controllers, ControllerManager):
+        if isinstance(self._controllers, ControllerSet):
             await self._controllers.drain()
-        return self._cache.list("").entries
+        return Snapshot(self._cache.list("").entries, self.simulation.checkpoint() if self.simulation else None)
 
-    async def roll_back(self, snapshot: Sequence[Entry]) -> None:
+    async def roll_back(self, snapshot: Snapshot) -> None:
         """Reset storage to the contents that an earlier call to `snapshot` returned, for example between tests.
 
         Open watches end. Connections and the administrator's credentials stay valid.
         """
-        self.application.stop()
+        self._end_streams()
         await self._stop_controllers()
         await self._crd_controllers.drain()
         # The token signing key is generated on first use, so it may be newer than the snapshot.
-        keys = [entry for entry in self._cache.list(STORAGE_PREFIX).entries if entry not in snapshot]
-        await self._cache.roll_back([*snapshot, *keys])
+        keys = [entry for entry in self._cache.list(STORAGE_PREFIX).entries if entry not in snapshot.entries]
+        await self._cache.roll_back([*snapshot.entries, *keys])
+        if self.simulation and snapshot.simulation:
+            self.simulation.roll_back(snapshot.simulation)
         await self._start_controllers()
         self.application = self._listener.app = self._new_application()
+
+    def _end_streams(self) -> None:
+        self.application.stop()
+        if self._streams is not None:
+            self._streams.stop()
 
     async def _open(self, ip: str, port: int) -> None:
         settings, on_close = self._settings, self._backend.push_async_callback
@@ -167,16 +187,23 @@ class Server:
         self.application = self._new_application()
 
     async def _start_controllers(self) -> None:
-        settings = self._settings
-        if settings.controllers:
-            self._controllers = create_controllers(
-                self.registry,
-                self._driver,
-                grace=settings.namespace_grace,
-                root_ca=self._root_ca(),
-                simulate=settings.simulate,
+        if not (self._settings.controllers or self.simulation):
+            return
+        if isinstance(self._driver, SharedDriver):
+            self._controllers = ElectedControllers(
+                self.registry, cast("EtcdDriver", self._driver), self._new_controllers
             )
-            await self._controllers.start()
+        else:
+            self._controllers = self._new_controllers()
+        await self._controllers.start()
+
+    def _new_controllers(self) -> ControllerSet:
+        settings, built_in = self._settings, ControllerSet()
+        if settings.controllers:
+            built_in = ControllerManager(
+                self.registry, grace=settings.namespace_grace, root_ca=self._root_ca(), has_kubelet=settings.simulate
+            )
+        return self.simulation.around(self.registry, built_in) if self.simulation else built_in
 
     async def _stop_controllers(self) -> None:
         if self._controllers is not None:
@@ -241,6 +268,13 @@ class Server:
             handlers.append(self.hooks)
             observers.append(self.hooks.recorder)
             filters.append(self.hooks.injector)
+        if self.simulation is not None:
+            from crdkit.server.streaming.pods import PodStreams
+            from crdkit.server.test_hooks.simulation import SimulationHandler
+
+            handlers.insert(0, SimulationHandler(self.simulation))
+            self._streams = PodStreams(self.simulation, authorizer)
+            filters.append(self._streams)
         return Application(
             registry, authenticator, authorizer, path_handlers=handlers, observers=observers, extra_filters=filters
         )
@@ -260,6 +294,12 @@ def _create_hooks() -> HooksHandler:
     from crdkit.server.test_hooks.handler import HooksHandler
 
     return HooksHandler()
+
+
+def _create_simulation() -> Simulation:
+    from crdkit.simulation.simulation import Simulation
+
+    return Simulation()
 
 
 def _address(settings: Settings, port: int) -> Address:

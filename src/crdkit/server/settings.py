@@ -50,7 +50,7 @@ class Settings:
     cluster: ClusterOptions = DEFAULT_OPTIONS
     controllers: bool = True
     simulate: bool = False
-    """Whether workloads get pods and become ready. Needs ``controllers``."""
+    """Whether to simulate a cluster. Without ``controllers``, only its kubelet and provisioners run."""
     publish_root_ca: bool = True
     namespace_grace: float = DELETION_GRACE_SECONDS
     """Seconds before a deleted namespace is emptied."""

@@ -8,10 +8,9 @@ import socket
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import replace
-from functools import partial
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING
 
-from crdkit.controllers.manager import ControllerManager
+from crdkit.controllers.manager import ControllerSet
 from crdkit.meta.version import KubeVersion
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import EVENT
@@ -58,28 +57,14 @@ async def _connect(etcd: EtcdSettings, kube: KubeVersion, ttl: TimeToLive | None
     return await EtcdDriver.open(etcd, decoder=StoredValueDecoder(kube), ttl=ttl)
 
 
-def create_controllers(
-    registry: Registry, driver: Driver, *, grace: float, root_ca: str | None, simulate: bool
-) -> ControllerManager | ElectedControllers:
-    """Create the manager that runs the built-in controllers. With etcd, they run only on the elected leader.
-
-    ``grace`` is the number of seconds to wait before emptying a deleted namespace. ``root_ca`` is the CA bundle to
-    publish in every namespace, if any. With ``simulate``, workloads get pods and become ready.
-    """
-    create = partial(ControllerManager, registry, grace=grace, root_ca=root_ca, simulate=simulate)
-    if isinstance(driver, SharedDriver):
-        return ElectedControllers(registry, cast("EtcdDriver", driver), create)
-    return create()
-
-
 class ElectedControllers:
     """Runs the built-in controllers only while this server is the elected leader of the servers that share an etcd."""
 
-    def __init__(self, registry: Registry, driver: EtcdDriver, create: Callable[[], ControllerManager]) -> None:
+    def __init__(self, registry: Registry, driver: EtcdDriver, create: Callable[[], ControllerSet]) -> None:
         from crdkit.storage.etcd.leader_election import LeaderElector
 
         self._registry, self._create = registry, create
-        self._manager: ControllerManager | None = None
+        self._manager: ControllerSet | None = None
         self._elector = LeaderElector(
             driver, f"{socket.gethostname()}:{os.getpid()}", begin=self._lead, end=self._resign
         )

@@ -9,17 +9,30 @@ from __future__ import annotations
 import importlib
 from typing import TYPE_CHECKING, Any, Final
 
-from crdkit.testing.errors import Cause, Denied, ManifestError, Rejected, WaitTimeout
+from crdkit.testing.errors import Cause, Denied, ManifestError, Rejected, SimulationWarning, WaitTimeout
 
 if TYPE_CHECKING:
     from crdkit.auth.user import User
     from crdkit.testing.server import Server
+    from crdkit.testing.simulation import ExecRequest
     from crdkit.testing.webhooks import AdmissionRequest
 
-__all__ = ["AdmissionRequest", "Cause", "Denied", "ManifestError", "Rejected", "Server", "User", "WaitTimeout"]
+__all__ = [
+    "AdmissionRequest",
+    "Cause",
+    "Denied",
+    "ExecRequest",
+    "ManifestError",
+    "Rejected",
+    "Server",
+    "SimulationWarning",
+    "User",
+    "WaitTimeout",
+]
 
 _MODULES: Final = {
     "AdmissionRequest": "crdkit.testing.webhooks",
+    "ExecRequest": "crdkit.testing.simulation",
     "Server": "crdkit.testing.server",
     "User": "crdkit.auth.user",
 }

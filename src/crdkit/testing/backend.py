@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import threading
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
 from functools import partial
 from typing import Any, Final, NamedTuple, ParamSpec, TypeVar
@@ -16,9 +16,8 @@ from crdkit.registry.chunked_body import ChunkedBody
 from crdkit.server.endpoints import target
 from crdkit.server.endpoints.messages import JSON, Handler, Headers, HttpRequest, HttpResponse
 from crdkit.server.process import new_event_loop
-from crdkit.server.run import Address, Server
+from crdkit.server.run import Address, Server, Snapshot
 from crdkit.server.settings import Settings
-from crdkit.storage.types import Entry
 from crdkit.testing.webhook_router import Route, WebhookRouter
 
 P = ParamSpec("P")
@@ -38,7 +37,7 @@ class Response(NamedTuple):
 
 
 class _Checkpoint(NamedTuple):
-    entries: Sequence[Entry]
+    snapshot: Snapshot
     webhook_routes: dict[str, Route]
     last_applied: dict[str, JsonObject]
 
@@ -115,7 +114,7 @@ class Backend:
             timeout.reschedule(0)
         while unfinished & self._in_flight:  # noqa: ASYNC110 (cancellation takes a few turns of the event loop)
             await asyncio.sleep(0.001)
-        await self.server.roll_back(self._checkpoint.entries)
+        await self.server.roll_back(self._checkpoint.snapshot)
         self.webhook_routes.clear()
         self.webhook_routes.update(self._checkpoint.webhook_routes)
         self.last_applied = dict(self._checkpoint.last_applied)

@@ -48,3 +48,7 @@ class ManifestError(ValueError):
 
 class Denied(Exception):
     """Raise this in an admission webhook function to deny the request. The client gets the message in a 403."""
+
+
+class SimulationWarning(UserWarning):
+    """A test has relied on something that a real cluster does and the simulation does not."""

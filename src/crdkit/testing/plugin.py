@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Generator
 from contextlib import ExitStack
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 import pytest
 
 from crdkit.meta.version import KubeVersion
+from crdkit.testing.errors import SimulationWarning
 
 if TYPE_CHECKING:
     from crdkit.testing.server import Server
@@ -66,7 +69,14 @@ def apiserver(apiserver_session: Server, request: pytest.FixtureRequest) -> Serv
     apiserver_session.reset()
     if request.node.stash.get(_SERVER, None) is not apiserver_session:  # requested dynamically, or overridden
         _redirect(request.node, apiserver_session)
+    if request.config.stash[_OPTIONS].get("simulate") and apiserver_session is request.config.stash.get(_SERVER, None):
+        request.addfinalizer(partial(_warn_of_gaps, apiserver_session))  # noqa: PT021 (only with a simulation)
     return apiserver_session
+
+
+def _warn_of_gaps(server: Server) -> None:
+    for gap in server.simulation.gaps():
+        warnings.warn(gap, SimulationWarning, stacklevel=1)
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:

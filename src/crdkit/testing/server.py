@@ -9,7 +9,7 @@ from collections.abc import Callable, Coroutine, Mapping
 from contextlib import AbstractContextManager, ExitStack
 from functools import partial, wraps
 from pathlib import Path
-from typing import Any, ParamSpec, Self, TypeVar
+from typing import TYPE_CHECKING, Any, ParamSpec, Self, TypeVar
 
 from crdkit.auth.user import User
 from crdkit.gocompat import yaml
@@ -28,6 +28,9 @@ from crdkit.testing.recording import RecordingClient
 from crdkit.testing.redirect import redirect_clients
 from crdkit.testing.webhooks import Webhooks
 
+if TYPE_CHECKING:
+    from crdkit.testing.simulation import Simulation
+
 P = ParamSpec("P")
 T = TypeVar("T")
 
@@ -43,10 +46,9 @@ class Server(RecordingClient):
 
     ``tls=False`` serves plain HTTP, over which kubectl and client-go send no token. ``kube_version`` is the Kubernetes
     version to emulate, and ``controllers`` enables controllers such as the garbage collector. With ``simulate``,
-    workloads get pods and become ready. ``tokens`` maps additional bearer tokens to users, each a
+    workloads get pods, which `simulation` controls. ``tokens`` maps additional bearer tokens to users, each a
     `User` with a name and groups. ``port`` is the loopback port to listen on, and 0 selects a free one.
-    ``timeout`` is the default for waits, in seconds. Raises `ValueError` for an unsupported version, or for
-    ``simulate`` without ``controllers``.
+    ``timeout`` is the default for waits, in seconds. Raises `ValueError` for an unsupported version.
 
     The methods act as an administrator, take and return objects as dictionaries, and raise `Rejected` for an error
     response. A ``kind`` is any name that kubectl accepts: ``Deployment``, ``deploy`` or ``deployments.v1.apps``. The
@@ -79,8 +81,6 @@ class Server(RecordingClient):
         port: int = 0,
         timeout: float = DEFAULT_TIMEOUT,
     ) -> None:
-        if simulate and not controllers:
-            raise ValueError("simulate needs controllers")
         self.timeout = timeout
         self.aio = AsyncMethods(self)
         self._tls = tls
@@ -122,6 +122,15 @@ class Server(RecordingClient):
         self.faults = Faults(backend, self._matcher)
         self.webhooks = Webhooks(self, backend.webhook_routes, directory / CERTIFICATES)
         return self
+
+    @property
+    def simulation(self) -> Simulation:
+        """Advances the clock, and arranges how pods behave. Raises `RuntimeError` without ``simulate``."""
+        if self._backend.server.simulation is None:
+            raise RuntimeError("the server simulates no cluster: set crdkit_simulate = true, or pass simulate=True")
+        from crdkit.testing.simulation import Simulation  # noqa: PLC0415 (off by default)
+
+        return Simulation(self._backend)
 
     def stop(self) -> None:
         """Stop the server, discarding its objects, and remove its temporary files. Calling this again does nothing."""

@@ -153,8 +153,8 @@ def _check_combinations(flags: SimpleNamespace) -> None:
         raise click.UsageError("--ui-port needs --ui")
     if flags.etcd_shared and not flags.etcd:
         raise click.UsageError("--etcd-shared needs --etcd-endpoints")
-    if flags.simulate and (flags.controllers is False or flags.etcd_shared):
-        raise click.UsageError("--simulate cannot be used with --no-controllers or --etcd-shared")
+    if flags.simulate and flags.etcd_shared:
+        raise click.UsageError("--simulate cannot be used with --etcd-shared")
     if bool(flags.tls_cert_file) != bool(flags.tls_private_key_file):
         raise click.UsageError("--tls-cert-file and --tls-private-key-file must be used together")
     if flags.http and (flags.tls_cert_file or flags.client_ca_file):

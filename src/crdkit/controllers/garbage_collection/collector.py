@@ -14,7 +14,7 @@ from typing_extensions import override
 
 from crdkit.controllers.client import controller_user
 from crdkit.controllers.controller import Controller
-from crdkit.controllers.events import warning_event
+from crdkit.controllers.events import new_event
 from crdkit.controllers.garbage_collection.decision import (
     Delete,
     Owner,
@@ -192,5 +192,7 @@ def _invalid_namespace_event(obj: JsonObject, reference: JsonObject) -> JsonObje
     owner = f"[{kind}, namespace: {namespace}, name: {reference.get('name', '')}, uid: {reference.get('uid', '')}]"
     message = f"ownerRef {owner} does not exist in namespace {fmt.quote(namespace)}"
     name = f"{obj['metadata']['name']}.{time.time_ns():016x}"
-    event = warning_event(obj, name=name, component=_COMPONENT, reason="OwnerRefInvalidNamespace", message=message)
+    event = new_event(
+        obj, "Warning", name=name, component=_COMPONENT, reason="OwnerRefInvalidNamespace", message=message
+    )
     return event | {"reportingComponent": _COMPONENT}

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from datetime import UTC, datetime
+from datetime import datetime
 
+from crdkit.meta import time
 from crdkit.meta.types import JsonObject
 
 _MINUTE = 60
@@ -27,7 +28,7 @@ def elapsed(timestamp: str) -> str:
         moment = None
     if moment is None or moment.tzinfo is None:
         return "<invalid>"
-    return human_duration((datetime.now(UTC) - moment).total_seconds())
+    return human_duration(time.OFFSET.get().now() - moment.timestamp())
 
 
 def human_duration(seconds: float) -> str:

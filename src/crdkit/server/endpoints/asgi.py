@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, MutableMapping
+from contextlib import closing, suppress
 from typing import Any, Final
 from urllib.parse import quote
 
@@ -31,6 +32,10 @@ async def serve(handler: Handler, scope: Scope, receive: Receive, send: Send) ->
     else:
         response = await handler(request)
 
+    if response.upgrade is not None:
+        with closing(scope["state"]["upgrade"]()) as tunnel, suppress(ConnectionError):
+            await response.upgrade(tunnel)
+        return
     body = response.body
     if isinstance(body, WatchStream):
         if scope["method"] == "HEAD":

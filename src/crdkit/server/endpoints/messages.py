@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from dataclasses import field
 from typing import Any, Final, Protocol
 
@@ -100,6 +100,23 @@ class HttpRequest:
         return self.body
 
 
+class Tunnel(Protocol):
+    """The raw bytes of a connection that no longer speaks HTTP."""
+
+    async def read(self) -> bytes:
+        """Return the next bytes from the client, or empty bytes once it has disconnected."""
+
+    async def write(self, data: bytes) -> None:
+        """Send bytes to the client. Raises `ConnectionError` if it has disconnected."""
+
+    def close(self) -> None:
+        """Close the connection after sending what is buffered."""
+
+
+Upgrade = Callable[[Tunnel], Coroutine[Any, Any, None]]
+"""Takes over a connection: sends the 101 response, and then speaks another protocol. May raise `ConnectionError`."""
+
+
 @record(frozen=False)
 class HttpResponse:
     """An HTTP response.
@@ -116,6 +133,7 @@ class HttpResponse:
     """Whether the body is final and must not be indented or compressed."""
     status: JsonObject | None = None
     """The Status object of a failed request."""
+    upgrade: Upgrade | None = None
 
 
 Handler = Callable[[HttpRequest], Awaitable[HttpResponse]]

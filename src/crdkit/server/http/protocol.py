@@ -87,11 +87,33 @@ class _ResponseWriter:
             self._head = b""
 
 
+class _Tunnel:
+    """Reads and writes the raw bytes of an upgraded connection, with flow control in both directions."""
+
+    def __init__(self, protocol: HttpProtocol) -> None:
+        self._protocol = protocol
+        self.reader = asyncio.StreamReader()
+        self.reader.set_transport(protocol.transport)
+
+    async def read(self) -> bytes:
+        return await self.reader.read(32 * 1024)
+
+    async def write(self, data: bytes) -> None:
+        await self._protocol.flow.drain()
+        if self._protocol.transport.is_closing():
+            raise ConnectionResetError("the client has disconnected")
+        self._protocol.transport.write(data)
+        await asyncio.sleep(0)  # Nothing else waits while the client keeps up.
+
+    def close(self) -> None:
+        self._protocol.close()
+
+
 class HttpProtocol(HttpToolsProtocol):
     """Handles one HTTP/1.1 connection, adding size limits and timeouts to uvicorn's implementation.
 
-    The ASGI application finds two extras in ``scope["state"]``: ``abort``, which drops the connection, and
-    ``client_certificate``, if the client presented a valid one.
+    The ASGI application finds extras in ``scope["state"]``: ``abort``, which drops the connection, ``upgrade``,
+    which takes it over, and ``client_certificate``, if the client presented a valid one.
     """
 
     def __init__(self, config: Config, server_state: ServerState) -> None:
@@ -101,6 +123,7 @@ class HttpProtocol(HttpToolsProtocol):
         """Whether the client has sent a request."""
         self.last_active = monotonic()
         self._pending: deque[RequestResponseCycle] = deque()
+        self._tunnel: _Tunnel | None = None
         self._write_paused_at = 0.0
         self._in_headers = False
         self._in_body = False
@@ -134,13 +157,27 @@ class HttpProtocol(HttpToolsProtocol):
         self._disconnect_requests()
         self.transport.abort()
 
+    def close(self) -> None:
+        """Close the connection after sending what is buffered, without waiting for responses."""
+        self._disconnect_requests()
+        self.last_active = monotonic()
+        self.transport.close()
+
+    def upgrade(self) -> _Tunnel:
+        """Stop speaking HTTP on this connection, and return its raw bytes."""
+        self._tunnel = _Tunnel(self)
+        self.flow.resume_reading()
+        if self.transport.is_closing():
+            self._tunnel.reader.feed_eof()
+        return self._tunnel
+
     # Transport events
 
     @override
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
         super().connection_made(transport)
         self.socket = transport.get_extra_info("socket")
-        self.app_state["abort"] = self.abort
+        self.app_state |= {"abort": self.abort, "upgrade": self.upgrade}
         if certificate := transport.get_extra_info("peercert"):
             der = transport.get_extra_info("ssl_object").getpeercert(binary_form=True)
             self.app_state["client_certificate"] = certificate, der
@@ -149,6 +186,8 @@ class HttpProtocol(HttpToolsProtocol):
     def connection_lost(self, exc: Exception | None) -> None:
         super().connection_lost(exc)
         self.app_state.clear()  # breaks a reference cycle
+        if self._tunnel is not None:
+            self._tunnel.reader.feed_eof()
         self._disconnect_requests()
         self._release_request()
 
@@ -165,6 +204,9 @@ class HttpProtocol(HttpToolsProtocol):
 
     @override
     def data_received(self, data: bytes) -> None:
+        if self._tunnel is not None:
+            self._tunnel.reader.feed_data(data)
+            return
         self._budget -= len(data)
         while data and not self._discarding:
             data = self._parse(data)

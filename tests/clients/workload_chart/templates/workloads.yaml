@@ -47,6 +47,7 @@ metadata:
     helm.sh/hook-delete-policy: hook-succeeded,hook-failed
     crdkit/simulate: {{ .Values.hookOutcome }}
 spec:
+  backoffLimit: 0
   template:
     spec:
       restartPolicy: Never

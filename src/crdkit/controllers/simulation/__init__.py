@@ -1,1 +1,0 @@
-"""Simulated workloads: controllers that make pods appear and become ready although nothing runs."""

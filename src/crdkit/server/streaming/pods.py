@@ -1,0 +1,156 @@
+"""The middleware that serves the log, exec and portforward subresources of simulated pods."""
+
+from __future__ import annotations
+
+# ruff: noqa: PLC0415 (the WebSocket library is imported on first use)
+import asyncio
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+from crdkit.auth.authorization import Authorizer, require
+from crdkit.gocompat import fmt
+from crdkit.meta.features import Feature
+from crdkit.meta.status import StatusError, bad_request, failure
+from crdkit.meta.types import JsonObject
+from crdkit.registry.options import flag
+from crdkit.server.endpoints.messages import Handler, HttpRequest, HttpResponse, Tunnel, Upgrade
+from crdkit.server.endpoints.watch_stream import WatchStream
+from crdkit.server.streaming.logs import Log, container_status
+from crdkit.simulation.kubelet.script import ExecSession
+from crdkit.simulation.objects import POD, name_of, namespace_of, uid_of
+from crdkit.simulation.recorder import NOT_SIMULATED
+from crdkit.simulation.simulation import Simulation
+
+if TYPE_CHECKING:
+    from crdkit.server.streaming.channels import Channel
+
+_FOLLOW_SECONDS: Final = 4 * 3600
+
+
+class PodStreams:
+    """Runs each request on the simulation's clock, and takes over those that need a kubelet."""
+
+    def __init__(self, simulation: Simulation, authorizer: Authorizer) -> None:
+        self._simulation, self._authorizer = simulation, authorizer
+        self._logs: set[WatchStream] = set()
+        self._connections: set[asyncio.Task[None]] = set()
+
+    def stop(self) -> None:
+        """End all logs that are being followed, and all exec and port-forward connections."""
+        for stream in self._logs:
+            stream.end()
+        for task in self._connections:
+            task.cancel()
+
+    async def __call__(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
+        """Handle a request. The API checks the pod and the container first, and then reports 501 for lack of a node."""
+        with self._simulation.clock.active():
+            try:
+                return await call_next(request)
+            except StatusError as error:
+                info, cluster = request.info, self._simulation.running
+                is_ours = error.code == 501 and cluster is not None and (info.group, info.resource) == ("", POD.plural)
+                if not is_ours or (pod := self._pod(info.namespace, info.name)) is None:
+                    raise
+                if info.subresource not in ("log", "exec", "portforward"):
+                    self._report(pod, f"pods/{info.subresource} is not simulated: the request fails with 501")
+                    raise
+        if info.subresource == "log":
+            return self._log(request, pod)
+        if request.kube.has(Feature.UPGRADE_NEEDS_CREATE):
+            require(self._authorizer, request.user, replace(info, verb="create"))
+        upgrade = self._exec(request, pod) if info.subresource == "exec" else self._port_forward(request, pod)
+        return HttpResponse(b"", 101, upgrade=partial(self._serve, upgrade))
+
+    def _pod(self, namespace: str, name: str) -> JsonObject | None:
+        cluster = self._simulation.running
+        return cluster.kubelet.objects.get(namespace, name) if cluster else None
+
+    def _report(self, pod: JsonObject, message: str) -> None:
+        if cluster := self._simulation.running:
+            cluster.kubelet.warn(pod, NOT_SIMULATED, message)
+
+    async def _serve(self, upgrade: Upgrade, tunnel: Tunnel) -> None:
+        self._connections.add(task := asyncio.create_task(upgrade(tunnel)))
+        try:
+            await asyncio.wait([task])
+        finally:
+            self._connections.discard(task)
+            task.cancel()
+        if not task.cancelled():
+            task.result()
+
+    def _log(self, request: HttpRequest, pod: JsonObject) -> HttpResponse:
+        container = _container(request, pod)
+        log = Log(self._simulation.script, pod, container, request.query, self._simulation.clock.now())
+
+        def is_running() -> bool:
+            current = self._pod(namespace_of(pod), name_of(pod))
+            return current is not None and uid_of(current) == uid_of(pod) and _is_running(current, container)
+
+        follow = flag(request.query, "follow")
+        body = WatchStream(log.follow(is_running), _FOLLOW_SECONDS, self._logs) if follow else log.read()
+        return HttpResponse(body, content_type="text/plain")
+
+    def _exec(self, request: HttpRequest, pod: JsonObject) -> Upgrade:
+        from crdkit.server.streaming.connections import exec_upgrade
+
+        container, command = _container(request, pod), request.query.all("command")
+        wanted = [name for name in ("stdin", "stdout", "stderr") if flag(request.query, name)]
+        if not wanted or not command:
+            raise bad_request("you must specify a command, and at least 1 of stdin, stdout, stderr")
+        if not _is_running(pod, container):
+            message = f"unable to upgrade connection: container not found ({fmt.quote(container['name'])})"
+            raise StatusError(failure(500, "InternalError", message))
+        rules = self._simulation.script.commands.newest_first(pod, container)
+        handler = next((handler for words, handler in rules if list(command[: len(words)]) == list(words)), None)
+        if handler is None:
+            message = f"no exec handler is registered for the command {fmt.quote(' '.join(command))}"
+            self._report(pod, message)
+            raise StatusError(failure(501, "NotImplemented", message))
+
+        async def run(channels: Mapping[str, Channel]) -> JsonObject:
+            stdin, stdout, stderr = map(channels.get, ("stdin", "stdout", "stderr"))
+            return _exit_status(await handler(ExecSession(pod, container["name"], command, stdin, stdout, stderr)))
+
+        has_terminal = flag(request.query, "tty")
+        return exec_upgrade(request, [name for name in wanted if name != "stderr" or not has_terminal], run)
+
+    def _port_forward(self, request: HttpRequest, pod: JsonObject) -> Upgrade:
+        from crdkit.server.streaming.connections import port_forward_upgrade
+
+        def find_port(port: str) -> int:
+            current = self._pod(namespace_of(pod), name_of(pod))
+            if current is None or uid_of(current) != uid_of(pod) or current["status"].get("phase") != "Running":
+                raise LookupError(f"the pod {name_of(pod)} is not running")
+            for pod_port, local_port in self._simulation.script.ports.newest_first(current):
+                if str(pod_port) == port:
+                    return local_port
+            self._report(pod, message := f"no local port is registered for the port {port[:10]}")
+            raise LookupError(message)
+
+        return port_forward_upgrade(request, find_port)
+
+
+def _container(request: HttpRequest, pod: JsonObject) -> JsonObject:
+    fields = ("containers", "initContainers", "ephemeralContainers")
+    containers: list[JsonObject] = [each for field in fields for each in pod["spec"].get(field, ())]
+    return next((each for each in containers if each["name"] == request.query.first("container")), containers[0])
+
+
+def _is_running(pod: JsonObject, container: JsonObject) -> bool:
+    return "running" in container_status(pod, container["name"]).get("state", {})
+
+
+def _exit_status(code: int) -> JsonObject:
+    if not code:
+        return {"metadata": {}, "status": "Success"}
+    return {
+        "metadata": {},
+        "status": "Failure",
+        "message": f"command terminated with non-zero exit code: exit status {code}",
+        "reason": "NonZeroExitCode",
+        "details": {"causes": [{"reason": "ExitCode", "message": str(code)}]},
+    }

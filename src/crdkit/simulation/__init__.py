@@ -1,0 +1,1 @@
+"""A cluster without containers: workload controllers, a scheduler, a kubelet and a volume provisioner."""

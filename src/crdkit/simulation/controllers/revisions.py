@@ -1,0 +1,66 @@
+"""Keeps the pod templates of StatefulSets and DaemonSets in ControllerRevisions, for updates and rollbacks."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from typing import ClassVar, Final
+
+from crdkit.meta.types import JsonObject
+from crdkit.simulation.objects import (
+    REVISION,
+    annotations_of,
+    child_metadata,
+    digest,
+    labels_of,
+    name_of,
+    namespace_of,
+    selects,
+    with_labels,
+)
+from crdkit.simulation.reconciler import Reconciler
+
+REVISION_LABEL: Final = "controller-revision-hash"
+
+
+def template_of(revision: JsonObject) -> JsonObject:
+    """Return the pod template in a ControllerRevision, or an empty dict if it has none."""
+    match revision.get("data"):
+        case {"spec": {"template": {"metadata": dict(), "spec": dict()} as template}}:
+            return {name: value for name, value in template.items() if name != "$patch"}
+    return {}
+
+
+def expired(owner: JsonObject, revisions: Sequence[JsonObject], in_use: Collection[str]) -> list[JsonObject]:
+    """Return the ControllerRevisions beyond revisionHistoryLimit. Those whose names are ``in_use`` do not count."""
+    unused = sorted((each for each in revisions if name_of(each) not in in_use), key=lambda each: each["revision"])
+    return unused[: max(len(unused) - owner["spec"]["revisionHistoryLimit"], 0)]
+
+
+class RevisionController(Reconciler):
+    """The base class of controllers that keep a history of templates. ``hash_label`` labels each with its hash."""
+
+    hash_label: ClassVar[str]
+
+    async def latest_revision(self, owner: JsonObject) -> JsonObject:
+        """Return the ControllerRevision of an object's current template, after making it the newest or creating it."""
+        template = owner["spec"]["template"]
+        revisions = await self.claim(owner, REVISION, lambda each: selects(owner["spec"]["selector"], each))
+        highest = max((each["revision"] for each in revisions), default=0)
+        for collisions in range(len(self.informers[REVISION].in_namespace(namespace_of(owner))) + 1):
+            suffix = digest([template, collisions])
+            name = f"{name_of(owner)[:242]}-{suffix}"
+            equal = [each for each in revisions if name_of(each) == name or template_of(each) == template]
+            if equal or self.informers[REVISION].get(namespace_of(owner), name) is None:
+                break
+        if latest := max(equal, key=lambda each: each["revision"], default=None):
+            is_newest = latest["revision"] == highest
+            return latest if is_newest else await self.update(REVISION, latest | {"revision": highest + 1})
+        labels = labels_of(with_labels(template, {self.hash_label: suffix}))
+        metadata = child_metadata(owner, template, name=name, labels=labels, annotations=annotations_of(owner))
+        data = {"spec": {"template": {"$patch": "replace", **template}}}
+        return await self.create(REVISION, {"metadata": metadata, "data": data, "revision": highest + 1})
+
+    async def truncate_history(self, owner: JsonObject, in_use: Collection[str]) -> None:
+        """Delete an object's oldest ControllerRevisions, except those whose names are ``in_use``."""
+        for revision in expired(owner, self.informers[REVISION].controlled_by(owner), in_use):
+            await self.delete(REVISION, revision)

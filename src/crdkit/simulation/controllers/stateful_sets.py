@@ -1,0 +1,219 @@
+"""The StatefulSet controller, which starts, updates and stops numbered pods in order, and creates their claims.
+
+See https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
+from typing import NamedTuple
+
+from typing_extensions import override
+
+from crdkit.meta.types import JsonObject
+from crdkit.resources.core.pod.conditions import is_finished
+from crdkit.simulation.controllers.revisions import REVISION_LABEL, RevisionController, template_of
+from crdkit.simulation.objects import (
+    CLAIM,
+    MAX_PODS,
+    POD,
+    REVISION,
+    STATEFUL_SET,
+    annotations_of,
+    available_at,
+    controller_reference,
+    integer,
+    is_deleted,
+    is_ready,
+    labels_of,
+    name_of,
+    namespace_of,
+    new_pod,
+    next_available,
+    selects,
+    uid_of,
+    with_labels,
+    with_metadata,
+    with_spec,
+)
+from crdkit.simulation.reconciler import BATCH
+
+
+class Step(NamedTuple):
+    """The ordinals of the pods to create, and the pods to delete."""
+
+    create: Sequence[int] = ()
+    delete: Sequence[JsonObject] = ()
+
+
+def ordinals(stateful_set: JsonObject) -> range:
+    """Return the ordinals of the pods that a StatefulSet should have."""
+    start = stateful_set["spec"].get("ordinals", {}).get("start", 0)
+    return range(start, start + min(stateful_set["spec"]["replicas"], MAX_PODS))
+
+
+def ordinal_of(stateful_set: JsonObject, pod: JsonObject) -> int:
+    """Return the ordinal in the name of a StatefulSet's pod, or -1 if the name is not one of that StatefulSet."""
+    prefix, _, suffix = name_of(pod).rpartition("-")
+    return integer(suffix, -1) if prefix == name_of(stateful_set) and suffix == str(integer(suffix)) else -1
+
+
+def first_updated(stateful_set: JsonObject) -> int:
+    """Return the lowest ordinal that gets the latest template. Pods below the partition keep the current one."""
+    partition: int = stateful_set["spec"]["updateStrategy"].get("rollingUpdate", {}).get("partition", 0)
+    return ordinals(stateful_set).start + partition
+
+
+def next_step(stateful_set: JsonObject, pods: Mapping[int, JsonObject], latest: str, now: float) -> Step:
+    """Decide which pods of a StatefulSet to create or delete next. ``latest`` names the revision to update to."""
+    spec, wanted = stateful_set["spec"], ordinals(stateful_set)
+
+    def is_available(ordinal: int) -> bool:
+        pod = pods.get(ordinal)
+        return pod is not None and not is_deleted(pod) and available_at(pod, spec.get("minReadySeconds", 0)) <= now
+
+    surplus = sorted((ordinal for ordinal in pods if ordinal not in wanted), reverse=True)
+    if spec["podManagementPolicy"] == "Parallel":
+        considered = [*wanted, *surplus]
+    elif (blocking := next((ordinal for ordinal in wanted if not is_available(ordinal)), None)) is not None:
+        considered = [blocking]
+    else:  # An unavailable pod may go only if all pods before it are available.
+        is_blocked = bool(surplus) and not is_available(surplus[0]) and not all(map(is_available, surplus[1:]))
+        considered = [] if is_blocked else surplus[:1]
+    doomed = [pods[each] for each in considered if each in pods and (each not in wanted or is_finished(pods[each]))]
+    step = Step([each for each in considered if each not in pods], [pod for pod in doomed if not is_deleted(pod)])
+    is_waiting = spec["podManagementPolicy"] != "Parallel" and (considered or surplus)
+    if any(step) or is_waiting or spec["updateStrategy"]["type"] == "OnDelete":
+        return step
+    for ordinal in reversed(range(first_updated(stateful_set), wanted.stop)):
+        if labels_of(pods[ordinal]).get(REVISION_LABEL) != latest and not is_deleted(pods[ordinal]):
+            return Step(delete=[pods[ordinal]])
+        if not is_available(ordinal):
+            break
+    return Step()
+
+
+def build_pod(stateful_set: JsonObject, ordinal: int, revision: JsonObject) -> JsonObject:
+    """Return the pod with an ordinal, made from the template in a ControllerRevision."""
+    name, template = f"{name_of(stateful_set)}-{ordinal}", template_of(revision) or stateful_set["spec"]["template"]
+    volumes = {
+        name_of(claim): {"name": name_of(claim), "persistentVolumeClaim": {"claimName": f"{name_of(claim)}-{name}"}}
+        for claim in stateful_set["spec"].get("volumeClaimTemplates", ())
+    }
+    others = [volume for volume in template["spec"].get("volumes", ()) if volume["name"] not in volumes]
+    labels = {
+        "statefulset.kubernetes.io/pod-name": name,
+        "apps.kubernetes.io/pod-index": str(ordinal),
+        REVISION_LABEL: name_of(revision),
+    }
+    pod = with_metadata(new_pod(stateful_set, with_labels(template, labels)), name=name)
+    subdomain = stateful_set["spec"].get("serviceName")
+    return with_spec(pod, hostname=name, subdomain=subdomain, volumes=[*volumes.values(), *others])
+
+
+def build_claims(stateful_set: JsonObject, ordinal: int) -> Iterator[JsonObject]:
+    """Yield the PersistentVolumeClaims of the pod with an ordinal."""
+    for template in stateful_set["spec"].get("volumeClaimTemplates", ()):
+        metadata = {
+            "name": f"{name_of(template)}-{name_of(stateful_set)}-{ordinal}",
+            "namespace": namespace_of(stateful_set),
+            "labels": labels_of(template) | stateful_set["spec"]["selector"].get("matchLabels", {}),
+            "annotations": annotations_of(template),
+        }
+        yield {"metadata": metadata, "spec": template["spec"]}
+
+
+def claim_owners(stateful_set: JsonObject, pod: JsonObject, claim: JsonObject) -> list[JsonObject]:
+    """Return the owner references that make the garbage collector apply the retention policy to a pod's claim."""
+    policy = stateful_set["spec"].get("persistentVolumeClaimRetentionPolicy", {})
+    existing: list[JsonObject] = claim["metadata"].get("ownerReferences", [])
+    others = [each for each in existing if each["uid"] not in (uid_of(stateful_set), uid_of(pod))]
+    if any(each.get("controller") for each in others):
+        return others
+    if policy.get("whenScaled") == "Delete" and ordinal_of(stateful_set, pod) not in ordinals(stateful_set):
+        return [*others, controller_reference(pod)]
+    return [*others, controller_reference(stateful_set)] if policy.get("whenDeleted") == "Delete" else others
+
+
+def status_of(
+    stateful_set: JsonObject, pods: Sequence[JsonObject], current: str, latest: str, now: float
+) -> JsonObject:
+    """Return the status of a StatefulSet. ``current`` and ``latest`` name the revisions before and after the update."""
+    spec = stateful_set["spec"]
+    revisions = [labels_of(pod).get(REVISION_LABEL) for pod in pods if not is_deleted(pod)]
+    ready = sum(map(is_ready, pods))
+    if spec["updateStrategy"]["type"] == "RollingUpdate" and min(revisions.count(latest), ready) >= spec["replicas"]:
+        current = latest
+    status: JsonObject = stateful_set["status"] | {
+        "observedGeneration": stateful_set["metadata"]["generation"],
+        "replicas": len(pods),
+        "readyReplicas": ready,
+        "availableReplicas": sum(available_at(pod, spec.get("minReadySeconds", 0)) <= now for pod in pods),
+        "currentRevision": current,
+        "currentReplicas": revisions.count(current),
+        "updateRevision": latest,
+        "updatedReplicas": revisions.count(latest),
+    }
+    return {"collisionCount": 0} | status
+
+
+class StatefulSetController(RevisionController):
+    """Creates, updates and deletes the pods and claims of StatefulSets."""
+
+    kind, component, hash_label = STATEFUL_SET, "statefulset-controller", "controller.kubernetes.io/hash"
+
+    @override
+    def setup(self) -> None:
+        self.watch_children(POD)
+        self.watch_children(REVISION)
+        self.watch(CLAIM, lambda claim: self.objects.in_namespace(namespace_of(claim)) if is_deleted(claim) else ())
+
+    @override
+    async def sync_object(self, obj: JsonObject) -> None:
+        if is_deleted(obj):
+            return
+        latest = await self.latest_revision(obj)
+        current = self.informers[REVISION].get(namespace_of(obj), obj["status"].get("currentRevision", "")) or latest
+        selector = obj["spec"]["selector"]
+        pods = await self.claim(obj, POD, lambda pod: selects(selector, pod) and ordinal_of(obj, pod) >= 0)
+        try:
+            await self._apply_retention_policy(obj, pods)
+            step = next_step(obj, {ordinal_of(obj, pod): pod for pod in pods}, name_of(latest), self.clock.now())
+            await self.delete_pods(obj, step.delete)
+            if await self._prepare_claims(obj, step.create[:BATCH]):
+                revisions = ((each, current if each < first_updated(obj) else latest) for each in step.create)
+                await self.create_pods(obj, (build_pod(obj, *each) for each in revisions))
+        finally:
+            now, pods = self.clock.now(), self.informers[POD].controlled_by(obj)
+            self.wake_at(obj, next_available(pods, obj["spec"].get("minReadySeconds", 0), now))
+            await self.update_status(STATEFUL_SET, obj, status_of(obj, pods, name_of(current), name_of(latest), now))
+        in_use = {name_of(current), name_of(latest), *(labels_of(pod).get(REVISION_LABEL, "") for pod in pods)}
+        await self.truncate_history(obj, in_use)
+
+    async def _prepare_claims(self, obj: JsonObject, missing_pods: Sequence[int]) -> bool:
+        """Create the claims for the pods with some ordinals, and return whether the pods can be created now."""
+        wanted = (claim for ordinal in missing_pods for claim in build_claims(obj, ordinal))
+        missing = []
+        for claim in wanted:
+            if (stored := self._stored(claim)) is None:
+                missing.append(claim)
+            elif is_deleted(stored) or any(
+                o["kind"] == POD.kind for o in stored["metadata"].get("ownerReferences", ())
+            ):
+                return False  # It belonged to an earlier pod, and is about to be deleted.
+            if len(missing) == BATCH:
+                break
+        await self.in_batches(partial(self.create, CLAIM), missing)
+        if missing:
+            self.queue.add(self.key_of(obj))
+        return not missing
+
+    async def _apply_retention_policy(self, obj: JsonObject, pods: Sequence[JsonObject]) -> None:
+        for pod in pods:
+            for claim in filter(None, map(self._stored, build_claims(obj, ordinal_of(obj, pod)))):
+                if (owners := claim_owners(obj, pod, claim)) != claim["metadata"].get("ownerReferences", []):
+                    await self.update(CLAIM, with_metadata(claim, ownerReferences=owners))
+
+    def _stored(self, claim: JsonObject) -> JsonObject | None:
+        return self.informers[CLAIM].get(namespace_of(claim), name_of(claim))

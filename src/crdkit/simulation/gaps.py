@@ -1,0 +1,157 @@
+"""What a real cluster does and the simulation does not. An object that relies on it gets one Warning Event."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import Final, NamedTuple
+
+from typing_extensions import override
+
+from crdkit.meta.types import JsonObject
+from crdkit.scheme.kinds import BuiltinKind, find_kind
+from crdkit.simulation.objects import (
+    CLAIM,
+    DEPLOYMENT,
+    JOB,
+    MAX_PODS,
+    POD,
+    REPLICA_SET,
+    REPLICATION_CONTROLLER,
+    SERVICE,
+    STATEFUL_SET,
+    VOLUME,
+    WORKLOADS,
+    annotations_of,
+    condition_of,
+    controller_of,
+    is_true,
+)
+from crdkit.simulation.reconciler import Environment, Reconciler
+from crdkit.simulation.recorder import NOT_SIMULATED
+
+
+class Gap(NamedTuple):
+    """A ``feature`` that is not simulated, its ``consequence``, and a test for the objects of ``kinds`` that use it."""
+
+    feature: str
+    consequence: str
+    kinds: tuple[BuiltinKind, ...]
+    applies: Callable[[JsonObject], object]
+
+
+def _has_hard_spread(pod: JsonObject) -> bool:
+    return any(
+        each["whenUnsatisfiable"] == "DoNotSchedule" for each in pod["spec"].get("topologySpreadConstraints", ())
+    )
+
+
+def _could_preempt(pod: JsonObject) -> bool:
+    message = condition_of(pod["status"], "PodScheduled").get("message", "")
+    may_preempt = pod["spec"].get("priority", 0) > 0 and pod["spec"].get("preemptionPolicy") != "Never"
+    return may_preempt and any(
+        cause in message for cause in ("Insufficient", "Too many pods", "anti-affinity", "free ports")
+    )
+
+
+def _has_restart_rules(pod: JsonObject) -> bool:
+    return any("restartPolicy" in container for container in pod["spec"]["containers"])
+
+
+def _has_too_many_pods(workload: JsonObject) -> bool:
+    wanted = max(workload["spec"].get(name, 0) for name in ("replicas", "completions", "parallelism"))
+    return wanted > MAX_PODS and controller_of(workload).get("kind") != DEPLOYMENT.kind
+
+
+def _has_max_unavailable(stateful_set: JsonObject) -> bool:
+    return bool(stateful_set["spec"]["updateStrategy"].get("rollingUpdate", {}).get("maxUnavailable", 1) != 1)
+
+
+def _has_hints(service: JsonObject) -> bool:
+    return "trafficDistribution" in service["spec"] or "service.kubernetes.io/topology-mode" in annotations_of(service)
+
+
+def _is_for_cluster_signer(request: JsonObject) -> bool:
+    return request["spec"]["signerName"].startswith("kubernetes.io/") and is_true(request["status"], "Approved")
+
+
+GAPS: Final = (
+    Gap("Autoscaling", "the target is never scaled", (find_kind("autoscaling/v2", "HorizontalPodAutoscaler"),), bool),
+    Gap("A hard topology spread constraint", "the scheduler ignores it", (POD,), _has_hard_spread),
+    Gap("Preemption", "the pod waits instead of displacing others", (POD,), _could_preempt),
+    Gap(
+        "Device allocation",
+        "the pod starts without its resource claims",
+        (POD,),
+        lambda pod: "resourceClaims" in pod["spec"],
+    ),
+    Gap("A container's own restart policy", "that of the pod applies", (POD,), _has_restart_rules),
+    Gap(
+        f"A workload with more than {MAX_PODS:,} pods",
+        "it gets no more than that",
+        (DEPLOYMENT, REPLICA_SET, REPLICATION_CONTROLLER, STATEFUL_SET, JOB),
+        _has_too_many_pods,
+    ),
+    Gap("The maxUnavailable of a StatefulSet", "pods are updated one at a time", (STATEFUL_SET,), _has_max_unavailable),
+    Gap(
+        "IPv6",
+        "pods have only IPv4 endpoints",
+        (SERVICE,),
+        lambda each: "IPv6" in each["spec"].get("ipFamilies", ()) and "selector" in each["spec"],
+    ),
+    Gap("Topology-aware routing", "endpoints get no hints", (SERVICE,), _has_hints),
+    Gap("An ingress controller", "the Ingress gets no address", (find_kind("networking.k8s.io/v1", "Ingress"),), bool),
+    Gap(
+        "Populating a volume",
+        "the claim is bound whether or not its source exists",
+        (CLAIM,),
+        lambda each: "dataSourceRef" in each["spec"],
+    ),
+    Gap(
+        "Applying a VolumeAttributesClass",
+        "the claim's status never shows it",
+        (CLAIM,),
+        lambda each: each["spec"].get("volumeAttributesClassName"),
+    ),
+    Gap(
+        "Recycling a volume",
+        "it stays Released",
+        (VOLUME,),
+        lambda each: each["spec"]["persistentVolumeReclaimPolicy"] == "Recycle",
+    ),
+    Gap(
+        "Signing a certificate",
+        "the approved request gets none",
+        (find_kind("certificates.k8s.io/v1", "CertificateSigningRequest"),),
+        _is_for_cluster_signer,
+    ),
+)
+
+
+class GapReporter(Reconciler):
+    """Reports the gaps that the objects of one kind rely on. For a pod, the Event is about its workload."""
+
+    component = "crdkit-simulation"
+
+    def __init__(self, environment: Environment, kind: BuiltinKind) -> None:
+        self.kind = kind
+        self._gaps = [gap for gap in GAPS if kind in gap.kinds]
+        super().__init__(environment)
+
+    @override
+    def is_relevant(self, obj: JsonObject) -> bool:
+        return any(gap.applies(obj) for gap in self._gaps)
+
+    @override
+    async def sync_object(self, obj: JsonObject) -> None:
+        subject = obj
+        for _ in range(2 if self.kind is POD else 0):
+            subject = self.informers.controller(subject, WORKLOADS) or subject
+        for gap in self._gaps:
+            if gap.applies(obj):
+                self.warn(subject, NOT_SIMULATED, f"{gap.feature} is not simulated: {gap.consequence}")
+
+
+def gap_reporters(environment: Environment) -> Iterator[GapReporter]:
+    """Yield a controller for each kind that has gaps."""
+    for kind in {kind.kind: kind for gap in GAPS for kind in gap.kinds}.values():
+        yield GapReporter(environment, kind)

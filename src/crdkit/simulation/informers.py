@@ -1,0 +1,117 @@
+"""Decoded and indexed copies of the stored objects, which all parts of the simulation share.
+
+Unlike the informers of client-go, they never lag: a write is visible by the time that it returns.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Iterator
+from typing import TypeAlias
+
+from crdkit.gocompat import json
+from crdkit.meta.types import JsonObject
+from crdkit.scheme.kinds import BuiltinKind
+from crdkit.simulation.objects import POD, VOLUME, claims_of, controller_of, namespace_of, uid_of
+from crdkit.storage.cache import Cache
+from crdkit.storage.types import Event, EventKind
+
+Handler: TypeAlias = Callable[[JsonObject | None, JsonObject | None], None]
+"""Receives an object before and after a change, or None where it did not exist."""
+
+
+class Informer:
+    """The objects of one kind. They lack managedFields, and must not be modified."""
+
+    def __init__(self, cache: Cache, kind: BuiltinKind) -> None:
+        self.kind = kind
+        self.size = 0
+        """The number of bytes that the objects take in storage."""
+        self.handlers: list[Handler] = []
+        self._objects: dict[str, JsonObject] = {}
+        self._indexes: dict[Hashable, dict[str, JsonObject]] = {}
+        for entry in cache.list(kind.prefix).entries:
+            self._on_event(Event(EventKind.PUT, entry.key, entry.value, entry.revision, None))
+        self.stop = cache.subscribe(kind.prefix, self._on_event)
+
+    def key(self, namespace: str, name: str) -> str:
+        """Return the storage key of an object. The namespace is ignored if the kind has none."""
+        return f"{self.kind.prefix}{namespace}/{name}" if self.kind.namespaced else self.kind.prefix + name
+
+    def at(self, key: str) -> JsonObject | None:
+        """Return the object at a storage key, or None."""
+        return self._objects.get(key)
+
+    def get(self, namespace: str, name: str) -> JsonObject | None:
+        """Return an object, or None. The namespace is ignored if the kind has none."""
+        return self._objects.get(self.key(namespace, name))
+
+    def all(self) -> list[JsonObject]:
+        """Return all objects."""
+        return list(self._objects.values())
+
+    def in_namespace(self, namespace: str) -> list[JsonObject]:
+        """Return the objects in a namespace."""
+        return self.indexed("namespace", namespace)
+
+    def controlled_by(self, owner: JsonObject) -> list[JsonObject]:
+        """Return the objects whose controller is ``owner``."""
+        return self.indexed("controller", namespace_of(owner), uid_of(owner))
+
+    def indexed(self, *term: str) -> list[JsonObject]:
+        """Return the objects that are indexed under a term, such as ``("node", "a")``."""
+        return list(self._indexes.get(term, {}).values())
+
+    def _terms(self, obj: JsonObject) -> Iterator[tuple[str, ...]]:
+        namespace = namespace_of(obj)
+        yield "namespace", namespace
+        yield "controller", namespace, controller_of(obj).get("uid", "")
+        if self.kind is VOLUME:
+            yield "claim", *(obj["spec"].get("claimRef", {}).get(field, "") for field in ("namespace", "name"))
+        if self.kind is POD:
+            yield "node", obj["spec"].get("nodeName", "")
+            yield "address", obj["status"].get("podIP", "")
+            yield from (("claim", namespace, name) for name in claims_of(obj))
+            if "podAntiAffinity" in obj["spec"].get("affinity", ()):
+                yield ("anti-affinity",)
+
+    def _on_event(self, event: Event) -> None:
+        old, new = self._objects.pop(event.key, None), None
+        self.size += len(event.value) - (len(event.previous.value) if event.previous else 0)
+        for term in self._terms(old) if old else ():
+            del self._indexes[term][event.key]
+            if not self._indexes[term]:
+                del self._indexes[term]
+        if event.kind is EventKind.PUT:
+            new = self._objects[event.key] = json.decode(event.value)
+            new["metadata"].pop("managedFields", None)  # An update without them keeps the stored ones.
+            new["metadata"]["resourceVersion"] = str(event.revision)
+            for term in self._terms(new):
+                self._indexes.setdefault(term, {})[event.key] = new
+        for handler in self.handlers:
+            handler(old, new)
+
+
+class Informers:
+    """Starts the `Informer` of a kind on first use, as in ``informers[POD]``."""
+
+    def __init__(self, cache: Cache) -> None:
+        self._cache = cache
+        self._by_kind: dict[str, Informer] = {}
+
+    def __getitem__(self, kind: BuiltinKind) -> Informer:
+        if kind.kind not in self._by_kind:
+            self._by_kind[kind.kind] = Informer(self._cache, kind)
+        return self._by_kind[kind.kind]
+
+    def controller(self, obj: JsonObject, kinds: tuple[BuiltinKind, ...]) -> JsonObject | None:
+        """Return the controller of an object, or None unless it exists and is of one of ``kinds``."""
+        link = controller_of(obj)
+        for kind in kinds if link else ():
+            if link["kind"] == kind.kind and (owner := self[kind].get(namespace_of(obj), link["name"])):
+                return owner if uid_of(owner) == link["uid"] else None
+        return None
+
+    def stop(self) -> None:
+        """Stop following changes."""
+        for informer in self._by_kind.values():
+            informer.stop()

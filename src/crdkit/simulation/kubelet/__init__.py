@@ -1,0 +1,1 @@
+"""The parts that stand in for machines, and that tests control: the kubelet and the provisioners."""

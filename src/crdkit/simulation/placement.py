@@ -1,0 +1,107 @@
+"""Decides whether a Node suits a pod or a volume by its labels and taints, and whether a volume suits a claim.
+
+See https://kubernetes.io/docs/concepts/scheduling-eviction/assign-pod-node/.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Final
+
+from crdkit.meta.selectors import structured_selectors
+from crdkit.meta.types import JsonObject
+from crdkit.resources.builtin.field_types.resource_lists import milli_value
+from crdkit.resources.core.volumes.common import storage_class_name
+from crdkit.simulation.objects import integer, is_deleted, labels_of, name_of, namespace_of, selects, uid_of
+
+REQUIRED: Final = "requiredDuringSchedulingIgnoredDuringExecution"
+SELECTED_NODE: Final = "volume.kubernetes.io/selected-node"
+PROVISIONER: Final = "volume.kubernetes.io/storage-provisioner"
+PROVISIONED_BY: Final = "pv.kubernetes.io/provisioned-by"
+BOUND_BY_CONTROLLER: Final = {"pv.kubernetes.io/bound-by-controller": "yes"}
+NO_PROVISIONER: Final = "kubernetes.io/no-provisioner"
+
+
+def matches_node(spec: JsonObject, node: JsonObject) -> bool:
+    """Return whether a Node satisfies the nodeSelector and the required node affinity in a pod's spec."""
+    required = spec.get("affinity", {}).get("nodeAffinity", {}).get(REQUIRED)
+    return spec.get("nodeSelector", {}).items() <= labels_of(node).items() and node_selector_matches(required, node)
+
+
+def node_selector_matches(selector: JsonObject | None, node: JsonObject) -> bool:
+    """Return whether a Node satisfies one term of a NodeSelector. A missing selector matches every Node."""
+    fields = {"metadata.name": name_of(node)}
+    return selector is None or any(
+        bool(term)
+        and all(_requirement_matches(each, labels_of(node)) for each in term.get("matchExpressions", ()))
+        and all(_requirement_matches(each, fields) for each in term.get("matchFields", ()))
+        for term in selector["nodeSelectorTerms"]
+    )
+
+
+def _requirement_matches(requirement: JsonObject, labels: Mapping[str, str]) -> bool:
+    if requirement["operator"] not in ("Gt", "Lt"):
+        return structured_selectors.matches({"matchExpressions": [requirement]}, labels)
+    return _exceeds(requirement["operator"], labels.get(requirement["key"]), requirement["values"][0])
+
+
+def _exceeds(operator: str, value: str | None, bound: str | None) -> bool:
+    """Return whether two strings are integers, and ``value`` is greater (``Gt``) or less (``Lt``) than ``bound``."""
+    if any(integer(string, 0) != integer(string, 1) for string in (value, bound)):
+        return False
+    return integer(value) > integer(bound) if operator == "Gt" else integer(value) < integer(bound)
+
+
+def tolerates(toleration: JsonObject, taint: JsonObject) -> bool:
+    """Return whether a toleration matches a taint."""
+    if toleration.get("effect", taint["effect"]) != taint["effect"]:
+        return False
+    if toleration.get("key", taint["key"]) != taint["key"]:
+        return False
+    if (operator := toleration.get("operator")) in ("Gt", "Lt"):
+        return _exceeds(operator, taint.get("value"), toleration.get("value"))
+    return operator == "Exists" or toleration.get("value") == taint.get("value")
+
+
+def untolerated(spec: JsonObject, taints: Iterable[JsonObject], *effects: str) -> JsonObject | None:
+    """Return the first taint with one of ``effects`` that a pod's spec does not tolerate, or None."""
+    for taint in taints:
+        if taint["effect"] in effects and not any(tolerates(each, taint) for each in spec.get("tolerations", ())):
+            return taint
+    return None
+
+
+def is_reserved_for(volume: JsonObject, claim: JsonObject) -> bool:
+    """Return whether the claimRef of a PersistentVolume names a claim."""
+    link = volume["spec"].get("claimRef", {})
+    is_named = (link.get("namespace"), link.get("name")) == (namespace_of(claim), name_of(claim))
+    return is_named and link.get("uid") in (None, uid_of(claim))
+
+
+def volume_mismatch(volume: JsonObject, claim: JsonObject) -> str:
+    """Return why a PersistentVolume cannot satisfy a claim, or an empty string if it can."""
+    offered, wanted = volume["spec"], claim["spec"]
+    problems = {
+        "the volume is marked for deletion": is_deleted(volume),
+        "requested PV is too small": _capacity(volume) < milli_value(wanted["resources"]["requests"]["storage"]),
+        "storageClassName does not match": (storage_class_name(volume) or "") != (storage_class_name(claim) or ""),
+        "incompatible volumeMode": offered.get("volumeMode") != wanted.get("volumeMode"),
+        "incompatible accessMode": not set(wanted["accessModes"]) <= set(offered["accessModes"]),
+    }
+    return next((message for message, applies in problems.items() if applies), "")
+
+
+def best_volume(claim: JsonObject, volumes: Iterable[JsonObject]) -> JsonObject | None:
+    """Return the available volume that suits a claim with the fewest access modes and the least capacity, or None."""
+    suitable = (
+        volume
+        for volume in volumes
+        if "claimRef" not in volume["spec"]
+        and not volume_mismatch(volume, claim)
+        and selects(claim["spec"].get("selector", {}), volume)
+    )
+    return min(suitable, key=lambda volume: (len(volume["spec"]["accessModes"]), _capacity(volume)), default=None)
+
+
+def _capacity(volume: JsonObject) -> int:
+    return milli_value(volume["spec"]["capacity"]["storage"])

@@ -1,0 +1,246 @@
+"""The base class of the simulation's controllers, with the API requests that they share."""
+
+from __future__ import annotations
+
+import asyncio
+from abc import abstractmethod
+from collections.abc import Awaitable, Callable, Iterable, Sequence
+from functools import partial
+from itertools import islice
+from typing import ClassVar, Final
+
+from typing_extensions import override
+
+from crdkit.auth.user import User
+from crdkit.controllers.client import controller_user, is_concurrent_change
+from crdkit.controllers.controller import Controller
+from crdkit.meta.records import record
+from crdkit.meta.status import StatusError, failure
+from crdkit.meta.types import Json, JsonObject
+from crdkit.resources.registry import Registry
+from crdkit.scheme.kinds import BuiltinKind
+from crdkit.simulation.clock import Clock
+from crdkit.simulation.informers import Informers
+from crdkit.simulation.objects import (
+    POD,
+    WORKLOADS,
+    controller_of,
+    controller_reference,
+    is_deleted,
+    name_of,
+    namespace_of,
+    uid_of,
+    with_metadata,
+)
+from crdkit.simulation.recorder import NOT_SIMULATED, Recorder
+from crdkit.storage.types import Event
+
+MAX_BYTES_PER_KIND: Final = 32 * 1024 * 1024
+"""The simulation creates no more objects of a kind once they take this much storage."""
+BATCH: Final = 64
+"""The most objects that one pass creates or deletes, so that it soon notices changes to their owner."""
+_RETRY_SECONDS: Final = 1.0
+_PAUSE_PER_POD: Final = 0.0003
+
+
+@record
+class Environment:
+    """The parts that the controllers of one simulation share."""
+
+    registry: Registry
+    informers: Informers
+    recorder: Recorder
+    clock: Clock
+
+
+class Reconciler(Controller):
+    """A controller for the objects of one ``kind``. Subclasses implement `sync`, and call `watch` for related kinds.
+
+    ``component`` names the controller in Events, and is the name of its ServiceAccount.
+    """
+
+    kind: BuiltinKind
+    component: ClassVar[str]
+    workers = 4
+
+    def __init__(self, environment: Environment) -> None:
+        super().__init__(environment.registry)
+        self.prefix = self.kind.prefix
+        self.informers, self.clock, self._recorder = environment.informers, environment.clock, environment.recorder
+        self.objects = self.informers[self.kind]
+        self.setup()
+
+    def setup(self) -> None:
+        """Create the controller's own state, and `watch` the kinds that it depends on."""
+
+    def is_relevant(self, obj: JsonObject) -> bool:
+        """Return whether the controller has anything to do with an object. This must be quick."""
+        return True
+
+    @abstractmethod
+    async def sync_object(self, obj: JsonObject) -> None:
+        """Bring the cluster a step closer to what ``obj`` asks for. A `StatusError` is reported and retried."""
+
+    async def sync_absent(self, key: str) -> None:
+        """Clean up after the object at a storage key, which no longer exists or is no longer relevant."""
+
+    def user(self, obj: JsonObject) -> User:
+        """Return the user that writes ``obj``."""
+        return controller_user(self.component)
+
+    # The work queue
+
+    @override
+    def on_event(self, event: Event) -> None:
+        if (obj := self.objects.at(event.key)) is None or self.is_relevant(obj):
+            self.queue.add(event.key)
+
+    @override
+    async def reconcile(self, key: str) -> None:
+        self.clock.cancel((self, key))
+        obj = self.objects.at(key)
+        try:
+            await (self.sync_object(obj) if obj and self.is_relevant(obj) else self.sync_absent(key))
+        except StatusError as error:
+            self.queue.add_after(key, _RETRY_SECONDS)
+            if obj is not None and (error.status.get("reason") == "AlreadyExists" or not is_concurrent_change(error)):
+                self.warn(obj, error.reason if isinstance(error, RequestFailed) else "FailedSync", str(error))
+        if obj is not None and self.kind in WORKLOADS:
+            await self.pace(len(self.informers[POD].controlled_by(obj)))
+
+    async def pace(self, pods: int) -> None:
+        """Pause after a pass over many pods, so that the next pass handles many of their changes at once."""
+        if pods > BATCH:
+            await asyncio.sleep(pods * _PAUSE_PER_POD)
+
+    def key_of(self, obj: JsonObject) -> str:
+        """Return the work queue key of an object of this controller's kind."""
+        return self.objects.key(namespace_of(obj), name_of(obj))
+
+    def watch(self, kind: BuiltinKind, affected: Callable[[JsonObject], Iterable[JsonObject | None]]) -> None:
+        """Reconcile the objects that ``affected`` returns for an object of ``kind``, before and after it changes."""
+
+        def on_change(*versions: JsonObject | None) -> None:
+            self.queue.add(*(self.key_of(obj) for each in versions if each for obj in affected(each) if obj))
+
+        self.informers[kind].handlers.append(on_change)
+
+    def watch_children(self, kind: BuiltinKind) -> None:
+        """Reconcile an object when a child of ``kind`` changes, or an orphan that it might adopt."""
+
+        def owners(child: JsonObject) -> list[JsonObject | None]:
+            if controller_of(child):
+                return [self.informers.controller(child, (self.kind,))]
+            return [*self.objects.in_namespace(namespace_of(child))]
+
+        self.watch(kind, owners)
+
+    def wake_at(self, obj: JsonObject, due: float) -> None:
+        """Reconcile an object again at a time on the simulation's clock. Infinity means never."""
+        if due != float("inf"):
+            key = self.key_of(obj)
+            self.clock.call_at((self, key), due, partial(self.queue.add, key))
+
+    # Events
+
+    def notify(self, obj: JsonObject, reason: str, message: str) -> None:
+        """Report a Normal Event about an object."""
+        self._recorder.record(obj, "Normal", reason, message, (self.component, self.user(obj)))
+
+    def warn(self, obj: JsonObject, reason: str, message: str) -> None:
+        """Report a Warning Event about an object."""
+        self._recorder.record(obj, "Warning", reason, message, (self.component, self.user(obj)))
+
+    # Requests
+
+    async def create(self, kind: BuiltinKind, obj: JsonObject) -> JsonObject:
+        """Create an object and return it. Raises `RequestFailed` if it is rejected, or the kind is at its limit."""
+        if self.informers[kind].size >= MAX_BYTES_PER_KIND:
+            message = f"the simulation creates no more {kind.plural} once they take {MAX_BYTES_PER_KIND >> 20} MiB"
+            raise RequestFailed(NOT_SIMULATED, failure(403, "Forbidden", message))
+        try:
+            return await self.client.write("create", kind, obj, self.user(obj))
+        except StatusError as error:
+            raise RequestFailed("FailedCreate", error.status) from error
+
+    async def update(self, kind: BuiltinKind, obj: JsonObject) -> JsonObject:
+        """Update an object, provided that it still has the same resourceVersion, and return it."""
+        return await self.client.write("update", kind, obj, self.user(obj))
+
+    async def update_status(self, kind: BuiltinKind, obj: JsonObject, status: JsonObject) -> JsonObject:
+        """Replace the status of an object unless it is equivalent, and return the object."""
+        if compact(status) == compact(obj["status"]):
+            return obj
+        return await self.client.write("update", kind, obj | {"status": status}, self.user(obj), "status")
+
+    async def delete(self, kind: BuiltinKind, obj: JsonObject, **options: Json) -> None:
+        """Delete an object, unless it is already gone. ``options`` are fields of the DeleteOptions."""
+        key = self.informers[kind].key(namespace_of(obj), name_of(obj))
+        options = {"preconditions": {"uid": uid_of(obj)}, "propagationPolicy": "Background"} | options
+        try:
+            await self.client.delete(self.registry.resource_of(kind), key, options, self.user(obj))
+        except StatusError as error:
+            if not is_concurrent_change(error):
+                raise RequestFailed("FailedDelete", error.status) from error
+
+    async def create_pods(self, owner: JsonObject, pods: Iterable[JsonObject]) -> None:
+        """Create a batch of the pods for ``owner``. Their events cause another pass, which creates more."""
+
+        async def create(pod: JsonObject) -> None:
+            self.notify(owner, "SuccessfulCreate", f"Created pod: {name_of(await self.create(POD, pod))}")
+
+        await self.in_batches(create, pods)
+
+    async def delete_pods(self, owner: JsonObject, pods: Iterable[JsonObject]) -> None:
+        """Delete a batch of the pods of ``owner``."""
+
+        async def delete(pod: JsonObject) -> None:
+            await self.delete(POD, pod)
+            self.notify(owner, "SuccessfulDelete", f"Deleted pod: {name_of(pod)}")
+
+        await self.in_batches(delete, pods)
+
+    async def in_batches(self, request: Callable[[JsonObject], Awaitable[object]], items: Iterable[JsonObject]) -> None:
+        """Send a request for each of the first `BATCH` items: one, then two at once, then four, until one fails."""
+        remaining, size = islice(items, BATCH), 1
+        while batch := list(islice(remaining, size)):
+            for result in await asyncio.gather(*map(request, batch), return_exceptions=True):
+                if isinstance(result, BaseException):
+                    raise result
+            size = min(2 * size, 16)
+
+    async def claim(
+        self, owner: JsonObject, kind: BuiltinKind, belongs: Callable[[JsonObject], bool]
+    ) -> Sequence[JsonObject]:
+        """Return the objects of ``kind`` that ``owner`` controls, after adopting orphans and releasing strays.
+
+        ``belongs`` decides whether an object should be controlled by ``owner``.
+        """
+        informer = self.informers[kind]
+        if not is_deleted(owner):
+            for child in [child for child in informer.controlled_by(owner) if not belongs(child)]:
+                await self.update(kind, with_metadata(child, ownerReferences=_other_owners(child, owner)))
+            for child in informer.indexed("controller", namespace_of(owner), ""):
+                if not is_deleted(child) and belongs(child):
+                    owners = [*_other_owners(child, owner), controller_reference(owner)]
+                    await self.update(kind, with_metadata(child, ownerReferences=owners))
+        return informer.controlled_by(owner)
+
+
+class RequestFailed(StatusError):
+    """A controller's request was rejected. ``reason`` is that of the Event which reports it, such as FailedCreate."""
+
+    def __init__(self, reason: str, status: JsonObject) -> None:
+        super().__init__(status)
+        self.reason = reason
+
+
+def compact(value: Json) -> Json:
+    """Return a JSON value without the fields that are null, zero, false or empty, which the API may omit."""
+    if isinstance(value, dict):
+        return {name: kept for name, field in value.items() if (kept := compact(field))}
+    return [compact(item) for item in value] if isinstance(value, list) else value
+
+
+def _other_owners(child: JsonObject, owner: JsonObject) -> list[JsonObject]:
+    return [each for each in child["metadata"].get("ownerReferences", ()) if each["uid"] != uid_of(owner)]

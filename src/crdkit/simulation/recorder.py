@@ -1,0 +1,74 @@
+"""Creates the Events of the simulation in the background, so that reporting never slows or fails the work itself."""
+
+from __future__ import annotations
+
+import logging
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.auth.user import User
+from crdkit.controllers.controller import Controller
+from crdkit.controllers.events import new_event
+from crdkit.gocompat.lru import LRUCache
+from crdkit.meta.status import StatusError
+from crdkit.meta.types import JsonObject
+from crdkit.resources.registry import Registry
+from crdkit.scheme.kinds import EVENT
+from crdkit.simulation.objects import digest, name_of, uid_of
+from crdkit.storage.types import Event
+
+logger = logging.getLogger(__name__)
+
+NOT_SIMULATED: Final = "NotSimulated"
+INVALID_ANNOTATION: Final = "InvalidAnnotation"
+"""The reasons of the Events that report where the simulation differs from what a test expects."""
+MAX_EVENTS_PER_OBJECT: Final = 25
+"""The most Normal Events about one generation of an object, like the burst that client-go allows."""
+MAX_EVENTS: Final = 20_000
+"""Normal Events are dropped while the server has this many Events, and Warnings while it has twice as many."""
+_MAX_GAPS: Final = 100
+_MAX_MESSAGE_LENGTH: Final = 1024
+
+
+class Recorder(Controller):
+    """Creates Events. One that repeats an existing Event is dropped, so that retries write nothing."""
+
+    prefix = EVENT.prefix
+    workers = 8
+
+    def __init__(self, registry: Registry) -> None:
+        super().__init__(registry)
+        self._pending: dict[str, tuple[JsonObject, User]] = {}
+        self._counts: LRUCache[str, int] = LRUCache(MAX_EVENTS)
+        self._stored = 0
+        self.gaps: dict[str, None] = {}
+        """The objects and messages of the Events that say what was not simulated."""
+
+    def record(self, obj: JsonObject, kind: str, reason: str, message: str, source: tuple[str, User]) -> None:
+        """Report an Event of the type ``kind``, Normal or Warning. ``source`` is a component's name and its user."""
+        name = f"{name_of(obj)[:200].rstrip('.-')}.{digest([uid_of(obj), reason, message])}"
+        event = new_event(obj, kind, name=name, component=source[0], reason=reason, message=message)
+        event["message"] = message[:_MAX_MESSAGE_LENGTH]
+        key = f"{self.prefix}{event['metadata']['namespace']}/{name}"
+        subject = f"{uid_of(obj)}/{obj['metadata'].get('generation')}/{'' if kind == 'Normal' else reason}"
+        count = self._counts.get(subject) or 0
+        is_full = self._stored + len(self._pending) >= MAX_EVENTS * (1 if kind == "Normal" else 2)
+        if count < MAX_EVENTS_PER_OBJECT and not is_full and self.cache.missing([key]):
+            self._counts.put(subject, count + 1, 1)
+            self._pending[key] = event, source[1]
+            if reason in (NOT_SIMULATED, INVALID_ANNOTATION) and len(self.gaps) < _MAX_GAPS:
+                self.gaps[f"{obj['kind']} {name_of(obj)}: {event['message']}"] = None
+            self.queue.add(key)
+
+    @override
+    def on_event(self, event: Event) -> None:
+        self._stored += bool(event.value) - bool(event.previous)
+
+    @override
+    async def reconcile(self, key: str) -> None:
+        if pending := self._pending.pop(key, None):
+            try:
+                await self.client.write("create", EVENT, *pending)
+            except StatusError as error:  # Events are best effort, and cannot be created in a terminating namespace.
+                logger.debug("dropped the Event %s: %s", key, error)

@@ -1,0 +1,198 @@
+"""Defines `Simulation`, which assembles a simulated cluster and lets a test control it."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from typing import Final, NamedTuple
+
+from typing_extensions import override
+
+from crdkit.controllers.controller import Controller
+from crdkit.controllers.manager import ControllerSet
+from crdkit.resources.registry import Registry
+from crdkit.simulation.clock import Clock
+from crdkit.simulation.controllers import (
+    cron_jobs,
+    daemon_sets,
+    deployments,
+    disruption,
+    endpoints,
+    jobs,
+    nodes,
+    replica_sets,
+    stateful_sets,
+    volumes,
+)
+from crdkit.simulation.gaps import GapReporter, gap_reporters
+from crdkit.simulation.informers import Informers
+from crdkit.simulation.kubelet import provisioners
+from crdkit.simulation.kubelet.behavior import parse_behavior
+from crdkit.simulation.kubelet.kubelet import NODE_NAME, NodeKubelet, PodKubelet
+from crdkit.simulation.kubelet.script import ExecHandler, LogEntry, PodMatcher, Script
+from crdkit.simulation.objects import NODE
+from crdkit.simulation.reconciler import Environment
+from crdkit.simulation.recorder import Recorder
+from crdkit.simulation.scheduler.scheduler import Scheduler
+
+SETTLE_SECONDS: Final = 30
+_CONTROL_PLANE: Final = (
+    deployments.DeploymentController,
+    replica_sets.ReplicaSetController,
+    replica_sets.ReplicationController,
+    stateful_sets.StatefulSetController,
+    daemon_sets.DaemonSetController,
+    jobs.JobController,
+    jobs.OrphanedJobPodController,
+    jobs.TimeToLiveController,
+    cron_jobs.CronJobController,
+    disruption.DisruptionController,
+    endpoints.EndpointsController,
+    endpoints.EndpointSliceController,
+    endpoints.MirroringController,
+    volumes.ClaimController,
+    volumes.VolumeController,
+    volumes.EphemeralVolumeController,
+    nodes.NodeLifecycleController,
+    nodes.PodEvictionController,
+    Scheduler,
+)
+
+
+class Checkpoint(NamedTuple):
+    """The state of a simulation apart from the stored objects: how far its clock is ahead, and its rules."""
+
+    offset: float
+    script: Script
+
+
+class Simulation:
+    """The clock and the rules of a server's simulated cluster. Use it only on the server's event loop."""
+
+    def __init__(self) -> None:
+        self.clock, self.script = Clock(), Script()
+        self.running: SimulatedCluster | None = None
+        self._advancing = asyncio.Lock()
+
+    def around(self, registry: Registry, built_in: ControllerSet) -> SimulatedCluster:
+        """Return the controllers of the simulation, together with a server's ``built_in`` ones."""
+        return SimulatedCluster(self, registry, built_in.controllers)
+
+    def cluster(self) -> SimulatedCluster:
+        """Return the running controllers. Raises `ValueError` if another server on the same etcd runs them."""
+        if self.running is None:
+            raise ValueError("the simulation runs on the server that is the elected leader, not on this one")
+        return self.running
+
+    async def advance(self, seconds: float) -> None:
+        """Move the clock forward, and wait until everything that falls due has happened. Raises `ValueError`."""
+        async with self._advancing:
+            await self.clock.advance(seconds, self.cluster().drain)
+            await self.cluster().drain()
+
+    def add_behavior(self, matcher: PodMatcher, value: str) -> None:
+        """Make the matching pods behave as if they had a ``crdkit/simulate`` annotation. Raises `ValueError`."""
+        kubelet = self.cluster().kubelet
+        self.script.behaviors.add(matcher, parse_behavior(value))
+        kubelet.queue.add(*map(kubelet.key_of, filter(matcher.matches, kubelet.objects.all())))
+
+    def add_log(self, matcher: PodMatcher, text: str, *, previous: bool) -> None:
+        """Append lines to the log of the matching containers, or of their previous run. Raises `ValueError`."""
+        data = text.removesuffix("\n").encode() + b"\n"
+        self.cluster()
+        self.script.logs.add(matcher, LogEntry(data, self.clock.now(), previous), len(data))
+        self.script.logged.set()
+        self.script.logged.clear()
+
+    def add_command(self, matcher: PodMatcher, words: Sequence[str], handler: ExecHandler, size: int = 0) -> None:
+        """Pass the commands that begin with ``words`` to a handler of about ``size`` bytes. Raises `ValueError`."""
+        if isinstance(words, str):
+            raise ValueError("the command must be a list of words")  # noqa: TRY004 (reported like other invalid values)
+        self.cluster()
+        self.script.commands.add(matcher, (list(words), handler), size)
+
+    def add_port(self, matcher: PodMatcher, port: int, local_port: int) -> None:
+        """Forward a port of the matching pods to a port on 127.0.0.1. Raises `ValueError`."""
+        if not (0 < port < 2**16 and 0 < local_port < 2**16):
+            raise ValueError("a port must be between 1 and 65535")
+        self.cluster()
+        self.script.ports.add(matcher, (port, local_port))
+
+    def clear_rules(self) -> None:
+        """Remove all behaviors, logs, exec handlers and forwarded ports. Raises `ValueError`."""
+        kubelet = self.cluster().kubelet
+        self.script.copy_from(Script())
+        kubelet.queue.add(*map(kubelet.key_of, kubelet.objects.all()))
+
+    def checkpoint(self) -> Checkpoint:
+        """Return the state that `roll_back` restores."""
+        script = Script()
+        script.copy_from(self.script)
+        return Checkpoint(self.clock.offset.seconds, script)
+
+    def roll_back(self, checkpoint: Checkpoint) -> None:
+        """Restore the clock and the rules. The controllers must not be running."""
+        self.clock.offset.seconds = checkpoint.offset
+        self.script.copy_from(checkpoint.script)
+
+
+class SimulatedCluster(ControllerSet):
+    """The controllers of a simulation, together with the server's ``built_in`` ones.
+
+    Without built-in controllers, only the kubelet and the provisioners run, for use with a real
+    kube-controller-manager and kube-scheduler.
+    """
+
+    def __init__(self, simulation: Simulation, registry: Registry, built_in: Sequence[Controller]) -> None:
+        self._simulation, self._cache, script = simulation, registry.cache, simulation.script
+        self.environment = Environment(registry, Informers(registry.cache), Recorder(registry), simulation.clock)
+        self.kubelet, node_kubelet = PodKubelet(self.environment, script), NodeKubelet(self.environment, script)
+        node_kubelet.heartbeats = not built_in
+        super().__init__(
+            *built_in,
+            self.environment.recorder,
+            node_kubelet,
+            self.kubelet,
+            provisioners.VolumeProvisioner(self.environment, script),
+            provisioners.VolumeReclaimer(self.environment),
+            provisioners.LoadBalancerProvisioner(self.environment, script),
+        )
+        if built_in:
+            self.controllers += [controller(self.environment) for controller in _CONTROL_PLANE]
+            self.controllers += gap_reporters(self.environment)
+
+    @override
+    async def start(self) -> None:
+        """Start the controllers. On a new cluster, wait until the first Node accepts pods."""
+        is_new = self.environment.informers[NODE].get("", NODE_NAME) is None
+        with self._simulation.clock.active():
+            await super().start()
+        self._simulation.running = self
+        for controller in self.controllers if is_new else ():
+            if isinstance(controller, NodeKubelet | provisioners.VolumeProvisioner | nodes.NodeLifecycleController):
+                await controller.sync()
+
+    @override
+    async def drain(self) -> None:
+        """Wait until no controller has work, apart from timers and retries. Raises `ValueError` if that takes long."""
+        try:
+            async with asyncio.timeout(SETTLE_SECONDS):
+                await super().drain()
+                while any(controller.queue.is_busy for controller in self.controllers):
+                    await super().drain()
+        except TimeoutError as error:
+            raise ValueError(f"the simulation was still busy after {SETTLE_SECONDS} seconds") from error
+
+    async def gaps(self) -> list[str]:
+        """Return a line for each object that has relied on something which is not simulated."""
+        for controller in self.controllers:
+            if isinstance(controller, GapReporter):
+                await controller.sync()
+        return list(self.environment.recorder.gaps)
+
+    @override
+    async def stop(self) -> None:
+        self._simulation.running = None
+        await super().stop()
+        self.environment.informers.stop()
+        self._simulation.clock.cancel_all()

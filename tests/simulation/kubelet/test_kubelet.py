@@ -1,0 +1,149 @@
+"""How a test chooses what becomes of pods, Nodes, claims and load balancers."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+from typing import Any
+
+import pytest
+
+from crdkit.simulation.kubelet.behavior import parse_behavior
+from crdkit.testing import Server
+from tests.simulation.conftest import annotate, conditions, messages, start, status
+
+
+def container(cluster: Server, pod: str) -> dict[str, Any]:
+    return status(cluster, f"Pod/{pod}")["containerStatuses"][0]
+
+
+def test_node_exists_from_the_start(cluster: Server) -> None:
+    node = cluster.get("Node", "crdkit")
+    assert node["spec"] == {}
+    assert node["status"]["nodeInfo"]["architecture"] == node["metadata"]["labels"]["kubernetes.io/arch"]
+
+
+def test_waiting_reason(cluster: Server) -> None:
+    start(cluster, "Pod/web", {"fate": "pending,reason=ImagePullBackOff"})
+    assert container(cluster, "web")["state"] == {"waiting": {"reason": "ImagePullBackOff"}}
+    annotate(cluster, "Pod/web", "unready")
+    assert "running" in container(cluster, "web")["state"]
+    assert conditions(cluster, "Pod/web")["Ready"] == "False/ContainersNotReady"
+
+
+def test_exit_code_after_a_duration(cluster: Server) -> None:
+    start(cluster, "Pod/task", {"fate": "fail,exitCode=42,after=1h", "restartPolicy": "Never"})
+    cluster.simulation.advance(timedelta(minutes=30))
+    assert status(cluster, "Pod/task")["phase"] == "Running"
+    cluster.simulation.advance(timedelta(minutes=31))
+    assert container(cluster, "task")["state"]["terminated"]["exitCode"] == 42
+
+
+def test_out_of_memory_crash_loop(cluster: Server) -> None:
+    start(cluster, "Pod/web", {"fate": "fail,reason=OOMKilled,restarts=5"})
+    found = container(cluster, "web")
+    last = found["lastState"]["terminated"]
+    assert (found["restartCount"], last["reason"], last["exitCode"]) == (5, "OOMKilled", 137)
+
+
+def test_active_deadline(cluster: Server) -> None:
+    start(cluster, "Pod/web", {"activeDeadlineSeconds": 600})
+    cluster.simulation.advance(601)
+    assert (status(cluster, "Pod/web")["phase"], status(cluster, "Pod/web")["reason"]) == ("Failed", "DeadlineExceeded")
+
+
+def test_rules_apply_to_existing_and_future_pods_unless_they_are_annotated(cluster: Server) -> None:
+    start(cluster, "Pod/old", {"image": "db:1"})
+    cluster.simulation.behave("fail", image="db:*")
+    cluster.simulation.behave("pending", labels={"app": "labeled"})
+    for name, pod in ("new", {}), ("labeled", {}), ("chosen", {"fate": "running"}), ("other", {"image": "web:1"}):
+        start(cluster, f"Pod/{name}", {"image": "db:2"} | pod)
+    states = {
+        name: container(cluster, name)["state"].get("waiting", {}).get("reason")
+        for name in ("old", "new", "labeled", "chosen", "other")
+    }
+    crashing = "CrashLoopBackOff"
+    assert states == {"old": crashing, "new": crashing, "labeled": "ContainerCreating", "chosen": None, "other": None}
+
+
+@pytest.mark.parametrize("target", ["Deployment/web", "Namespace/default"])
+def test_inherited_annotation_takes_effect_until_it_is_removed(cluster: Server, target: str) -> None:
+    start(cluster, "Deployment/web")
+    annotate(cluster, target, "fail")
+    assert conditions(cluster, "Deployment/web")["Available"].startswith("False")
+    annotate(cluster, target, None)
+    assert conditions(cluster, "Deployment/web")["Available"].startswith("True")
+
+
+def test_controllers_follow_a_status_that_the_test_has_taken_over(cluster: Server) -> None:
+    start(cluster, "StatefulSet/db", {"fate": "manual"})
+    assert "containerStatuses" not in status(cluster, "Pod/db-0")
+    ready = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
+    cluster.patch("Pod", "db-0", {"status": ready}, subresource="status")
+    cluster.simulation.advance(0)
+    assert status(cluster, "StatefulSet/db")["readyReplicas"] == 1
+    cluster.delete("StatefulSet", "db")
+    cluster.wait_for_deletion("Pod", "db-0")
+
+
+def test_pods_leave_a_node_that_is_not_ready_after_five_minutes(cluster: Server) -> None:
+    start(cluster, "Deployment/web")
+    start(cluster, "Node/spare")
+    annotate(cluster, "Node/crdkit", "fail")
+    assert conditions(cluster, "Deployment/web")["Available"].startswith("False")
+    cluster.simulation.advance(301)
+    assert conditions(cluster, "Deployment/web")["Available"].startswith("True")
+    assert {pod["spec"]["nodeName"]: "deletionTimestamp" in pod["metadata"] for pod in cluster.list("Pod")} == {
+        "crdkit": True,
+        "spare": False,
+    }
+    annotate(cluster, "Node/crdkit", None)
+    assert [pod["spec"]["nodeName"] for pod in cluster.list("Pod")] == ["spare"]
+
+
+def test_pod_on_a_node_that_does_not_exist_never_starts(cluster: Server) -> None:
+    start(cluster, "Pod/web", {"nodeName": "missing"})
+    assert status(cluster, "Pod/web")["phase"] == "Pending"
+    cluster.simulation.advance(60)
+    assert cluster.list("Pod") == []
+
+
+def test_invalid_annotation_is_reported_and_counts_as_pending(cluster: Server) -> None:
+    start(cluster, "Pod/web", {"fate": "fial"})
+    assert status(cluster, "Pod/web")["phase"] == "Pending"
+    assert "'fial' is not one of" in messages(cluster, "InvalidAnnotation")[0]
+    assert len(cluster.simulation.gaps()) == 1
+
+
+@pytest.mark.parametrize(
+    "value", ["", "succeed,exitCode=1", "fail,exitCode=0", "fail,after=soon", "fail,after=-1s", "pending,reason=a b"]
+)
+def test_invalid_values(value: str) -> None:
+    with pytest.raises(ValueError, match=r"not|must|invalid"):
+        parse_behavior(value)
+
+
+def test_claims_and_load_balancers_wait_while_pending(cluster: Server) -> None:
+    annotate(cluster, "Namespace/default", "pending")
+    start(cluster, "PersistentVolumeClaim/data")
+    start(cluster, "Service/web", spec={"type": "LoadBalancer", "ports": [{"port": 80}]})
+    assert (status(cluster, "pvc/data")["phase"], status(cluster, "Service/web")["loadBalancer"]) == ("Pending", {})
+    annotate(cluster, "Namespace/default", None)
+    assert status(cluster, "pvc/data")["phase"] == "Bound"
+    assert status(cluster, "Service/web")["loadBalancer"]["ingress"][0]["ip"].startswith("198.1")
+
+
+def test_claim_is_expanded(cluster: Server) -> None:
+    cluster.patch("StorageClass", "standard", {"allowVolumeExpansion": True})
+    start(cluster, "PersistentVolumeClaim/data")
+    start(cluster, "PersistentVolumeClaim/data", spec={"resources": {"requests": {"storage": "2Gi"}}})
+    assert status(cluster, "pvc/data")["capacity"] == cluster.list("pv")[0]["spec"]["capacity"] == {"storage": "2Gi"}
+
+
+def test_without_controllers_only_the_kubelet_and_the_provisioners_run() -> None:
+    with Server(simulate=True, controllers=False, tls=False) as server:
+        start(server, "Deployment/web")
+        start(server, "Pod/unscheduled")
+        start(server, "Pod/placed", {"nodeName": "crdkit"})
+        phases = {pod["metadata"]["name"]: pod["status"]["phase"] for pod in server.list("Pod")}
+        assert phases == {"placed": "Running", "unscheduled": "Pending"}
+        assert server.get("Lease", "crdkit", namespace="kube-node-lease")["spec"]["holderIdentity"] == "crdkit"

@@ -1,0 +1,22 @@
+"""What the recorded scenarios cannot show: spreading, and the explanation for an unschedulable pod."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from crdkit.testing import Server
+from tests.simulation.conftest import messages, start
+
+
+def test_replicas_are_spread_over_the_nodes(cluster: Server) -> None:
+    start(cluster, "Node/a")
+    start(cluster, "Node/b")
+    start(cluster, "Deployment/web", spec={"replicas": 6})
+    assert Counter(pod["spec"]["nodeName"] for pod in cluster.list("Pod")) == {"a": 2, "b": 2, "crdkit": 2}
+
+
+def test_event_counts_the_nodes_by_their_problem(cluster: Server) -> None:
+    start(cluster, "Node/a", spec={"unschedulable": True})
+    start(cluster, "Pod/large", {"container": {"resources": {"requests": {"cpu": "9999"}}}})
+    expected = "0/2 nodes are available: 1 Insufficient cpu, 1 node(s) were unschedulable."
+    assert messages(cluster, "FailedScheduling") == [expected]
