@@ -12,7 +12,7 @@ from crdkit.offline.diff.objects import AffectedObject
 from crdkit.offline.manifests.documents import Document
 from crdkit.offline.report.findings import Finding, Severity, Subject
 
-_NAMED_VERSION: Final = re.compile(r"spec\.versions\[([^\]]+)\]")
+_NAMED_VERSION: Final = re.compile(r"spec\.versions\[([^\[\]]++)\]")
 _ADVICE: Final = {
     "breaking": "A request that worked with the old CRD is rejected or loses fields.",
     "review": "Storage, defaults or field ownership change.",

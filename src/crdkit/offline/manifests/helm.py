@@ -23,7 +23,7 @@ from crdkit.scheme.kinds import all_kinds
 
 CHART: Final = "Chart.yaml"
 _SOURCE: Final = re.compile(rb"^# Source: [^/\n]+/(.+?)\r?$", re.MULTILINE)
-_API_NAME: Final = re.compile(rb'"([a-z0-9-]++(?:\.[a-z0-9-]++)++)/v[0-9]')
+_API_NAME: Final = re.compile(rb'"([a-z0-9-]++(?>\.[a-z0-9-]++)++)/v[0-9]')
 
 
 class Chart:
@@ -79,9 +79,7 @@ class Chart:
             for document in self._tree.objects(*self.directory.glob(f"charts/*/{CHART}"))
         ]
         names = [string_at(entry, "name") for entry in declared] if isinstance(declared, list) else []
-        return [
-            name for name in names if not any(re.fullmatch(rf"{re.escape(name)}(-v?\d.*\.tgz)?", it) for it in present)
-        ]
+        return [name for name in names if not any(_is_chart_named(name, each) for each in present)]
 
     def render(
         self, values: Sequence[Path], apis: Iterable[str], missing: Sequence[str], options: ReadOptions
@@ -114,3 +112,9 @@ class Chart:
             if match := _SOURCE.search(document.source.data):  # A file in crds/ names itself only once.
                 template = self.directory / os.fsdecode(match[1])
             yield template, at_start_of(self._tree.name(template), document)
+
+
+def _is_chart_named(name: str, entry: str) -> bool:
+    """Return whether an entry of a ``charts`` directory, such as ``redis`` or ``redis-1.2.3.tgz``, is this chart."""
+    version = entry.removeprefix(f"{name}-") if entry.startswith(f"{name}-") and entry.endswith(".tgz") else ""
+    return entry == name or version.removeprefix("v")[:1].isdecimal()

@@ -15,7 +15,7 @@ from crdkit.meta.types import Json
 from crdkit.meta.values import string_at
 from crdkit.offline.manifests.documents import Document
 
-VARIABLE: Final = re.compile(r"\$\{ *+#?(?P<name>[A-Za-z_]\w*+) *+(?P<operation>(?:[^{}$]|\$\{[^{}$]*+\})*+)\}")
+VARIABLE: Final = re.compile(r"\$\{ *+#?(?P<name>[A-Za-z_]\w*+) *+(?P<operation>(?>[^{}$]|\$\{[^{}$]*+\})*+)\}")
 _TOKEN: Final = re.compile(rf"\$\$(?=\{{)|{VARIABLE.pattern}")
 _DEFAULT: Final = re.compile(r":?[=-]")
 _SWITCH: Final = "kustomize.toolkit.fluxcd.io/substitute"

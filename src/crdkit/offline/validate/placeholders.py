@@ -20,6 +20,7 @@ from crdkit.offline.manifests.documents import Document
 from crdkit.offline.validate.results import RULES_NOT_CHECKED
 
 ENCRYPTED: Final = "encrypted with SOPS"
+_WORD: Final = re.compile(r"\w+")
 _UNRESOLVED: Final = "variable without a value"
 _Path: TypeAlias = tuple[str | int, ...]
 _CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
@@ -193,5 +194,9 @@ def _concerns(error: ValidationError, path: _Path, guess: Json) -> bool:
     if reported.startswith(own):
         return True
     name = next(part for part in reversed(path) if isinstance(part, str))
-    is_named = f'"{guess}"' in error.message or re.search(rf"(?i)\b{re.escape(name)}\b", error.message) is not None
+    is_named = f'"{guess}"' in error.message or _words(name) in _words(error.message)
     return is_named and (reported == "." or own.startswith(reported)) and error.reason != "BadRequest"
+
+
+def _words(text: str) -> str:
+    return f" {' '.join(_WORD.findall(text.lower()))} "
