@@ -30,7 +30,7 @@ SERVE: Final = (
     "serve",
     "--port",
     "0",
-    "--json",
+    "--output=json",
 )
 _CACHE: Final = "PYTHONPYCACHEPREFIX"
 _RESIDENT = re.compile(r"VmRSS:\s+(\d+)")

@@ -96,7 +96,7 @@ def test_console_needs_a_token_even_without_rbac(tmp_path) -> None:
     ("arguments", "message"),
     [
         ("ui missing.yaml", "the path missing.yaml does not exist"),
-        ("ui --port {taken}", "choose another with --port"),
+        ("ui --ui-port {taken}", "choose another with --ui-port"),
         ("serve --ui-port 1", "--ui-port needs --ui"),
     ],
 )

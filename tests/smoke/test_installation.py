@@ -86,7 +86,7 @@ def crdkit(arguments: str, status: int = 0) -> str:
 @contextmanager
 def running(arguments: str) -> Iterator[dict[str, str]]:
     """Run ``crdkit serve`` and yield the connection details that it prints."""
-    command = [PROGRAM, "serve", "--port=0", "--json", *arguments.split()]
+    command = [PROGRAM, "serve", "--port=0", "--output=json", *arguments.split()]
     with subprocess.Popen(command, stdout=subprocess.PIPE) as process:
         try:
             yield json.loads(process.stdout.readline())

@@ -15,6 +15,8 @@ from crdkit.offline.manifests.options import CONFIG_FILE, SHARED_KEYS, as_list, 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 _COMMAND_LINE_ONLY: Final = ("using", "write-baseline", "output-dir")
 """The options that run code or write files, which a file in a pull request must not be able to do."""
+_HEADINGS: Final = (options.GENERAL, options.READING, options.CLUSTER)
+"""The sections that a file can set. The other server options write files, or open the server to others."""
 _DISABLED: Final = "crdkit.no_config"
 
 
@@ -74,7 +76,11 @@ def _defaults(ctx: click.Context, config: dict[str, Any]) -> dict[str, Any]:
 
 def _parameters(command: click.Command) -> dict[str, click.Parameter]:
     """Return the options and arguments of a command that the configuration file can set, by key."""
-    params = {max(param.opts, key=len).removeprefix("--"): param for param in command.params if param.expose_value}
+    params = {
+        max(param.opts, key=len).removeprefix("--"): param
+        for param in command.params
+        if param.expose_value and options.heading_of(param) in _HEADINGS
+    }
     return {key: param for key, param in params.items() if key not in _COMMAND_LINE_ONLY}
 
 

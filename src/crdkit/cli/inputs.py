@@ -11,7 +11,7 @@ from typing import Any, Final
 
 import click
 
-from crdkit.cli import config
+from crdkit.cli import config, options
 from crdkit.offline import parallel
 from crdkit.offline.manifests import loading
 from crdkit.offline.manifests.builds import CustomApis
@@ -47,19 +47,18 @@ _OPTIONS: Final = (
 def read_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add the options of `ReadOptions` and the configuration file to a command, which receives them as ``reading``.
 
-    The command must also have ``--kube-version``.
+    The command must also have ``--kube-version``, or the server options.
     """
 
     @wraps(command)
     def wrapper(**values: Any) -> Any:
         given = {field.name: values.pop(field.name) for field in fields(ReadOptions) if field.name != "kube"}
         given["jobs"] = given["jobs"] or parallel.available_cores()
-        kube = values.get("kube_version") or min(values["kube_versions"])
+        kube = getattr(values.get("flags"), "kube_version", None) or values.get("kube_version")
+        kube = kube or min(values["kube_versions"])
         return command(reading=ReadOptions(kube=kube, **given), **values)
 
-    for option in reversed(_OPTIONS):
-        option(wrapper)
-    return wrapper
+    return options.section(options.READING, *_OPTIONS)(wrapper)
 
 
 def load(

@@ -21,6 +21,61 @@ _Parsed = TypeVar("_Parsed")
 INPUT_FILE: Final = click.Path(exists=True, dir_okay=False, path_type=Path)
 FILE: Final = click.Path(dir_okay=False, path_type=Path)
 """The type of a file name that need not exist yet."""
+GENERAL: Final = "Options"
+READING: Final = "Reading manifests"
+CLUSTER: Final = "Cluster"
+
+
+def section(heading: str, *decorators: Callable[..., Any]) -> Callable[[_Command], _Command]:
+    """Return a decorator that adds the options of ``decorators``, which a `Command` lists under ``heading``."""
+
+    def add(command: Any) -> Any:
+        earlier = len(getattr(command, "__click_params__", ()))
+        for decorator in reversed(decorators):
+            command = decorator(command)
+        for param in command.__click_params__[earlier:]:
+            param.heading = heading
+        return command
+
+    return add
+
+
+def heading_of(param: click.Parameter) -> str:
+    """Return the heading under which the help lists an option."""
+    return getattr(param, "heading", GENERAL)
+
+
+class Command(click.Command):
+    """A command whose help lists the options under the headings given to `section`."""
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Write the command's own options, and then each section."""
+        sections: dict[str, list[tuple[str, str]]] = {GENERAL: []}
+        for param in self.get_params(ctx):
+            if isinstance(param, click.Option) and (record := param.get_help_record(ctx)):
+                sections.setdefault(heading_of(param), []).append(record)
+        for heading, records in sections.items():
+            with formatter.section(heading):
+                formatter.write_dl(records)
+
+
+class WrapperCommand(Command):
+    """A command that passes all arguments after ``--``, unparsed, to its function's ``command`` parameter.
+
+    The arguments before ``--`` are kept in ``ctx.meta["arguments"]``.
+    """
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        """Parse the arguments up to ``--``."""
+        separator = args.index("--") if "--" in args else len(args)
+        ctx.meta["arguments"] = args[:separator]
+        remaining = super().parse_args(ctx, args[:separator])
+        ctx.params["command"] = args[separator + 1 :]
+        return remaining
+
+    def collect_usage_pieces(self, ctx: click.Context) -> list[str]:
+        """Return the parts of the usage line."""
+        return [*super().collect_usage_pieces(ctx), "-- COMMAND..."]
 
 
 class _Source(click.types.StringParamType):
@@ -67,7 +122,8 @@ class _DataDirOption(click.Option):
     """The ``--data-dir`` option. To keep start-up fast, the default in its help text is looked up only on demand."""
 
     def get_help_record(self, ctx: click.Context) -> tuple[str, str] | None:
-        self.help = f"{_DATA_DIR_HELP}  [default: {default_data_directory()}]"
+        temporary = ctx.command.name in ("run", "ui")
+        self.help = f"{_DATA_DIR_HELP}  [default: {'a temporary one' if temporary else default_data_directory()}]"
         return super().get_help_record(ctx)
 
 

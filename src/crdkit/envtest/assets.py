@@ -17,7 +17,6 @@ from typing import Final
 
 from crdkit.envtest.stand_in import LOG_VARIABLE, PARENT_VARIABLE
 from crdkit.meta.records import record
-from crdkit.meta.version import KubeVersion
 
 _GO_ARCHITECTURES: Final = {"x86_64": "amd64", "aarch64": "arm64"}
 
@@ -27,7 +26,7 @@ class Assets:
     """Writes the shell scripts that make envtest start crdkit in place of kube-apiserver and etcd."""
 
     version: str
-    """The Kubernetes version as the user spelled it. The patch level only appears in a directory name."""
+    """The Kubernetes version that the suite pins, as the user spelled it. It only appears in a directory name."""
     server_options: Sequence[str] = ()
     """Options of ``crdkit serve``, with absolute paths."""
 
@@ -71,14 +70,12 @@ class Assets:
         )
 
     def _versioned_name(self) -> str:
-        release = re.search(r"[0-9]{1,3}\.[0-9]{1,3}\.[0-9]{1,3}", self.version)
-        version = release[0] if release else f"{KubeVersion.parse(self.version)}.0"
+        version = ".".join([*re.findall(r"[0-9]+", self.version), "0"][:3])
         return f"{version}-{sys.platform}-{_GO_ARCHITECTURES.get(platform.machine(), platform.machine())}"
 
     def _scripts(self, log: Path | None) -> dict[str, str]:
-        options = (f"--kube-version={self.version}", *self.server_options)
         scripts = {
-            "kube-apiserver": _script(log, "crdkit.cli.kube_apiserver", *options, "--"),
+            "kube-apiserver": _script(log, "crdkit.cli.kube_apiserver", *self.server_options, "--"),
             "etcd": _script(log, "crdkit.envtest.etcd"),
             "kubectl": _script(log, "crdkit.envtest.kubectl"),
         }

@@ -40,24 +40,33 @@ def test_each_configuration_has_its_own_directory() -> None:
 
 
 def test_simulation_turns_the_controllers_on() -> None:
-    assert " --controllers --simulate" in (assets("--simulate") / "kube-apiserver").read_text()
+    assert " --controllers " in (assets("--simulate") / "kube-apiserver").read_text()
+    assert " --controllers " not in (assets("--simulate", "--no-controllers") / "kube-apiserver").read_text()
+
+
+@pytest.mark.parametrize(("pinned", "directory"), [("1.32", "1.32.0"), ("v1.24.2", "1.24.2"), ("1.31.x", "1.31.0")])
+def test_an_older_version_is_served_as_the_oldest_with_one_warning(pinned: str, directory: str) -> None:
+    warning, path = envtest("--path", "--kube-version", pinned).output.splitlines()
+    assert f"serving Kubernetes 1.33, the oldest supported, for {pinned}" in warning
+    (script,) = Path(path).glob(f"k8s/{directory}-*/kube-apiserver")
+    assert "--kube-version=1.33 --no-controllers --" in script.read_text()
 
 
 def test_server_options_are_passed_on_with_absolute_paths(tmp_path: Path) -> None:
     (tmp_path / "users.csv").touch()
     script = (assets("--token-file", "users.csv", "--audit-log-path=audit.log") / "kube-apiserver").read_text()
-    assert f"--no-controllers --token-file {tmp_path}/users.csv --audit-log-path={tmp_path}/audit.log" in script
+    assert f"--token-file {tmp_path}/users.csv --audit-log-path={tmp_path}/audit.log" in script
 
 
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
         ("", "expected either --path or a command"),
-        ("go test", "expected either --path or a command"),
+        ("go test", "unexpected extra arguments"),
         ("--path -- true", "expected either --path or a command"),
-        ("--kube-version 1.2 -- true", "unsupported Kubernetes version"),
+        ("--kube-version 1.99 -- true", "unsupported Kubernetes version"),
         ("--controlers -- true", "No such option"),
-        ("--port 1 -- true", "--port cannot be used here"),
+        ("--port 1 -- true", "No such option"),
         ("-- no-such-program", "no-such-program: No such file"),
     ],
 )

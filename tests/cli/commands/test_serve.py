@@ -92,7 +92,7 @@ def test_plain_http_banner_suggests_a_working_client(tmp_path: Path, mode: str, 
 
 def test_memory_mode_has_its_own_default_directory(tmp_path: Path) -> None:
     environment = {**os.environ, "HOME": str(tmp_path), "XDG_DATA_HOME": str(tmp_path), "LOCALAPPDATA": str(tmp_path)}
-    command = [sys.executable, "-m", "crdkit", "serve", "--port", "0", "--json"]
+    command = [sys.executable, "-m", "crdkit", "serve", "--port", "0", "--output=json"]
     paths = []
     for options in ([], ["--memory"]):
         process = subprocess.Popen([*command, *options], stdout=subprocess.PIPE, text=True, env=environment)
@@ -107,7 +107,7 @@ def test_memory_mode_has_its_own_default_directory(tmp_path: Path) -> None:
 
 
 def test_json_is_one_line(tmp_path: Path) -> None:
-    with server_process(tmp_path, "--memory", "--http", "--json") as server:
+    with server_process(tmp_path, "--memory", "--http", "--output=json") as server:
         output, _ = server.stop(signal.SIGINT)
         assert [json.loads(line) for line in output.splitlines()] == [
             {"url": server.url, "token": server.token, "kubeconfig": server.kubeconfig}

@@ -20,11 +20,12 @@ from crdkit.webhooks.services import ServiceResolver
 
 
 @click.command(
+    cls=options.Command,
     epilog=options.examples(
         "convert crd.yaml objects.yaml --to v2",
         "convert crd.yaml objects.yaml --to v2 --using hooks:convert",
         "convert crd.yaml --round-trip",
-    )
+    ),
 )
 @options.inputs
 @click.option("--to", "version", metavar="VERSION", help="Target version, such as v1 or example.com/v1.")

@@ -12,7 +12,7 @@ from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.rules import costs
 
 
-@click.command(epilog=options.examples("cost config/crd --all"))
+@click.command(cls=options.Command, epilog=options.examples("cost config/crd --all"))
 @options.inputs
 @click.option("--all", "all_rules", is_flag=True, help="Also show rules under 1% of the per-rule budget.")
 @options.kube_version

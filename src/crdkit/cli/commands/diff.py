@@ -20,12 +20,13 @@ from crdkit.offline.report.formats import Output
 
 
 @click.command(
+    cls=options.Command,
     epilog=options.examples(
         "diff old.yaml new.yaml",
         "diff origin/main config/crd -o markdown",
         "diff v1.0.0:config/crd v1.1.0:config/crd",
         "diff cluster: config/crd --objects cluster:",
-    )
+    ),
 )
 @click.argument("old", type=options.SOURCE)
 @click.argument("new", type=options.SOURCE)

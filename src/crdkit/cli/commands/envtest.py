@@ -4,38 +4,30 @@ from __future__ import annotations
 
 import functools
 import os
+import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 import click
-from click.core import ParameterSource
-from typing_extensions import override
 
-from crdkit.cli import options
+from crdkit.cli import options, server_options
 from crdkit.cli.commands.serve import serve
-from crdkit.meta.version import DEFAULT
+from crdkit.meta.version import DEFAULT, SUPPORTED, KubeVersion
 from crdkit.server.directories import default_cache_directory
 
-_SET_BY_SUITE: Final = frozenset(
-    {"host", "port", "http", "tls_cert_file", "tls_private_key_file", "client_ca_file", "data_dir", "etcd_endpoints"}
-)
-
-
-class _WrapperCommand(click.Command):
-    """A click command that passes all arguments after ``--``, unparsed, to its function's ``command`` parameter."""
-
-    ignore_unknown_options = True
-
-    @override
-    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        separator = args.index("--") if "--" in args else len(args)
-        ctx.params["command"] = args[separator + 1 :]
-        return super().parse_args(ctx, args[:separator])
+_OLDEST: Final = min(SUPPORTED)
+_OWN_FLAGS: Final = ("--path",)
+_SERVER_OPTIONS: Final = [
+    option
+    for option in serve.params
+    if options.heading_of(option) not in (server_options.NETWORK, server_options.STORAGE)  # the suite chooses these
+    and option.name not in ("kube_version", "controllers", "client_ca_file", "output", "ready_file")
+]
 
 
 @click.command(
-    cls=_WrapperCommand,
+    cls=options.WrapperCommand,
     epilog=options.examples(
         "envtest -- go test ./...",
         "envtest --kube-version 1.34 --controllers -- make test",
@@ -44,28 +36,27 @@ class _WrapperCommand(click.Command):
     ),
 )
 @click.option("--path", "print_path", is_flag=True, help="Print a directory for KUBEBUILDER_ASSETS and exit.")
-@click.option(
-    "--kube-version",
-    default=str(DEFAULT),
-    show_default=True,
-    metavar="VERSION",
-    help="Kubernetes version to emulate, such as 1.34 or v1.34.3.",
+@options.section(
+    options.CLUSTER,
+    click.option(
+        "--kube-version",
+        default=str(DEFAULT),
+        show_default=True,
+        metavar="VERSION",
+        help=f"Kubernetes version that the suite pins, such as 1.34 or v1.34.3. Older ones are served as {_OLDEST}.",
+    ),
+    click.option(
+        "--controllers/--no-controllers",
+        default=None,
+        help="Run garbage collection and namespace deletion, which envtest lacks.  [default: on with --simulate]",
+    ),
 )
-@click.option("--controllers", is_flag=True, help="Run garbage collection and namespace deletion, which envtest lacks.")
-@click.option("--simulate", is_flag=True, help="Give workloads pods and make them ready. Implies --controllers.")
-@click.argument("server_options", nargs=-1, type=click.UNPROCESSED, metavar="[-- COMMAND...]")
 def envtest(
-    *,
-    print_path: bool,
-    kube_version: str,
-    controllers: bool,
-    simulate: bool,
-    server_options: Sequence[str],
-    command: Sequence[str],
+    *, print_path: bool, kube_version: str, controllers: bool | None, command: Sequence[str], **values: Any
 ) -> None:
     """Run envtest or fabric8 kube-api-test suites with crdkit in place of kube-apiserver and etcd.
 
-    Options of `crdkit serve` are passed on to every server that the tests start. The exit status is that of COMMAND.
+    The server options apply to every server that the tests start. The exit status is that of COMMAND.
     """
     if os.name != "posix":
         raise click.ClickException("crdkit envtest needs Linux or macOS; on Windows, use WSL")
@@ -73,11 +64,11 @@ def envtest(
 
     if print_path == bool(command):
         raise click.UsageError("expected either --path or a command after --, as in: crdkit envtest -- go test ./...")
-    if simulate:
-        server_options = ["--simulate", *server_options]
-    parsed = _parse_server_options([f"--kube-version={kube_version}", *server_options])
-    controller_option = "--controllers" if controllers or simulate else "--no-controllers"
-    stand_ins = assets.Assets(kube_version, [controller_option, *_with_absolute_paths(server_options, parsed)])
+    given = [argument for argument in click.get_current_context().meta["arguments"] if argument not in _OWN_FLAGS]
+    arguments = [*_with_absolute_paths(given, values), f"--kube-version={_emulated(kube_version)}"]
+    if controllers is None:
+        arguments.append("--controllers" if values["simulate"] else "--no-controllers")
+    stand_ins = assets.Assets(kube_version, arguments)
     try:
         if print_path:
             click.echo(stand_ins.install(default_cache_directory() / "envtest"))
@@ -87,21 +78,25 @@ def envtest(
         raise click.ClickException(f"{error.filename}: {error.strerror}" if error.filename else str(error)) from error
 
 
-def _parse_server_options(arguments: list[str]) -> click.Context:
-    """Parse options as ``crdkit serve`` will, so that a mistake is reported before any test runs."""
+envtest.params += _SERVER_OPTIONS
+
+
+def _emulated(pinned: str) -> KubeVersion:
+    """Return the version to serve for a suite that pins ``pinned``, with a warning if that is too old."""
+    if (match := re.match(r"v?1\.([0-9]{1,3})(?![0-9])", pinned)) and int(match[1]) < _OLDEST.minor:
+        click.echo(
+            f"crdkit envtest: warning: serving Kubernetes {_OLDEST}, the oldest supported, for {pinned}", err=True
+        )
+        return _OLDEST
     try:
-        context = serve.make_context("serve", arguments)
-    except click.UsageError as error:
-        raise click.UsageError(error.format_message()) from error
-    for option in serve.params:
-        if option.name in _SET_BY_SUITE and context.get_parameter_source(option.name) is ParameterSource.COMMANDLINE:
-            raise click.UsageError(f"{option.opts[0]} cannot be used here: the test suite chooses it for each server")
-    return context
+        return KubeVersion.parse(pinned)
+    except ValueError as error:
+        raise click.BadParameter(str(error), param_hint="--kube-version") from error
 
 
-def _with_absolute_paths(arguments: Sequence[str], parsed: click.Context) -> Iterator[str]:
+def _with_absolute_paths(arguments: Sequence[str], parsed: dict[str, Any]) -> Iterator[str]:
     """Yield the arguments with file names made absolute, since Go runs each package's tests in its own directory."""
-    values = [item for value in parsed.params.values() for item in (value if isinstance(value, tuple) else [value])]
+    values = [item for value in parsed.values() for item in (value if isinstance(value, tuple) else [value])]
     for argument in arguments:
         name, equals, value = argument.partition("=") if argument.startswith("--") else ("", "", argument)
         yield f"{name}{equals}{Path(value).absolute()}" if value and Path(value) in values else argument

@@ -25,7 +25,9 @@ class _Options:
     kube_version: KubeVersion
 
 
-@click.command(epilog=options.examples("lint config/crd", "lint config/crd --style --without no-description"))
+@click.command(
+    cls=options.Command, epilog=options.examples("lint config/crd", "lint config/crd --style --without no-description")
+)
 @options.inputs
 @click.option("--style", is_flag=True, help="Also run the style rules, which report notes.")
 @click.option("--only", multiple=True, metavar="RULE", help="Run only this rule. Repeatable.")

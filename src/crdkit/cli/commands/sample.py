@@ -18,7 +18,10 @@ from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.samples import sampler
 
 
-@click.command(epilog=options.examples("sample crd.yaml", "sample config/crd --kind CronTab --version v1 --full"))
+@click.command(
+    cls=options.Command,
+    epilog=options.examples("sample crd.yaml", "sample config/crd --kind CronTab --version v1 --full"),
+)
 @options.inputs
 @click.option("--full", is_flag=True, help="Set every field that the rules allow together, not only required ones.")
 @click.option("--kind", metavar="KIND", help="Use only the CRD of this kind.")

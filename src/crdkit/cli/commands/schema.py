@@ -19,7 +19,9 @@ from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.report.formats import counted
 
 
-@click.command(epilog=options.examples("schema config/crd", "schema cluster: --output-dir ~/.cache/schemas"))
+@click.command(
+    cls=options.Command, epilog=options.examples("schema config/crd", "schema cluster: --output-dir ~/.cache/schemas")
+)
 @options.inputs
 @click.option(
     "--output-dir",

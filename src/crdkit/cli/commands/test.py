@@ -16,7 +16,10 @@ from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.report import formats
 
 
-@click.command(epilog=options.examples("test", "test backups.test.yaml --min-coverage 100", "test tests -o junit"))
+@click.command(
+    cls=options.Command,
+    epilog=options.examples("test", "test backups.test.yaml --min-coverage 100", "test tests -o junit"),
+)
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
 @click.option(
     "--min-coverage",

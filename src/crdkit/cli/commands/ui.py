@@ -2,51 +2,44 @@
 
 from __future__ import annotations
 
-import tempfile
 import threading
 import webbrowser
-from pathlib import Path
+from types import SimpleNamespace
 
 import click
 
-from crdkit.cli import inputs, options, reporting, shell, web_console
+from crdkit.cli import inputs, options, reporting, serving, shell
+from crdkit.cli.server_options import server_options
 from crdkit.console.run import Console
 from crdkit.console.watched_files import WatchedFiles
-from crdkit.meta.version import KubeVersion
 from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.report import formats
 from crdkit.server import process
-from crdkit.server.directories import CERTIFICATES
-from crdkit.server.http.tls import GeneratedCertificate
 from crdkit.server.run import Address
-from crdkit.server.settings import LOOPBACK, Settings
+from crdkit.server.settings import Settings
 
 
-@click.command(epilog=options.examples("ui config/crd config/samples", "ui cluster:", "ui --no-browser --port 8080"))
+@click.command(
+    cls=options.Command,
+    epilog=options.examples("ui config/crd config/samples", "ui cluster:", "ui --no-browser --ui-port 8080"),
+)
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
-@click.option("--port", default=0, type=click.IntRange(0, 65535), help="Port of the console.  [default: a free one]")
+@serving.ui_port
 @click.option("--no-browser", is_flag=True, help="Print the console's link without opening it.")
-@click.option("--simulate", is_flag=True, help="Give workloads pods and make them ready, without running containers.")
-@options.kube_version
+@server_options
 @inputs.read_options
 @reporting.input_errors()
 def ui(
-    *,
-    paths: tuple[str, ...],
-    reading: ReadOptions,
-    port: int,
-    no_browser: bool,
-    simulate: bool,
-    kube_version: KubeVersion,
+    *, paths: tuple[str, ...], reading: ReadOptions, ui_port: int | None, no_browser: bool, flags: SimpleNamespace
 ) -> None:
-    """Start an in-memory API server with the given manifests, and open its web console.
+    """Start a temporary API server with the given manifests, and open its web console.
 
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, - for standard input, or
     cluster:[CONTEXT] for a cluster's CRDs. Objects that cannot be applied are reported, and the console opens anyway.
     Files are applied again when they are saved.
     """
     found = _read(paths, reading) if paths else None
-    console = web_console.create(port, "--port", found)
+    console = serving.create_console(ui_port, found)
     if found:
         click.echo(f"Applying {formats.counted(len(found.manifests.distinct()), 'object')}...", err=True)
 
@@ -55,17 +48,7 @@ def ui(
         if not no_browser:  # Some browsers do not return until they are closed.
             threading.Thread(target=webbrowser.open, args=(console.sign_in_url(),), daemon=True).start()
 
-    with tempfile.TemporaryDirectory(prefix="crdkit-ui-") as directory:
-        certificate = GeneratedCertificate(Path(directory, CERTIFICATES), LOOPBACK)
-        certificate.prepare()
-        settings = Settings(
-            directory=Path(directory),
-            port=0,
-            certificate=certificate,
-            in_memory=True,
-            kube=kube_version,
-            simulate=simulate,
-        )
+    with serving.configured(flags, temporary=True) as settings:
         process.run(settings, on_ready, console.serve)
 
 
@@ -84,9 +67,8 @@ def _announce(console: Console, address: Address, settings: Settings) -> None:
         click.echo(formats.render(report, formats.Output.TEXT) + "\n", err=True)
     if total := len({*report.checked, *(finding.subject for finding in report.findings)}):
         click.echo(f"Applied {len(report.objects)} of {formats.counted(total, 'object')}.")
-    click.echo(f"""Serving Kubernetes {settings.kube} on {address.url}, storing objects in memory.
-
-{web_console.instructions(console, settings.directory)}For kubectl or an operator:
+    click.echo(f"""{serving.introduction(address, settings, console)}
+For kubectl or an operator:
   {shell.export("KUBECONFIG", address.kubeconfig)}
 
 Press Ctrl-C to stop.""")

@@ -36,12 +36,13 @@ class _Options:
 
 
 @click.command(
+    cls=options.Command,
     epilog=options.examples(
         "validate config/crd config/samples",
         "validate deploy --crds cluster: --kube-version 1.34 --kube-version 1.36",
         "validate deploy --against origin/main --method server-side",
         "validate . --crds 'catalog/{group}/{kind}.yaml'",
-    )
+    ),
 )
 @options.inputs
 @click.option(

@@ -1,0 +1,325 @@
+"""The options of every command that starts a server. Most are named as in kube-apiserver."""
+
+from __future__ import annotations
+
+# ruff: noqa: PLC0415 (--help must not import the server)
+import contextlib
+import functools
+import inspect
+import ipaddress
+import re
+from collections.abc import Callable
+from dataclasses import fields, replace
+from pathlib import Path
+from types import SimpleNamespace
+from typing import TYPE_CHECKING, Any, Final
+
+import click
+
+from crdkit.cli import options
+from crdkit.cli.etcd import etcd_options
+from crdkit.server.directories import CERTIFICATES
+from crdkit.server.malloc import tune_malloc
+
+if TYPE_CHECKING:
+    from crdkit.server.http.tls import ServingCertificate
+    from crdkit.server.settings import Settings
+
+NETWORK: Final = "Network"
+STORAGE: Final = "Storage"
+_MAX_PORT: Final = 65535
+
+
+def _comma_separated(_ctx: click.Context, _option: click.Parameter, values: tuple[str, ...]) -> tuple[str, ...]:
+    return tuple(item.strip() for value in values for item in value.split(",") if item.strip())
+
+
+def _networks(value: str) -> tuple[ipaddress.IPv4Network | ipaddress.IPv6Network, ...]:
+    networks = tuple(ipaddress.ip_network(item.strip(), strict=False) for item in value.split(","))
+    if len({network.version for network in networks}) < len(networks):
+        raise click.BadParameter("expected at most one range of each IP family")
+    if any(network.num_addresses < 8 for network in networks):
+        raise click.BadParameter("a range must have at least 8 addresses")
+    return networks
+
+
+def _port_range(value: str) -> range:
+    match = re.fullmatch(r"([0-9]{1,5})-([0-9]{1,5})", value)
+    if not match or not 0 < int(match[1]) <= int(match[2]) <= _MAX_PORT:
+        raise click.BadParameter(f"expected a port range such as 30000-32767, got {value!r}")
+    return range(int(match[1]), int(match[2]) + 1)
+
+
+_list_option: Final = functools.partial(click.option, multiple=True, metavar="NAME,...", callback=_comma_separated)
+_SECTIONS: Final = (
+    options.section(
+        options.CLUSTER,
+        options.kube_version,
+        click.option(
+            "--runtime-config",
+            multiple=True,
+            metavar="GROUP/VERSION=BOOL",
+            help="Enable or disable an optional built-in API, such as storagemigration.k8s.io/v1beta1.",
+        ),
+        click.option(
+            "--simulate", is_flag=True, help="Give workloads pods and make them ready, without running containers."
+        ),
+        click.option(
+            "--controllers/--no-controllers",
+            default=None,
+            help="Run controllers such as the garbage collector.  [default: on, except with --etcd-shared]",
+        ),
+        click.option(
+            "--publish-root-ca/--no-publish-root-ca",
+            default=True,
+            show_default=True,
+            help="Keep the ConfigMap kube-root-ca.crt in every namespace, if controllers run.",
+        ),
+        click.option(
+            "--service-cluster-ip-range",
+            type=_networks,
+            metavar="CIDR[,CIDR]",
+            help="Range from which Services get their cluster IPs.  [default: 10.0.0.0/16]",
+        ),
+        click.option(
+            "--service-node-port-range",
+            type=_port_range,
+            metavar="FIRST-LAST",
+            help="Range from which Services get their node ports.  [default: 30000-32767]",
+        ),
+        click.option(
+            "--event-ttl",
+            default="1h",
+            show_default=True,
+            metavar="DURATION",
+            help="How long to keep an Event after its last write, such as 30m; 0 keeps Events forever.",
+        ),
+    ),
+    options.section(
+        "Admission and webhooks",
+        _list_option(
+            "--enable-admission-plugins",
+            help="Admission plugins to add to the defaults. ServiceAccount is a default only when controllers run.",
+        ),
+        _list_option("--disable-admission-plugins", help="Default admission plugins to turn off."),
+        click.option(
+            "--allow-privileged",
+            type=bool,
+            is_flag=False,
+            flag_value=True,
+            default=True,
+            show_default=True,
+            help="Accept privileged containers.",
+        ),
+        options.services,
+        click.option(
+            "--conversion-batch-size",
+            default=1,
+            show_default=True,
+            type=click.IntRange(1, 10_000),
+            help="Number of objects per conversion webhook call. kube-apiserver sends one.",
+        ),
+    ),
+    options.section(
+        "Authentication and authorization",
+        click.option(
+            "--authorization-mode",
+            default="RBAC",
+            show_default=True,
+            type=click.Choice(["RBAC", "AlwaysAllow"]),
+            help="How requests are authorized.",
+        ),
+        click.option(
+            "--token-file",
+            type=options.INPUT_FILE,
+            help='CSV file of additional users: token,user,uid,"group1,group2".',
+        ),
+        click.option(
+            "--client-ca-file",
+            type=options.INPUT_FILE,
+            help="CA bundle for verifying client certificates. CN is the user name and O lists the groups.",
+        ),
+        click.option(
+            "--service-account-issuer",
+            multiple=True,
+            metavar="URL",
+            help="Issuer of ServiceAccount tokens. Repeat to accept others.  [default: https://kubernetes.default.svc]",
+        ),
+        click.option(
+            "--service-account-signing-key-file",
+            type=options.INPUT_FILE,
+            help="PEM RSA or ECDSA key that signs ServiceAccount tokens.  [default: generated and kept in the store]",
+        ),
+        click.option(
+            "--service-account-key-file",
+            type=options.INPUT_FILE,
+            multiple=True,
+            help="PEM file with more keys or certificates that verify ServiceAccount tokens.",
+        ),
+        _list_option("--api-audiences", help="Audiences of the tokens that the server accepts.  [default: the issuer]"),
+    ),
+    options.section(
+        "Logs and faults",
+        click.option("--access-log", is_flag=True, help="Log each request to standard error."),
+        click.option(
+            "--audit-log-path", type=options.FILE, help="Write an audit log, which `crdkit versions` can read."
+        ),
+        click.option(
+            "--fault-injection",
+            is_flag=True,
+            help="For tests: let administrators inject faults and read recorded requests.",
+        ),
+    ),
+    options.section(
+        NETWORK,
+        click.option("--host", default="127.0.0.1", show_default=True, help="Address to listen on."),
+        click.option(
+            "--port",
+            type=click.IntRange(0, 65535),
+            help="Port; 0 picks a free one.  [default: 6443 for serve, otherwise 0]",
+        ),
+        click.option(
+            "--http", is_flag=True, help="Serve without TLS. kubectl and client-go send no token over plain HTTP."
+        ),
+        click.option(
+            "--tls-cert-file",
+            type=options.INPUT_FILE,
+            help="PEM serving certificate, followed by its CAs.  [default: generated in the data directory]",
+        ),
+        click.option(
+            "--tls-private-key-file", type=options.INPUT_FILE, help="Unencrypted PEM private key for --tls-cert-file."
+        ),
+        click.option(
+            "--shutdown-timeout",
+            default=30,
+            show_default=True,
+            type=click.IntRange(0),
+            metavar="SECONDS",
+            help="How long requests may take to finish after SIGTERM.",
+        ),
+    ),
+    options.section(
+        STORAGE,
+        options.data_dir,
+        click.option("--memory", is_flag=True, help="Store objects in memory only; they are lost on exit."),
+        click.option(
+            "--unsafe-no-fsync", is_flag=True, help="Do not flush writes to disk. A power failure can corrupt the data."
+        ),
+        etcd_options,
+        click.option("--etcd-shared", is_flag=True, help="Share etcd with a real cluster, and leave compaction to it."),
+    ),
+)
+
+
+def server_options(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add the server options to a command, which receives them together as ``flags``, for use with `settings`.
+
+    Its own options must be named parameters, or belong to `inputs.read_options` below this decorator.
+    """
+    own = {*inspect.signature(command).parameters, *(param.name for param in getattr(command, "__click_params__", ()))}
+
+    @functools.wraps(command)
+    def wrapper(**values: Any) -> Any:
+        flags = SimpleNamespace(**values)
+        _check_combinations(flags)
+        return command(flags=flags, **{name: value for name, value in values.items() if name in own})
+
+    for section in reversed(_SECTIONS):
+        wrapper = section(wrapper)
+    return wrapper
+
+
+def _check_combinations(flags: SimpleNamespace) -> None:
+    if flags.memory and flags.etcd:
+        raise click.UsageError("--memory and --etcd-endpoints are mutually exclusive")
+    if flags.etcd_shared and not flags.etcd:
+        raise click.UsageError("--etcd-shared needs --etcd-endpoints")
+    if flags.simulate and flags.etcd_shared:
+        raise click.UsageError("--simulate cannot be used with --etcd-shared")
+    if bool(flags.tls_cert_file) != bool(flags.tls_private_key_file):
+        raise click.UsageError("--tls-cert-file and --tls-private-key-file must be used together")
+    if flags.http and (flags.tls_cert_file or flags.client_ca_file):
+        raise click.UsageError("--http cannot be used with --tls-cert-file or --client-ca-file")
+
+
+def settings(flags: SimpleNamespace, directory: Path) -> Settings:
+    """Return the settings that the options describe, for a server that keeps its files in ``directory``."""
+    shared_directory = bool(flags.memory or flags.etcd) and not _try_lock(directory)
+    certificate = _certificate(flags, directory)  # first, so that it is generated during the imports below
+    from crdkit.auth.authentication import TokenFileError, read_token_file
+    from crdkit.registry.cluster_options import ClusterOptions
+    from crdkit.resources.admission_plugins.plugins import PluginNameError, check_plugin_names
+    from crdkit.scheme.runtime_config import RuntimeConfig
+    from crdkit.server.settings import Settings
+    from crdkit.webhooks.services import ServiceResolver
+
+    given = {field.name: getattr(flags, field.name) for field in fields(ClusterOptions)}
+    cluster = ClusterOptions(**{name: value for name, value in given.items() if value not in (None, ())})
+    try:
+        tokens = read_token_file(flags.token_file) if flags.token_file else {}
+        check_plugin_names(cluster)
+    except (TokenFileError, PluginNameError) as error:
+        raise click.ClickException(str(error)) from error
+    return Settings(
+        directory=directory,
+        shared_directory=shared_directory,
+        host=flags.host,
+        port=flags.port,
+        certificate=certificate,
+        client_ca_file=flags.client_ca_file,
+        tokens=tokens,
+        rbac=flags.authorization_mode == "RBAC",
+        in_memory=flags.memory,
+        fsync=not flags.unsafe_no_fsync,
+        etcd=replace(flags.etcd, compacts=not flags.etcd_shared) if flags.etcd else None,
+        event_ttl=_event_ttl(flags.event_ttl),
+        kube=flags.kube_version,
+        apis=options.parsed("--runtime-config", RuntimeConfig.parse, flags.runtime_config),
+        controllers=not flags.etcd_shared if flags.controllers is None else flags.controllers,
+        simulate=flags.simulate,
+        publish_root_ca=flags.publish_root_ca,
+        services=options.parsed("--service-resolver", ServiceResolver.parse, flags.services),
+        conversion_batch_size=flags.conversion_batch_size,
+        cluster=cluster,
+        shutdown_timeout=flags.shutdown_timeout,
+        fault_injection=flags.fault_injection,
+        access_log=flags.access_log,
+        audit_log=flags.audit_log_path,
+    )
+
+
+def _event_ttl(value: str) -> float:
+    from crdkit.gocompat import duration
+
+    with contextlib.suppress(duration.DurationError):
+        if (nanoseconds := duration.parse(value)) >= 0:
+            return nanoseconds / 1e9
+    raise click.BadParameter(f"expected a duration such as 90s, 30m or 1h, got {value!r}", param_hint="--event-ttl")
+
+
+def _try_lock(directory: Path) -> bool:
+    """Lock the data directory until the command ends. Return False if another server holds the lock."""
+    from crdkit.storage.errors import DirectoryInUse
+    from crdkit.storage.lock import DirectoryLock
+
+    directory.mkdir(mode=0o700, parents=True, exist_ok=True)
+    try:
+        click.get_current_context().call_on_close(DirectoryLock(directory).release)
+    except DirectoryInUse:
+        return False
+    except OSError as error:
+        raise OSError(error.errno, error.strerror, error.filename or str(directory)) from error
+    return True
+
+
+def _certificate(flags: SimpleNamespace, directory: Path) -> ServingCertificate | None:
+    from crdkit.server.http.tls import GeneratedCertificate, ProvidedCertificate
+
+    if flags.http:
+        return None
+    if flags.tls_cert_file:
+        return ProvidedCertificate(flags.tls_cert_file, flags.tls_private_key_file)
+    certificate = GeneratedCertificate(directory / CERTIFICATES, flags.host)
+    tune_malloc()  # before the next line starts a thread
+    certificate.prepare()
+    return certificate

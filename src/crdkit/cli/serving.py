@@ -1,0 +1,96 @@
+"""Start-up code that the commands which run a server share."""
+
+from __future__ import annotations
+
+# ruff: noqa: PLC0415 (the certificate is generated while the server is imported)
+import contextlib
+import errno
+import gc
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+from types import SimpleNamespace
+from typing import TYPE_CHECKING, Final
+
+import click
+
+from crdkit.cli import server_options
+from crdkit.server.directories import ADMIN_TOKEN, default_data_directory
+
+if TYPE_CHECKING:
+    from crdkit.console.run import Console
+    from crdkit.console.watched_files import WatchedFiles
+    from crdkit.server.run import Address
+    from crdkit.server.settings import Settings
+
+DEFAULT_PORT: Final = 6443
+ui_port: Final = click.option(
+    "--ui-port", type=click.IntRange(0, 65535), help="Port of the web console.  [default: a free one]"
+)
+
+
+@contextlib.contextmanager
+def configured(flags: SimpleNamespace, *, temporary: bool = False) -> Iterator[Settings]:
+    """Provide the settings for the server that a ``with`` block runs, and report its errors in one line.
+
+    Unless the options say otherwise, a ``temporary`` server takes a free port and leaves no objects or files behind.
+    """
+    gc.disable()  # Imports create no garbage, and the server enables collection again.
+    if flags.port is None:
+        flags.port = 0 if temporary else DEFAULT_PORT
+    with _reporting_errors(f"{flags.host}:{flags.port}"), contextlib.ExitStack() as cleanup:
+        if temporary and not flags.data_dir:
+            flags.memory = not flags.etcd
+            directory = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="crdkit-")))
+        else:  # --memory has its own default, so that it does not overwrite the kubeconfig of a persistent server.
+            directory = flags.data_dir or default_data_directory() / ("memory" if flags.memory else "")
+        yield server_options.settings(flags, directory.absolute())
+
+
+@contextlib.contextmanager
+def _reporting_errors(host_port: str) -> Iterator[None]:
+    """Turn storage and system errors into one-line messages."""
+    from crdkit.storage.errors import DirectoryInUse, StorageError
+
+    try:
+        yield
+    except DirectoryInUse as error:
+        raise click.ClickException(f"{error}; choose another with --data-dir") from error
+    except StorageError as error:
+        raise click.ClickException(str(error)) from error
+    except OSError as error:
+        if error.filename:
+            message = f"cannot serve: {error.filename}: {error.strerror}"
+        elif error.errno == errno.EADDRINUSE:
+            message = f"cannot serve on {host_port}: the address is in use; choose another with --port (0 for any)"
+        else:
+            message = f"cannot serve on {host_port}: {error.strerror or error}"
+        raise click.ClickException(message) from error
+
+
+def create_console(port: int | None, files: WatchedFiles | None = None) -> Console:
+    """Create the web console on ``port``, and close it when the current command ends."""
+    from crdkit.console.run import Console
+
+    try:
+        console = Console(port or 0, files)
+    except OSError as error:
+        message = f"cannot serve the console on port {port}: {error.strerror}; choose another with --ui-port"
+        raise click.ClickException(message) from error
+    click.get_current_context().call_on_close(console.close)
+    return console
+
+
+def introduction(address: Address, settings: Settings, console: Console | None) -> str:
+    """Return the start-up message that says where the server listens, and how to sign in to its console."""
+    storage = "memory" if settings.in_memory else settings.etcd or settings.directory
+    text = f"Serving Kubernetes {settings.kube} on {address.url}, storing objects in {storage}.\n"
+    if console is None:
+        return text
+    from crdkit.console.sessions import CODE_LIFETIME_SECONDS
+
+    return f"""{text}
+Console: {console.sign_in_url()}
+  The link signs you in once, within {CODE_LIFETIME_SECONDS // 60} minutes.
+  After that, use the token in {settings.directory / ADMIN_TOKEN}
+"""
