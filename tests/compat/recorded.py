@@ -17,7 +17,7 @@ from tests.support.server_process import server_process
 
 HERE: Final = Path(__file__).parent
 PASSING: Final = HERE / "passing.txt"
-KUBE_VERSIONS: Final = ("1.36", "1.34", "1.33")
+KUBE_VERSIONS: Final = ("1.36", "1.35", "1.34", "1.33")
 """The recorded versions, newest first."""
 KUBECTL_RETRIES: Final = 2
 DEPENDS_ON_TIMING: Final = {"controllers/namespaces/kubectl-delete-no-wait"}
