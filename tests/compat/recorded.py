@@ -23,7 +23,27 @@ KUBECTL_RETRIES: Final = 2
 DEPENDS_ON_TIMING: Final = {"controllers/namespaces/kubectl-delete-no-wait"}
 """Cases that are never required. This one must finish within the five seconds before the namespace controller acts."""
 WITH_CONTROLLERS: Final = "controllers"
-"""The only area recorded with kube-controller-manager running. It was not recorded for 1.33."""
+"""The only area recorded with kube-controller-manager running. It was not recorded for 1.33 or 1.35."""
+SERVER_FLAGS: Final = {
+    **{(kube, "protocol"): ("--api-audiences=https://localhost",) for kube in KUBE_VERSIONS},
+    ("1.34", "gates"): (
+        "--runtime-config=api/all=true",
+        "--feature-gates=MutatingAdmissionPolicy=true,HostnameOverride=true,EnvFiles=true,ContainerRestartRules=true",
+        "--feature-gates=ImageVolume=true,HPAConfigurableTolerance=true,RelaxedServiceNameValidation=true",
+        "--feature-gates=StrictIPCIDRValidation=true,MaxUnavailableStatefulSet=true,PodLevelResources=false",
+        "--feature-gates=DRAExtendedResource=true,DRADeviceTaints=true,DRAConsumableCapacity=true",
+        "--feature-gates=DRAPartitionableDevices=true,DRADeviceBindingConditions=true",
+    ),
+    ("1.33", "gates"): (
+        "--runtime-config=api/all=true",
+        "--feature-gates=DynamicResourceAllocation=true,MutatingAdmissionPolicy=true,VolumeAttributesClass=true",
+    ),
+}
+"""The additional kube-apiserver flags with which an area was recorded, by version and area."""
+_NOT_RECORDED: Final = {
+    *((kube, WITH_CONTROLLERS) for kube in ("1.33", "1.35")),
+    *((kube, "gates") for kube in KUBE_VERSIONS if (kube, "gates") not in SERVER_FLAGS),
+}
 
 
 @dataclass(frozen=True)
@@ -45,7 +65,7 @@ class Run:
 def runs() -> list[Run]:
     """Return a run for each recorded version and area."""
     areas = sorted(path.name for path in CASES.iterdir() if path.is_dir())
-    return [Run(kube, area) for kube in KUBE_VERSIONS for area in areas if (area, kube) != (WITH_CONTROLLERS, "1.33")]
+    return [Run(kube, area) for kube in KUBE_VERSIONS for area in areas if (kube, area) not in _NOT_RECORDED]
 
 
 def passing() -> frozenset[str]:
@@ -59,8 +79,9 @@ def required_cases(run: Run) -> set[str]:
     For the base version, these are all that must pass. Another version adds those that must pass only there, and
     those whose responses differ from the next older or newer version's. That tests both sides of each difference.
     """
-    required, index = passing(), KUBE_VERSIONS.index(run.kube)
-    neighbours = KUBE_VERSIONS[max(index - 1, 0) : index + 2]
+    versions = [kube for kube in KUBE_VERSIONS if (kube, run.area) not in _NOT_RECORDED]
+    required, index = passing(), versions.index(run.kube)
+    neighbours = versions[max(index - 1, 0) : index + 2]
     cases = {case.partition(" ")[2] for case in required if case.startswith(f"{run.kube} {run.area}/")}
     if run.kube == BASE_VERSION:
         return cases
@@ -81,8 +102,7 @@ def replay(run: Run, cases: Collection[str] = ()) -> dict[str, bool | None]:
     options = ["--memory", "--kube-version", run.kube, "--token-file", str(HERE / "tokens.csv")]
     # The recorded kube-controller-manager ran without its root CA publisher.
     options.append("--no-publish-root-ca" if run.area == WITH_CONTROLLERS else "--no-controllers")
-    if run.area == "protocol":  # This area was recorded from servers with another audience.
-        options.append("--api-audiences=https://localhost")
+    options += SERVER_FLAGS.get((run.kube, run.area), ())
     with tempfile.TemporaryDirectory() as directory, server_process(Path(directory), *options) as server:
         command = [sys.executable, "-m", "tests.compat.replay_area", server.url, server.kubeconfig, run.kube, run.area]
         command += ["--kubectl", str(KUBECTL_VERSIONS.get(run.kubectl_version, ""))]

@@ -15,7 +15,7 @@ from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.version import V1_35, V1_36, V1_37, KubeVersion
 from crdkit.resources.registry import Registry
 from crdkit.resources.storagemigration.storage_version_migration import is_true
-from crdkit.scheme.runtime_config import RuntimeConfig
+from crdkit.scheme.runtime_config import configure
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
 from tests.conversion.doubles import FakeWebhook, conversion
@@ -237,8 +237,8 @@ def test_pending_migrations():
     [({}, True, True), ({}, False, False), ({"true": ""}, False, True), ({"false": ""}, True, False)],
 )
 async def test_api_is_served_with_controllers_or_by_runtime_config(switches, controllers, served):
-    apis = RuntimeConfig.parse(f"storagemigration.k8s.io/v1beta1={value}" for value in switches)
-    registry = Registry(Cache(MemoryDriver()), V1_36, controllers=controllers, apis=apis)
+    kube = configure(V1_36, [], [f"storagemigration.k8s.io/v1beta1={value}" for value in switches], pytest.fail)
+    registry = Registry(Cache(MemoryDriver()), kube, controllers=controllers)
     assert (registry.find(*MIGRATIONS) is not None) is served
 
 

@@ -42,8 +42,6 @@ def test_flags_without_effect_are_dropped_silently(flag: str) -> None:
     [
         "--anonymous-auth=false",
         "--audit-log-path=-",
-        "--feature-gates=A=true,B=false",
-        "--runtime-config=apps/v1/deployments=false",
         "--enable-admission-plugins=ImagePolicyWebhook",
         "--never-heard-of=true",
     ],

@@ -64,4 +64,4 @@ def test_removed_feature_is_absent_from_later_releases() -> None:
 
 
 def test_every_release_has_scheme_names() -> None:
-    assert tuple(SCHEME_NAMES) == SUPPORTED
+    assert list(SCHEME_NAMES) == [(kube.major, kube.minor) for kube in SUPPORTED]

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import gzip
+import json
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -9,12 +12,12 @@ from pathlib import Path
 import pytest
 
 from crdkit.meta.version import DEFAULT, V1_33
-from crdkit.scheme.table_files import DATA_DIRECTORY
+from crdkit.scheme.kinds import known_kinds
+from crdkit.scheme.table_files import DATA_DIRECTORY, has_reached, parse_entries
 from crdkit.scheme.types import find_type_name, get_type, json_fields
 from tests.scheme.samples import VERSIONS
 
 ROOT = Path(__file__).parents[2]
-FACTS = ROOT.parent / "shared" / "kinds"
 
 
 def test_fields_and_types_exist_only_in_their_versions():
@@ -51,8 +54,33 @@ def test_find_type_name(api_version, kind, expected):
     assert find_type_name(api_version, kind, DEFAULT) == expected
 
 
-@pytest.mark.skipif(not FACTS.is_dir(), reason="the generator's input is not part of the repository")
+def generate(*options):
+    command = [sys.executable, ROOT / "scripts/generate_type_table.py", *options]
+    return subprocess.run(command, capture_output=True, text=True, check=False)
+
+
 def test_generated_tables_are_up_to_date(tmp_path):
-    subprocess.run([sys.executable, ROOT / "scripts/generate_type_table.py", FACTS, "--output", tmp_path], check=True)
-    for path in (DATA_DIRECTORY / "resources.txt", *(DATA_DIRECTORY / "types").iterdir()):
-        assert (tmp_path / path.relative_to(DATA_DIRECTORY)).read_text() == path.read_text()
+    assert generate("--output", tmp_path).stderr == ""
+    generated = {path.relative_to(tmp_path): path.read_text() for path in tmp_path.rglob("*.txt")}
+    paths = (DATA_DIRECTORY / "feature_gates.txt", *(DATA_DIRECTORY / "types").iterdir())
+    assert generated == {path.relative_to(DATA_DIRECTORY): path.read_text() for path in paths}
+
+
+def test_generator_fails_if_a_version_is_missing(tmp_path):
+    result = generate("--input", tmp_path, "--output", tmp_path)
+    assert result.returncode == 1
+    assert "1.33.json.gz is missing" in result.stderr
+    assert list(tmp_path.iterdir()) == []
+
+
+@pytest.mark.parametrize("kube", VERSIONS, ids=str)
+def test_resources_agree_with_the_kubernetes_sources(kube):
+    """resources.txt is written by hand. It must have every stable kind, and no kind that the release has removed."""
+    types = json.loads(gzip.decompress((ROOT / f"scripts/data/{kube}.json.gz").read_bytes()))["types"]
+    headings = {name: parse_entries(rows[0], kube)[0][0].options for name, rows in types.items()}
+    listed = {kind.type_name: kind for kind in known_kinds(kube)}
+    stable = {name for name, options in headings.items() if "scope" in options and re.search(r"\.v\d\.", name)}
+    assert stable - listed.keys() == {"policy.v1.Eviction"}
+    for name, kind in listed.items():
+        assert (headings[name].get("scope", "Namespaced") == "Namespaced") == kind.namespaced, name
+        assert not has_reached(kube, headings[name].get("removed", "2.0")), name

@@ -43,7 +43,7 @@ def _serve(user_options: Sequence[str], suite_arguments: Sequence[str], stand_in
             *apiserver_flags.translate(flags, lambda flag: stand_in.report(f"ignoring unsupported flag {flag}")),
             *user_options,
         ]
-        serve.main(options, prog_name="kube-apiserver", standalone_mode=False)
+        serve.main(options, prog_name="kube-apiserver", standalone_mode=False, obj=stand_in.report)
 
 
 def _storage_options(etcd_servers: list[str], cleanup: ExitStack) -> list[str]:

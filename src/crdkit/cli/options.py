@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from functools import wraps
+from functools import partial, wraps
 from pathlib import Path
 from typing import Any, Final, TypeVar
 
@@ -116,6 +116,44 @@ def kube_versions(command: _Command) -> _Command:
     return click.option(
         "--kube-version", "kube_versions", type=_Version(), multiple=True, default=[str(DEFAULT)], help=description
     )(command)
+
+
+def gates(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add ``--feature-gates`` and ``--runtime-config``, which change the command's Kubernetes version or versions.
+
+    Warnings go to standard error, unless the click context's ``obj`` is a function that reports them.
+    """
+
+    @click.option(
+        "--feature-gates", multiple=True, metavar="NAME=BOOL,...", help="Turn Kubernetes feature gates on or off."
+    )
+    @click.option(
+        "--runtime-config",
+        multiple=True,
+        metavar="API=BOOL,...",
+        help="Turn optional built-in APIs on or off: GROUP/VERSION, api/beta or api/all.",
+    )
+    @wraps(command)
+    def wrapper(*, feature_gates: tuple[str, ...], runtime_config: tuple[str, ...], **values: Any) -> Any:
+        if feature_gates or runtime_config:
+            if "kube_versions" in values:
+                versions = values["kube_versions"]
+                values["kube_versions"] = tuple(_configure(kube, feature_gates, runtime_config) for kube in versions)
+            else:
+                values["kube_version"] = _configure(values["kube_version"], feature_gates, runtime_config)
+        return command(**values)
+
+    return wrapper
+
+
+def _configure(kube: KubeVersion, feature_gates: Sequence[str], runtime_config: Sequence[str]) -> KubeVersion:
+    from crdkit.scheme.runtime_config import configure  # noqa: PLC0415 (--help must not load the tables)
+
+    report = click.get_current_context().obj or partial(click.echo, err=True)
+    try:
+        return configure(kube, feature_gates, runtime_config, lambda message: report(f"warning: {message}"))
+    except ValueError as error:
+        raise click.UsageError(str(error)) from error
 
 
 class _DataDirOption(click.Option):

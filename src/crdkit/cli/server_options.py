@@ -55,12 +55,7 @@ _SECTIONS: Final = (
     options.section(
         options.CLUSTER,
         options.kube_version,
-        click.option(
-            "--runtime-config",
-            multiple=True,
-            metavar="GROUP/VERSION=BOOL",
-            help="Enable or disable an optional built-in API, such as storagemigration.k8s.io/v1beta1.",
-        ),
+        options.gates,
         click.option(
             "--simulate", is_flag=True, help="Give workloads pods and make them ready, without running containers."
         ),
@@ -249,7 +244,6 @@ def settings(flags: SimpleNamespace, directory: Path) -> Settings:
     from crdkit.auth.authentication import TokenFileError, read_token_file
     from crdkit.registry.cluster_options import ClusterOptions
     from crdkit.resources.admission_plugins.plugins import PluginNameError, check_plugin_names
-    from crdkit.scheme.runtime_config import RuntimeConfig
     from crdkit.server.settings import Settings
     from crdkit.webhooks.services import ServiceResolver
 
@@ -274,7 +268,6 @@ def settings(flags: SimpleNamespace, directory: Path) -> Settings:
         etcd=replace(flags.etcd, compacts=not flags.etcd_shared) if flags.etcd else None,
         event_ttl=_event_ttl(flags.event_ttl),
         kube=flags.kube_version,
-        apis=options.parsed("--runtime-config", RuntimeConfig.parse, flags.runtime_config),
         controllers=not flags.etcd_shared if flags.controllers is None else flags.controllers,
         simulate=flags.simulate,
         publish_root_ca=flags.publish_root_ca,

@@ -82,7 +82,7 @@ class ControllerManager(ControllerSet):
             VolumeProtectionController(registry),
         )
         served = {kind.kind for kind in registry.kinds()}
-        if "VolumeAttributesClass" in served:
+        if registry.find_kind("storage.k8s.io/v1", "VolumeAttributesClass"):
             self.controllers.append(AttributesClassProtectionController(registry))
         if MIGRATION.kind in served:
             self.controllers.append(StorageMigrationController(registry))

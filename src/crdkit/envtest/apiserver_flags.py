@@ -9,7 +9,6 @@ from typing import Final
 from crdkit.envtest.go_flags import Flags, split_lists
 from crdkit.registry.cluster_options import ClusterOptions
 from crdkit.resources.admission_plugins.plugins import check_plugin_names
-from crdkit.scheme.runtime_config import RuntimeConfig
 
 _DEFAULTS: Final[Flags] = {
     "allow-privileged": ["false"],
@@ -21,8 +20,8 @@ _DEFAULTS: Final[Flags] = {
 _RENAMED: Final = {"bind-address": "host", "secure-port": "port", "token-auth-file": "token-file"}
 _UNCHANGED: Final = """
     allow-privileged api-audiences audit-log-path client-ca-file etcd-cafile etcd-certfile etcd-keyfile etcd-prefix
-    event-ttl service-account-issuer service-account-key-file service-account-signing-key-file service-cluster-ip-range
-    service-node-port-range tls-cert-file tls-private-key-file
+    event-ttl feature-gates runtime-config service-account-issuer service-account-key-file
+    service-account-signing-key-file service-cluster-ip-range service-node-port-range tls-cert-file tls-private-key-file
 """
 _IGNORED: Final = """
     advertise-address audit-log-maxage audit-log-maxbackup audit-log-maxsize contention-profiling
@@ -35,7 +34,6 @@ _IGNORED: Final = """
 _BUILT_IN: Final = {"anonymous-auth": "true", "enable-garbage-collector": "true", "insecure-port": "0"}
 """Flags that are dropped without a warning if they have these values, which match what crdkit always does."""
 _LIST_VALIDATORS: Final[Mapping[str, Callable[[tuple[str]], object]]] = {
-    "runtime-config": RuntimeConfig.parse,
     "enable-admission-plugins": lambda names: check_plugin_names(ClusterOptions(enable_admission_plugins=names)),
     "disable-admission-plugins": lambda names: check_plugin_names(ClusterOptions(disable_admission_plugins=names)),
 }

@@ -16,7 +16,7 @@ from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.scheme.kinds import BuiltinKind, all_kinds
+from crdkit.scheme.kinds import BuiltinKind, known_kinds
 
 if TYPE_CHECKING:
     from crdkit.crd.model import CRDVersion
@@ -133,7 +133,7 @@ def builtin(
         versions=versions or SingleVersion(type_converter.from_builtin(kind.openapi_name, kube)),
         kube=kube,
         subresource=subresource,
-        reset=dict.fromkeys((row.api_version for row in all_kinds(kube) if row.kind == kind.kind), _field_set(reset)),
+        reset=dict.fromkeys((row.api_version for row in known_kinds(kube) if row.kind == kind.kind), _field_set(reset)),
         empty=empty,
     )
 

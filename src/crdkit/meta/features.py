@@ -1,7 +1,7 @@
 """Every behaviour that differs between Kubernetes releases. Test for one with ``kube.has(Feature.WATCH_LIST)``.
 
 No other module compares versions. To support a new release, add it to `crdkit.meta.version` and add its changes
-here. The built-in kinds and fields of each release are listed separately, in the data files of `crdkit.scheme`.
+here. The built-in kinds, fields and feature gates of each release are in the data files of `crdkit.scheme`.
 """
 
 from __future__ import annotations
@@ -71,8 +71,6 @@ class Feature(enum.Enum):
     NO_APPARMOR_ANNOTATIONS = "1.34", "A new pod's AppArmor fields are not copied to annotations."
     SEARCH_DOMAIN_PATTERN = "1.34", "The error for a DNS search domain quotes the pattern that allows underscores."
     POD_LEVEL_RESOURCES = "1.34", "A pod can have requests and limits of its own."
-    POD_RESOURCE_CLAIMS = "1.34", "A pod can use dynamic resource allocation."
-    POD_OBSERVED_GENERATION = "1.34", "A pod's status and conditions keep observedGeneration."
     SPREAD_SELECTOR_MERGE = "1.34", "A new pod's spread constraints absorb matchLabelKeys into their selectors."
     MEMORY_LIMIT_DECREASE = "1.34", "A resize can add or lower a memory limit without restarting the container."
     USER_NAMESPACES_FORBID_DEVICES = "1.34", "A pod in a user namespace cannot have volumeDevices."
@@ -80,7 +78,6 @@ class Feature(enum.Enum):
     FAILED_CONTAINER_STATUS = "1.35", "The Status column of a pod prefers a failed container to a completed one."
     CONTAINER_RESTART_RULES = "1.35", "Any container can have a restart policy and restart rules."
     ENV_FILES = "1.35", "An environment variable can come from a file."
-    HOSTNAME_OVERRIDE = "1.35", "A pod can override its hostname."
     IMAGE_VOLUMES = "1.35", "A volume can be an OCI image."
     BINDING_COPIES_LABELS = "1.35", "A Binding's labels are copied to the pod."
     BINDING_CLEARS_NOMINATION = "1.35", "A pod that is bound to a node has no nominatedNodeName."
@@ -89,23 +86,18 @@ class Feature(enum.Enum):
     RESTART_ALL_CONTAINERS = "1.36", "A restart rule can restart the whole pod."
     POD_LEVEL_RESIZE = "1.36", "Pod-level resources can be resized."
     INIT_CONTAINER_RESIZE = "1.36", "Init containers other than sidecars can be resized."
-    CERTIFICATE_PROJECTIONS = "1.37", "A projected volume can hold cluster trust bundles and pod certificates."
-    POD_DEVICE_STATUS = "1.36", "A pod's status keeps device health and extended resource claims."
     STRICT_IP_VALIDATION = "1.36", "Ambiguous IP addresses and CIDRs are rejected instead of causing a warning."
 
     # Nodes and their policies
     RUNTIME_HANDLER_REQUIRED = "1.36", "An empty RuntimeClass handler is a required value instead of an invalid one."
     QUOTA_LIMIT_WARNINGS = "1.35", "Creating a quota whose requests exceed its limits returns a warning."
-    NODE_DECLARED_FEATURES = "1.36", "A node has status.declaredFeatures."
 
     # Workloads and autoscalers
     STATEFUL_SET_VALIDATES_TEMPLATES = "1.34", "The pod spec and claim templates of a StatefulSet are validated."
     STATEFUL_SET_MAX_UNAVAILABLE = "1.37", "The rolling update of a StatefulSet has maxUnavailable."
-    TERMINATING_REPLICAS = "1.35", "Deployments and ReplicaSets have status.terminatingReplicas."
     MUTABLE_SUSPENDED_JOBS = "1.36", "A suspended Job's placement and resources may change, even after it has run."
     JOB_START_TIME_WORDING = "1.36", "Changing a Job's startTime is an invalid value instead of a required one."
     HPA_VALIDATES_API_VERSION = "1.34", "The apiVersion of an object that an autoscaler refers to is validated."
-    HPA_TOLERANCE = "1.35", "The scaling rules of an autoscaler have a tolerance."
     HPA_MAX_REPLICAS_REQUIRED = "1.36", "An autoscaler's maxReplicas of 0 is reported as a required value."
     HPA_SCALE_TO_ZERO = "1.37", "An autoscaler's minReplicas may be 0."
     HPA_GENERATION = "1.37", "Autoscalers have a generation."
@@ -116,9 +108,13 @@ class Feature(enum.Enum):
     PREFER_CLOSE_DEPRECATED = "1.35", "The traffic distribution PreferClose causes a warning."
     EXTERNAL_IPS_DEPRECATED = "1.36", "A Service's externalIPs cause a warning."
     RELAXED_SERVICE_NAMES = "1.36", "The name of a Service may begin with a digit."
-    VOLUME_ATTRIBUTES_CLASS = "1.34", "Volumes and claims can refer to a VolumeAttributesClass."
     MUTABLE_CSI_NODE_ALLOCATABLE = "1.35", "CSI drivers can update how many volumes a node supports."
     STORAGE_CLASS_IMMUTABLE_WORDING = "1.36", 'Changes to a StorageClass fail with "field is immutable".'
+
+    # Dynamic resource allocation
+    DEVICE_ERROR_PATHS = "1.35", "Duplicates are reported at the list item, and invalid map keys at the map."
+    SEPARATE_COUNTER_SLICES = "1.35", "Shared counters have ResourceSlices of their own, with other limits."
+    DEVICE_TAINT_EFFECT_NONE = "1.35", "A device can have 16 taints instead of 4, and their effect can be None."
 
     # Server-side apply
     PARTIAL_LIST_MAP_KEYS = "1.34", "An item of a map list may omit some of its keys."
@@ -141,6 +137,39 @@ class Feature(enum.Enum):
         self.since = tuple(map(int, release.split(".")))
         self.before = tuple(map(int, removed_in.split("."))) if removed_in else None
         self.description = description
+
+
+GATES: Final = {
+    Feature.BINDING_CLEARS_NOMINATION: "ClearingNominatedNodeNameAfterBinding",
+    Feature.CONSTRAINED_IMPERSONATION: "ConstrainedImpersonation",
+    Feature.CONTAINER_RESTART_RULES: "ContainerRestartRules",
+    Feature.CRD_OBSERVED_GENERATION: "CRDObservedGenerationTracking",
+    Feature.ENV_FILES: "EnvFiles",
+    Feature.HPA_GENERATION: "HPAGeneration",
+    Feature.HPA_SCALE_TO_ZERO: "HPAScaleToZero",
+    Feature.IMAGE_VOLUMES: "ImageVolume",
+    Feature.INIT_CONTAINER_RESIZE: "InPlacePodVerticalScalingInitContainers",
+    Feature.MIGRATION_API_BY_DEFAULT: "StorageVersionMigrator",
+    Feature.MUTABLE_CSI_NODE_ALLOCATABLE: "MutableCSINodeAllocatableCount",
+    Feature.POD_LEVEL_RESIZE: "InPlacePodLevelResourcesVerticalScaling",
+    Feature.POD_LEVEL_RESOURCES: "PodLevelResources",
+    Feature.PREFER_SAME_TRAFFIC_DISTRIBUTION: "PreferSameTrafficDistribution",
+    Feature.RELAXED_SERVICE_NAMES: "RelaxedServiceNameValidation",
+    Feature.RESTART_ALL_CONTAINERS: "RestartAllContainersOnContainerExits",
+    Feature.SPREAD_SELECTOR_MERGE: "MatchLabelKeysInPodTopologySpreadSelectorMerge",
+    Feature.STATEFUL_SET_MAX_UNAVAILABLE: "MaxUnavailableStatefulSet",
+    Feature.STRICT_IP_VALIDATION: "StrictIPCIDRValidation",
+    Feature.WATCH_LIST: "WatchList",
+}
+"""The feature gate that turns each feature on or off, if it has one."""
+IMPLEMENTED_GATES: Final = frozenset((
+    *GATES.values(), "DRAAdminAccess", "DRAConsumableCapacity", "DRADeviceBindingConditions", "DRADeviceTaints",
+    "DRAExtendedResource", "DRAPartitionableDevices", "DRAPrioritizedList", "DRAResourceClaimDeviceStatus",
+    "DeploymentReplicaSetTerminatingReplicas", "DynamicResourceAllocation", "HPAConfigurableTolerance",
+    "HostnameOverride", "MutatingAdmissionPolicy", "OpenAPIEnums", "PodObservedGenerationTracking",
+    "VolumeAttributesClass",
+))  # fmt: skip
+"""The gates that act as in kube-apiserver. Changing any other only keeps or drops fields, and causes a warning."""
 
 
 class SchemeNames(NamedTuple):

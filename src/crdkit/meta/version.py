@@ -5,21 +5,34 @@ from __future__ import annotations
 import re
 from typing import Final, NamedTuple
 
-from crdkit.meta.features import Feature
+from crdkit.meta.features import GATES, SCHEME_NAMES, Feature, SchemeNames
 
 
 class KubeVersion(NamedTuple):
-    """A Kubernetes minor release whose behaviour crdkit emulates, such as ``KubeVersion(1, 34)``."""
+    """A Kubernetes minor release whose behaviour crdkit emulates, such as ``KubeVersion(1, 34)``.
+
+    `crdkit.scheme.runtime_config.configure` returns one whose feature gates or APIs differ from the defaults.
+    """
 
     major: int
     minor: int
+    flipped_gates: frozenset[str] = frozenset()
+    """The feature gates that have the opposite of their default value."""
+    apis: frozenset[tuple[str, bool]] = frozenset()
+    """The resources that ``--runtime-config`` turns on or off, such as ``("batch/v1/jobs", True)``."""
 
     def __str__(self) -> str:
         return f"{self.major}.{self.minor}"
 
     def has(self, feature: Feature) -> bool:
-        """Return whether this release has the feature."""
-        return self >= feature.since and (feature.before is None or self < feature.before)
+        """Return whether this release, with its feature gates, has the feature."""
+        by_default = self >= feature.since and (feature.before is None or self < feature.before)
+        return by_default != (GATES.get(feature) in self.flipped_gates) if self.flipped_gates else by_default
+
+    @property
+    def scheme_names(self) -> SchemeNames:
+        """The names by which this release's error messages refer to its schemes."""
+        return SCHEME_NAMES[self.major, self.minor]
 
     @property
     def previous(self) -> KubeVersion:

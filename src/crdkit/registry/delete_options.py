@@ -8,7 +8,7 @@ from typing import Final
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.features import SCHEME_NAMES, Feature
+from crdkit.meta.features import Feature
 from crdkit.meta.offload import run_in_thread_if
 from crdkit.meta.records import record
 from crdkit.meta.status import GroupResource, bad_request, invalid, unknown
@@ -124,7 +124,7 @@ def _from_body(request: Request, kube: KubeVersion) -> JsonObject:
     try:
         body = bodies.parse_object(request, kube, strict=False, default_type=(_KIND, "meta.k8s.io/v1"))
         if body.kind != _KIND:
-            raise make_error(bodies.not_registered(body.kind, body.api_version, SCHEME_NAMES[kube].options))
+            raise make_error(bodies.not_registered(body.kind, body.api_version, kube.scheme_names.options))
         return normalize("meta.v1.DeleteOptions", body.value, kube=kube)
     except (bodies.BodyError, DecodeError) as error:
         raise make_error(str(error)) from error

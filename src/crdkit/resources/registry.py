@@ -32,7 +32,6 @@ from crdkit.resources.bootstrap.seeding import seed
 from crdkit.resources.builtin.resource import BuiltinResource
 from crdkit.resources.policy_params import Params
 from crdkit.scheme.kinds import MIGRATION, BuiltinKind, all_kinds
-from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.storage.cache import Cache
 
 _MAX_ATTEMPTS: Final = 20
@@ -72,7 +71,7 @@ class CRDReconciler(Protocol):
 class Registry:
     """All built-in and custom resources of one server.
 
-    ``controllers`` says whether the built-in controllers run, and ``apis`` enables or disables built-in API versions.
+    ``controllers`` says whether the built-in controllers run.
     """
 
     def __init__(
@@ -83,7 +82,6 @@ class Registry:
         controllers: bool = True,
         access_control: AccessControl | None = None,
         conversion: ConverterFactory | None = None,
-        apis: RuntimeConfig | None = None,
         options: ClusterOptions = DEFAULT_OPTIONS,
     ) -> None:
         self.cache = cache
@@ -99,7 +97,7 @@ class Registry:
         self._kinds = [
             kind
             for kind in all_kinds(kube)
-            if kind.kind != MIGRATION.kind or (apis or RuntimeConfig()).is_enabled(kind, default=by_default)
+            if kind.kind != MIGRATION.kind or dict(kube.apis).get(kind.resource_path, by_default)
         ]
         self._builtin = {(kind.group, kind.version, kind.plural): self._create_resource(kind) for kind in self._kinds}
         self.admission = Admission(

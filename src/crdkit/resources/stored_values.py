@@ -16,7 +16,7 @@ from crdkit.meta.version import KubeVersion
 from crdkit.resources.builtin.resource import BuiltinResource
 from crdkit.resources.core.service.allocator import SHARD_PREFIX
 from crdkit.scheme.decoding import normalize
-from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, all_kinds
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, known_kinds
 from crdkit.scheme.protobuf import envelope
 
 _ENCRYPTED: Final = b"k8s:enc:"
@@ -34,11 +34,11 @@ class StoredValueDecoder:
 
     def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
-        self._resources = {(kind.api_version, kind.kind): BuiltinResource(kind, kube) for kind in all_kinds(kube)}
+        self._resources = {(kind.api_version, kind.kind): BuiltinResource(kind, kube) for kind in known_kinds(kube)}
         self._prefixes = (
             key_source.STORAGE_PREFIX,
             SHARD_PREFIX,
-            *(kind.prefix for kind in all_kinds(kube) if kind.prefix),
+            *(kind.prefix for kind in known_kinds(kube) if kind.prefix),
         )
 
     def handles(self, key: str) -> bool:

@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 
 from crdkit.meta.records import record
 from crdkit.meta.version import DEFAULT, KubeVersion
+from crdkit.scheme.feature_gates import is_enabled
 from crdkit.scheme.table_files import DATA_DIRECTORY, Row, parse_entries
 from crdkit.scheme.types import find_type_name, to_openapi_name, type_name_for_kind
 
@@ -62,6 +63,15 @@ class BuiltinKind:
     """The key prefix that kube-apiserver uses in etcd, or an empty string for a kind that is not stored."""
     stored_as: str
     """The apiVersion in which kube-apiserver stores the objects."""
+    optional: bool
+    """Whether the kind is served only if ``--runtime-config`` turns it on."""
+    gate: str
+    """The feature gate without which the kind is not served, or an empty string."""
+
+    @property
+    def resource_path(self) -> str:
+        """The name of the resource in ``--runtime-config``, such as ``batch/v1/jobs``."""
+        return f"{self.api_version}/{self.plural}"
 
     @property
     def list_kind(self) -> str:
@@ -102,13 +112,27 @@ def storage_version_hash(group: str, version: str, kind: str) -> str:
 
 
 @cache
-def all_kinds(kube: KubeVersion) -> tuple[BuiltinKind, ...]:
-    """Return the built-in kinds of a Kubernetes release, in the order in which discovery lists them.
-
-    These are the kinds that kube-apiserver enables by default, plus StorageVersionMigration.
-    """
+def known_kinds(kube: KubeVersion) -> tuple[BuiltinKind, ...]:
+    """Return the built-in kinds that can be served in a Kubernetes release, whether or not they are turned on."""
     content = (DATA_DIRECTORY / "resources.txt").read_text(encoding="utf-8")
     return tuple(_parse_kind(row, subresources) for row, subresources in parse_entries(content, kube))
+
+
+@cache
+def all_kinds(kube: KubeVersion) -> tuple[BuiltinKind, ...]:
+    """Return the built-in kinds that are turned on, in the order in which discovery lists them.
+
+    By default, these are the kinds that kube-apiserver enables, plus StorageVersionMigration.
+    """
+    settings = dict(kube.apis)
+    kinds = (kind for kind in known_kinds(kube) if settings.get(kind.resource_path, not kind.optional))
+    return tuple(kind for kind in kinds if not kind.gate or is_enabled(kind.gate, kube))
+
+
+def registered_api_versions(kube: KubeVersion) -> list[str]:
+    """Return every API version that is compiled into a release's kube-apiserver, served or not."""
+    content = (DATA_DIRECTORY / "api_versions.txt").read_text(encoding="utf-8")
+    return [row.words[0] for row, _ in parse_entries(content, kube)]
 
 
 def find_kind(api_version: str, kind: str, kube: KubeVersion = DEFAULT) -> BuiltinKind:
@@ -145,6 +169,8 @@ def _parse_kind(row: Row, subresources: list[Row]) -> BuiltinKind:
         subresources=tuple(map(_parse_subresource, subresources)),
         prefix=f"/registry/{row.options['etcd']}/" if "etcd" in row.options else "",
         stored_as=row.options.get("storedAs", api_version),
+        optional="optional" in flags,
+        gate=row.options.get("gate", ""),
     )
 
 

@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import cache
 from typing import Final
+from urllib.parse import unquote
 
 from crdkit.gocompat import json
 from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme import types
-from crdkit.scheme.table_files import DATA_DIRECTORY, parse_entries
+from crdkit.scheme.feature_gates import is_enabled
+from crdkit.scheme.kinds import registered_api_versions
 from crdkit.scheme.types import CUSTOM, STRUCT, Field, get_type
 
 REF_PREFIX: Final = "#/components/schemas/"
@@ -61,7 +63,7 @@ def openapi_schema(openapi_name: str, kube: KubeVersion) -> JsonObject:
         schema["properties"] = {key: _field_schema(fields[key], kube) for key in sorted(fields)}
     if api_version := go_type.options.get("apiVersion"):
         kind = name.rpartition(".")[2]
-        api_versions = _all_api_versions(kube) if kind == "DeleteOptions" else [api_version]
+        api_versions = registered_api_versions(kube) if kind == "DeleteOptions" else [api_version]
         schema["x-kubernetes-group-version-kind"] = [group_version_kind(each, kind) for each in api_versions]
     return schema | _extensions(go_type.options)
 
@@ -83,11 +85,6 @@ def group_version_kind(api_version: str, kind: str) -> JsonObject:
     """Return an item of the ``x-kubernetes-group-version-kind`` extension."""
     group, _, version = api_version.rpartition("/")
     return {"group": group, "version": version, "kind": kind}
-
-
-def _all_api_versions(kube: KubeVersion) -> list[str]:
-    content = (DATA_DIRECTORY / "api_versions.txt").read_text(encoding="utf-8")
-    return [row.words[0] for row, _ in parse_entries(content, kube)]
 
 
 def _field_schema(field: Field, kube: KubeVersion) -> JsonObject:
@@ -114,7 +111,9 @@ def _expression_schema(expression: str, kube: KubeVersion) -> JsonObject:
     if go_type.underlying in (STRUCT, CUSTOM):
         return reference(types.to_openapi_name(expression))
     schema = _expression_schema(go_type.underlying, kube)
-    return schema | {"enum": go_type.options["enum"].split(",")} if "enum" in go_type.options else schema
+    if "enum" in go_type.options and is_enabled("OpenAPIEnums", kube):
+        return schema | {"enum": [unquote(value) for value in go_type.options["enum"].split(",")]}
+    return schema
 
 
 def _zero_default(expression: str, kube: KubeVersion) -> JsonObject:

@@ -51,8 +51,9 @@ def _parse_rows(content: str) -> Iterator[tuple[bool, Row]]:
 
 def _applies_to(row: Row, kube: KubeVersion) -> bool:
     since, before = row.options.get("since"), row.options.get("before")
-    return (since is None or kube >= _release(since)) and (before is None or kube < _release(before))
+    return (since is None or has_reached(kube, since)) and (before is None or not has_reached(kube, before))
 
 
-def _release(version: str) -> tuple[int, ...]:
-    return tuple(map(int, version.split(".")))
+def has_reached(kube: KubeVersion, release: str) -> bool:
+    """Return whether ``kube`` is the release that a data file names, such as ``1.34``, or a later one."""
+    return kube >= tuple(map(int, release.split(".")))

@@ -169,7 +169,6 @@ class Server:
             controllers=settings.controllers,
             access_control=AccessControl(authorizer, authenticator, EscalationChecker(rules, authorizer)),
             conversion=ConverterFactory(self._wrap_caller(caller), settings.conversion_batch_size),
-            apis=settings.apis,
             options=settings.cluster,
         )
         self._crd_controllers = CRDControllers(self.registry)

@@ -12,7 +12,6 @@ from crdkit.controllers.namespaces import DELETION_GRACE_SECONDS
 from crdkit.meta.records import record
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
-from crdkit.scheme.runtime_config import RuntimeConfig
 from crdkit.server.http.tls import ServingCertificate
 from crdkit.storage.etcd.settings import EtcdSettings
 from crdkit.webhooks.services import ServiceResolver
@@ -45,7 +44,6 @@ class Settings:
     event_ttl: float = DEFAULT_EVENT_TTL
     """Seconds after its last write at which an Event is deleted; 0 keeps Events forever."""
     kube: KubeVersion = DEFAULT
-    apis: RuntimeConfig = field(default_factory=RuntimeConfig)
     """Enables or disables optional built-in APIs."""
     cluster: ClusterOptions = DEFAULT_OPTIONS
     controllers: bool = True

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import pytest
 
-from crdkit.meta.version import KubeVersion
+from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.testing.errors import SimulationWarning
 
 if TYPE_CHECKING:
@@ -25,6 +25,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     """Register the ini options."""
     parser.addini("crdkit_crds", "manifest files or directories that every `apiserver` test starts with", type="paths")
     parser.addini("crdkit_kube_version", "Kubernetes version that `apiserver` emulates")
+    parser.addini("crdkit_feature_gates", "feature gates of `apiserver`, as NAME=BOOL,...")
+    parser.addini("crdkit_runtime_config", "optional APIs of `apiserver`, as GROUP/VERSION=BOOL,...")
     parser.addini("crdkit_simulate", "whether workloads in `apiserver` get pods and become ready", type="bool")
     parser.addini("crdkit_timeout", "seconds that the wait methods of `apiserver` wait by default")
 
@@ -35,6 +37,8 @@ def pytest_configure(config: pytest.Config) -> None:
     options: dict[str, Any] = {}
     for name, parse in (
         ("kube_version", KubeVersion.parse),
+        ("feature_gates", lambda value: ",".join(value.split())),
+        ("runtime_config", lambda value: ",".join(value.split())),
         ("simulate", bool),
         ("timeout", float),
     ):
@@ -43,10 +47,22 @@ def pytest_configure(config: pytest.Config) -> None:
                 options[name] = parse(value)
         except ValueError as error:
             raise pytest.UsageError(f"crdkit_{name}: {error}") from error
+    if "feature_gates" in options or "runtime_config" in options:
+        _check_gates(options)
     config.stash[_OPTIONS] = options
     for path in config.getini("crdkit_crds"):
         if not path.exists():
             raise pytest.UsageError(f"crdkit_crds: {path} does not exist")
+
+
+def _check_gates(options: dict[str, Any]) -> None:
+    from crdkit.scheme.runtime_config import configure  # noqa: PLC0415 (keeps pytest's start-up fast)
+
+    gates, apis = options.get("feature_gates", ""), options.get("runtime_config", "")
+    try:  # The server issues the warnings when it starts.
+        configure(options.get("kube_version", DEFAULT), [gates], [apis], lambda _: None)
+    except ValueError as error:
+        raise pytest.UsageError(f"crdkit_feature_gates or crdkit_runtime_config: {error}") from error
 
 
 @pytest.fixture(scope="session")

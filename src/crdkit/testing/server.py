@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import shutil
 import tempfile
+import warnings
 from collections.abc import Callable, Coroutine, Mapping
 from contextlib import AbstractContextManager, ExitStack
 from functools import partial, wraps
@@ -14,6 +15,7 @@ from typing import TYPE_CHECKING, Any, ParamSpec, Self, TypeVar
 from crdkit.auth.user import User
 from crdkit.gocompat import yaml
 from crdkit.meta.version import DEFAULT, KubeVersion
+from crdkit.scheme.runtime_config import configure
 from crdkit.server import kubeconfig
 from crdkit.server.directories import CERTIFICATES
 from crdkit.server.http import certificates
@@ -50,6 +52,9 @@ class Server(RecordingClient):
     `User` with a name and groups. ``port`` is the loopback port to listen on, and 0 selects a free one.
     ``timeout`` is the default for waits, in seconds. Raises `ValueError` for an unsupported version.
 
+    ``feature_gates`` and ``runtime_config`` take the values of kube-apiserver's flags, such as ``EnvFiles=true`` and
+    ``api/beta=true``. An invalid one raises `ValueError`, and one that crdkit does not implement causes a warning.
+
     The methods act as an administrator, take and return objects as dictionaries, and raise `Rejected` for an error
     response. A ``kind`` is any name that kubectl accepts: ``Deployment``, ``deploy`` or ``deployments.v1.apps``. The
     ``namespace`` is ignored for cluster-scoped kinds. The server must be started before it is used.
@@ -70,17 +75,20 @@ class Server(RecordingClient):
     aio: AsyncMethods
     """Awaitable versions of the blocking methods, for ``async`` tests."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 (independent options)
         self,
         *,
         tls: bool = True,
         kube_version: KubeVersion | str = DEFAULT,
+        feature_gates: str = "",
+        runtime_config: str = "",
         controllers: bool = True,
         simulate: bool = False,
         tokens: Mapping[str, User] | None = None,
         port: int = 0,
         timeout: float = DEFAULT_TIMEOUT,
     ) -> None:
+        kube = KubeVersion.parse(kube_version) if isinstance(kube_version, str) else kube_version
         self.timeout = timeout
         self.aio = AsyncMethods(self)
         self._tls = tls
@@ -90,7 +98,7 @@ class Server(RecordingClient):
             port=port,
             in_memory=True,
             tokens=dict(tokens or {}),
-            kube=KubeVersion.parse(kube_version) if isinstance(kube_version, str) else kube_version,
+            kube=configure(kube, [feature_gates], [runtime_config], warnings.warn),
             controllers=controllers,
             simulate=simulate,
             namespace_grace=0,

@@ -8,7 +8,6 @@ from typing import Final, NamedTuple
 from crdkit.gocompat import fmt, json, yaml
 from crdkit.gocompat.json import JsonError
 from crdkit.gocompat.yaml import YamlError
-from crdkit.meta.features import SCHEME_NAMES
 from crdkit.meta.offload import SMALL_JSON, SMALL_YAML
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -85,7 +84,7 @@ def check_kind(
     if (actual_version, actual_kind) in known_kinds:
         short = actual_version.rpartition("/")[2]
         raise DocumentError(f"converting ({short}.{actual_kind}) to ({version}.{kind}): unknown conversion")
-    scheme = SCHEME_NAMES[kube].webhook
+    scheme = kube.scheme_names.webhook
     raise DocumentError(
         f'no kind "{actual_kind}" is registered for {_describe_version(actual_version)} in scheme "{scheme}"'
     )

@@ -119,7 +119,7 @@ def test_stale_ready_file_is_removed(tmp_path: Path) -> None:
     old = tmp_path / "ready.json"
     old.write_text("{}")
     command = [sys.executable, "-m", "crdkit", "serve", "--ready-file", str(old), "--data-dir", str(tmp_path)]
-    done = subprocess.run([*command, "--runtime-config", "foo"], capture_output=True, timeout=TIMEOUT, check=False)
+    done = subprocess.run([*command, "--service-resolver", "foo"], capture_output=True, timeout=TIMEOUT, check=False)
     assert done.returncode == 2
     assert not old.exists()
 
@@ -170,7 +170,8 @@ def test_locked_data_directory_is_reported(tmp_path: Path) -> None:
         ),
         (["--tls-cert-file", "{tmp}/broken.csv"], "--tls-cert-file and --tls-private-key-file must be used together"),
         (["--http", "--client-ca-file", "{tmp}/broken.csv"], "--http cannot be used with"),
-        (["--runtime-config", "x"], "Invalid value for --runtime-config: 'x' cannot be configured; supported APIs:"),
+        (["--runtime-config", "x"], "group version x has not been registered"),
+        (["--feature-gates", "X=true"], "unrecognized feature gate: X"),
         (
             ["--port", "0", "--client-ca-file", "{tmp}/broken.csv"],
             "cannot serve: {tmp}/broken.csv: no PEM certificates found",

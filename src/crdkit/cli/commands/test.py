@@ -29,6 +29,7 @@ from crdkit.offline.report import formats
     help="Fail unless this share of the CEL rules is seen both to pass and to fail.",
 )
 @options.kube_version
+@options.gates
 @options.output("json", "junit", "github")
 @inputs.read_options
 @reporting.input_errors()

@@ -92,6 +92,7 @@ class _Options:
     help="The lowest severity that fails the run.",
 )
 @options.kube_versions
+@options.gates
 @reporting.report_options
 @options.verbose
 @inputs.read_options

@@ -49,7 +49,7 @@ def load(source: str | Path | Mapping[str, Any], kube_version: str | KubeVersion
     serve``. Raises `InvalidCRD` if the server would reject the CRD, `ValueError` if the version is unsupported or
     the file does not contain exactly one CRD, and `OSError` if it cannot be read.
     """
-    kube = DEFAULT if kube_version is None else KubeVersion.parse(str(kube_version))
+    kube = KubeVersion.parse(kube_version) if isinstance(kube_version, str) else kube_version or DEFAULT
     raw = dict(source) if isinstance(source, Mapping) else read_single_crd(Path(source))
     return CRD.from_manifest(raw, kube)
 

@@ -14,8 +14,8 @@ from crdkit.offline.manifests import documents, files
 
 CONFIG_FILE: Final = Path(".crdkit.yaml")
 SHARED_KEYS: Final = (
-    *("allow-remote", "crds", "exclude", "helm-option", "helm-values", "jobs"),
-    *("kube-version", "kustomize-option", "render", "substitute"),
+    *("allow-remote", "crds", "exclude", "feature-gates", "helm-option", "helm-values", "jobs"),
+    *("kube-version", "kustomize-option", "render", "runtime-config", "substitute"),
 )
 """The options that the top level of the configuration file can set for all commands."""
 _SAFE_FLAGS: Final = {

@@ -46,7 +46,7 @@ def validated(name: str, content: bytes, kube: KubeVersion, parse: Callable[[], 
 
     ``name`` says where the content is from. The result is cached for as long as the content stays the same.
     """
-    path = path_for(f"{kube} {Path.cwd()} {name}") if len(content) >= _MIN_BYTES else None
+    path = path_for(f"{kube} {sorted(kube.flipped_gates)} {Path.cwd()} {name}") if len(content) >= _MIN_BYTES else None
     digest = hashlib.sha256(_installation() + content).hexdigest().encode()
     with contextlib.suppress(OSError, json.JsonError):  # A missing or damaged file is replaced below.
         if path and (cached := path.read_bytes()).startswith(digest):

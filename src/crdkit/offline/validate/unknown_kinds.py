@@ -9,9 +9,12 @@ from typing import Final, TypeAlias
 
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
+from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult
 from crdkit.offline.manifests.identity import GroupKind, builtin_groups, group_kind
+from crdkit.scheme.feature_gates import is_enabled
+from crdkit.scheme.kinds import known_kinds
 
 _VERSION: Final = re.compile(r"/v(\d{1,9})(?:(alpha|beta)(\d{1,9}))?$")
 KnownKinds: TypeAlias = Mapping[GroupKind, Sequence[str]]
@@ -50,18 +53,32 @@ def _age(version: re.Match[str]) -> tuple[int, str, int]:
     return int(version[1]), version[2] or "stable", int(version[3] or 0)
 
 
-def not_served(obj: JsonObject, known: KnownKinds) -> ValidationResult:
+def not_served(obj: JsonObject, known: KnownKinds, kube: KubeVersion | None = None) -> ValidationResult:
     """Return a failed result, worded as in kubectl, for an object whose apiVersion or kind is missing or unknown.
 
-    The message may include a hint such as ``did you mean apps/v1?``.
+    The message may include a hint such as ``did you mean apps/v1?``, or the options that turn the API on in ``kube``.
     """
     api_version, kind = string_at(obj, "apiVersion"), string_at(obj, "kind")
     if kind and api_version:
         path, hint = _suggest(obj, known)
+        if flags := _enabling_flags(api_version, kind, kube) if kube else "":
+            hint = f"{hint} if the cluster enables it, pass {flags}".strip()
         message = f'no matches for kind "{kind}" in version "{api_version}"' + (f" ({hint})" if hint else "")
     else:
         path, message = "", f"Object '{'apiVersion' if kind else 'Kind'}' is missing"
     return ValidationResult(404, None, [ValidationError(path, message, "NotFound")], message=message)
+
+
+def _enabling_flags(api_version: str, kind: str, kube: KubeVersion) -> str:
+    """Return the options that turn on a built-in kind that is off, or an empty string."""
+    flags = []
+    for known in known_kinds(kube):
+        if (known.api_version, known.kind) == (api_version, kind):
+            if not dict(kube.apis).get(known.resource_path, not known.optional):
+                flags.append(f"--runtime-config={api_version}=true")
+            if known.gate and not is_enabled(known.gate, kube):
+                flags.append(f"--feature-gates={known.gate}=true")
+    return " ".join(flags)
 
 
 def _suggest(obj: JsonObject, known: KnownKinds) -> tuple[str, str]:

@@ -273,7 +273,7 @@ class _Validator:
                 resource, crd_cache.without_ca_bundle(manifest), deployer, dry_run=dry_run
             )
         else:
-            result = unknown_kinds.not_served(manifest, self._kinds)
+            result = unknown_kinds.not_served(manifest, self._kinds, self._settings.kube)
         if store and is_crd(manifest):
             kind = defined_kind(manifest)
             self._unusable_crds.pop(kind, None)

@@ -34,7 +34,6 @@ from crdkit.resources.builtin.field_types.percentages import (
 )
 from crdkit.resources.builtin.fields import items, set_missing
 from crdkit.resources.builtin.rules import Check, Scope, all_of, each, since, struct, unless_empty
-from crdkit.resources.builtin.updates import drop_unless_stored
 from crdkit.resources.core.workloads import columns
 from crdkit.resources.core.workloads.strategy import WorkloadStrategy
 from crdkit.resources.core.workloads.validation import (
@@ -70,13 +69,6 @@ class StatefulSetStrategy(WorkloadStrategy):
             claim.update(apiVersion="v1", kind="PersistentVolumeClaim")
             claim["status"].setdefault("phase", "Pending")
             set_claim_spec_defaults(claim["spec"])
-
-    @override
-    def drop_disabled_fields(self, new: JsonObject, old: JsonObject | None) -> None:
-        super().drop_disabled_fields(new, old)
-        if not self.kube.has(Feature.STATEFUL_SET_MAX_UNAVAILABLE):
-            stored = old["spec"]["updateStrategy"].get("rollingUpdate", {}) if old else {}
-            drop_unless_stored(new["spec"]["updateStrategy"].get("rollingUpdate", {}), stored, "maxUnavailable")
 
     @override
     def validate_name(self, name: str) -> list[str]:

@@ -44,17 +44,6 @@ class HorizontalPodAutoscalerStrategy(BuiltinStrategy):
             set_behavior_defaults(obj["spec"]["behavior"])
 
     @override
-    def prepare_for_create(self, obj: JsonObject) -> None:
-        if not self.kube.has(Feature.HPA_TOLERANCE):
-            for rules in obj["spec"].get("behavior", {}).values():
-                rules.pop("tolerance", None)
-
-    @override
-    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
-        if not any("tolerance" in rules for rules in old["spec"].get("behavior", {}).values()):
-            self.prepare_for_create(new)
-
-    @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
         return _SPEC(obj["spec"], SPEC, SpecScope(self.kube, {}))
 

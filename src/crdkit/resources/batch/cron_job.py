@@ -17,7 +17,6 @@ from crdkit.registry.tables.durations import elapsed
 from crdkit.registry.tables.table import Table
 from crdkit.resources.batch.job_spec import (
     JOB_SPEC,
-    drop_disabled_job_fields,
     job_spec_warnings,
     set_failure_policy_defaults,
 )
@@ -53,11 +52,6 @@ class CronJobStrategy(WorkloadStrategy):
             spec, concurrencyPolicy="Allow", suspend=False, successfulJobsHistoryLimit=3, failedJobsHistoryLimit=1
         )
         set_failure_policy_defaults(spec["jobTemplate"]["spec"])
-
-    @override
-    def drop_disabled_fields(self, new: JsonObject, old: JsonObject | None) -> None:
-        super().drop_disabled_fields(new, old)
-        drop_disabled_job_fields(new["spec"]["jobTemplate"]["spec"], old["spec"]["jobTemplate"]["spec"] if old else {})
 
     @override
     def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterator[FieldError]:

@@ -22,7 +22,6 @@ from crdkit.registry.tables.durations import elapsed, human_duration
 from crdkit.registry.tables.table import Table
 from crdkit.resources.batch.job_spec import (
     JOB_SPEC,
-    drop_disabled_job_fields,
     job_spec_warnings,
     set_failure_policy_defaults,
 )
@@ -67,11 +66,6 @@ class JobStrategy(WorkloadStrategy):
         )
         set_failure_policy_defaults(spec)
         _inherit_labels(obj)
-
-    @override
-    def drop_disabled_fields(self, new: JsonObject, old: JsonObject | None) -> None:
-        super().drop_disabled_fields(new, old)
-        drop_disabled_job_fields(new["spec"], old["spec"] if old else {})
 
     @override
     def prepare_for_create(self, obj: JsonObject) -> None:

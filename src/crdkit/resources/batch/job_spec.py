@@ -13,7 +13,6 @@ from crdkit.meta.version import KubeVersion
 from crdkit.resources.batch.job_policies import validate_policies
 from crdkit.resources.builtin.checks import DOMAIN_PREFIXED_PATH, max_characters, non_negative, one_of
 from crdkit.resources.builtin.rules import Scope, all_of, struct
-from crdkit.resources.builtin.updates import drop_unless_stored
 from crdkit.resources.core.pod.warnings import pod_warnings
 from crdkit.resources.core.workloads.validation import validate_pod_template
 
@@ -29,11 +28,6 @@ def set_failure_policy_defaults(spec: JsonObject) -> None:
     for rule in spec.get("podFailurePolicy", {}).get("rules") or ():
         for pattern in rule.get("onPodConditions", ()):
             pattern["status"] = pattern.get("status") or "True"
-
-
-def drop_disabled_job_fields(spec: JsonObject, old: JsonObject) -> None:
-    """Remove the feature-gated ``scheduling`` field from a JobSpec, unless the stored spec ``old`` already has it."""
-    drop_unless_stored(spec, old, "scheduling")
 
 
 def job_spec_warnings(spec: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[str]:

@@ -11,7 +11,6 @@ from crdkit.managedfields import type_converter
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
 from crdkit.managedfields.versions import Versions
-from crdkit.meta.features import SCHEME_NAMES
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding import bodies
@@ -127,7 +126,7 @@ class BuiltinCodec(Codec):
         """Return the error message for a request body whose kind or apiVersion is not the one that the URL expects."""
         if is_registered(api_version, kind, self.kube):
             return f"converting ({api_version.rpartition('/')[2]}.{kind}) to ({self.go_type}): unknown conversion"
-        return bodies.not_registered(kind, api_version, SCHEME_NAMES[self.kube].builtin)
+        return bodies.not_registered(kind, api_version, self.kube.scheme_names.builtin)
 
     def _decode_and_default(self, value: JsonObject, duplicates: Sequence[str]) -> tuple[JsonObject, Decoded]:
         try:

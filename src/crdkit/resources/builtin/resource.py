@@ -29,7 +29,7 @@ from crdkit.resources.builtin.strategy import BuiltinStrategy, StatusStrategy
 from crdkit.resources.builtin.streaming import reject_connection
 from crdkit.scheme.decode_errors import DecodeError
 from crdkit.scheme.decoding import normalize
-from crdkit.scheme.kinds import STREAMING_SUBRESOURCES, BuiltinKind, Subresource, all_kinds
+from crdkit.scheme.kinds import STREAMING_SUBRESOURCES, BuiltinKind, Subresource, all_kinds, known_kinds
 
 
 class BuiltinResource(Resource):
@@ -41,9 +41,10 @@ class BuiltinResource(Resource):
     patch_types = BUILTIN_PATCH_TYPES
 
     def __init__(self, kind: BuiltinKind, kube: KubeVersion, options: ClusterOptions = DEFAULT_OPTIONS) -> None:
-        self._versions = {row.api_version: row for row in all_kinds(kube) if row.kind == kind.kind}
-        # Where kube-apiserver stores a version that it does not serve, we store the served one, which it can read too.
-        self._stored_kind = self._versions.get(kind.stored_as, kind)
+        self._versions = {row.api_version: row for row in known_kinds(kube) if row.kind == kind.kind}
+        # Where kube-apiserver stores an optional version, we store the most stable one, which it can read too.
+        stored = self._versions.get(kind.stored_as, kind)
+        self._stored_kind = next(iter(self._versions.values())) if stored.optional else stored
         super().__init__(
             ResourceInfo(
                 kube=kube,
@@ -86,7 +87,11 @@ class BuiltinResource(Resource):
 
     @override
     def served_versions(self, subresource: str) -> Sequence[str]:
-        return list(self._versions)
+        return self._served_versions
+
+    @cached_property
+    def _served_versions(self) -> list[str]:
+        return [kind.api_version for kind in all_kinds(self.info.kube) if kind.kind == self.info.kind]
 
     @override
     def codec_for_version(self, api_version: str) -> Codec | None:
@@ -96,7 +101,8 @@ class BuiltinResource(Resource):
     @override
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
         source, target = (self._other_versions.get(name, self).strategy for name in (obj["apiVersion"], api_version))
-        return target.from_storage(source.to_storage(obj)) | {"apiVersion": api_version}
+        stored = source.to_storage(obj) | {"apiVersion": self.info.stored_api_version}
+        return target.from_storage(stored) | {"apiVersion": api_version}
 
     @override
     def create_endpoints(self) -> Iterator[Endpoint]:

@@ -107,6 +107,7 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
     },
     "resource.k8s.io/v1": {
         "DeviceClass": "resource.strategies",
+        "DeviceTaintRule": "resource.strategies",
         "ResourceClaim": "resource.strategies",
         "ResourceClaimTemplate": "resource.strategies",
         "ResourceSlice": "resource.strategies",
@@ -125,9 +126,6 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
     "storagemigration.k8s.io/v1": {
         "StorageVersionMigration": "storagemigration.storage_version_migration",
     },
-    "storagemigration.k8s.io/v1beta1": {
-        "StorageVersionMigration": "storagemigration.storage_version_migration",
-    },
 }
 """By apiVersion and kind, the module of `crdkit.resources` that defines the class ``<Kind>Strategy``."""
 
@@ -135,7 +133,8 @@ STRATEGIES: Final[Mapping[str, Mapping[str, str]]] = {
 def strategy_class(kind: BuiltinKind) -> type[BuiltinStrategy]:
     """Import and return the class that implements a kind's defaults and validation, such as ``PodStrategy``.
 
-    A kind without such a class gets the base class, which validates only metadata.
+    A beta or alpha version shares the class of v1. A kind without one gets the base class, which validates only
+    metadata.
     """
-    module = STRATEGIES.get(kind.api_version, {}).get(kind.kind)
+    module = STRATEGIES.get(kind.api_version, STRATEGIES.get(f"{kind.group}/v1", {})).get(kind.kind)
     return pkgutil.resolve_name(f"crdkit.resources.{module}:{kind.kind}Strategy") if module else BuiltinStrategy

@@ -29,11 +29,14 @@ from crdkit.registry.metadata import METADATA_PATH, reset_metadata
 from crdkit.registry.resource import Resource
 from crdkit.registry.store import Store
 from crdkit.registry.strategy import Strategy, copy_field
+from crdkit.resources.builtin.gated_fields import drop_disabled_fields
 from crdkit.resources.builtin.rules import Scope
 from crdkit.resources.builtin.updates import immutable_fields
 from crdkit.scheme.decoding import decode, normalize
 from crdkit.scheme.equality import semantic_equal
 from crdkit.scheme.kinds import BuiltinKind
+from crdkit.scheme.table_files import has_reached
+from crdkit.scheme.types import get_type
 
 
 class MetadataRules(NamedTuple):
@@ -169,6 +172,17 @@ class BuiltinStrategy(Strategy):
         """Return a stored object converted to the API version that is being served. ``obj`` must not be modified."""
         return obj
 
+    @override
+    def deprecation_warning(self) -> str | None:
+        lifecycle = get_type(self.kind.type_name, self.kube).options if self.kind.optional else {}
+        if "deprecated" not in lifecycle or not has_reached(self.kube, lifecycle["deprecated"]):
+            return None
+        warning = f"{self.kind.api_version} {self.kind.kind} is deprecated in v{lifecycle['deprecated']}+"
+        warning += f", unavailable in v{lifecycle['removed']}+"
+        if "replacement" in lifecycle:
+            warning += "; use {}/{} {}".format(*lifecycle["replacement"].split(","))
+        return warning
+
     # The pipeline stages, in terms of the hooks
 
     @override
@@ -179,10 +193,12 @@ class BuiltinStrategy(Strategy):
                 new |= deep_copy(self._empty_status)
             if self.tracks_generation:
                 new["metadata"]["generation"] = 1
+            drop_disabled_fields(self.kind.type_name, new, None, self.kube)
             self.prepare_for_create(new)
             return
         if self.has_status:
             new["status"] = deep_copy(old.get("status", {}))
+        drop_disabled_fields(self.kind.type_name, new, old, self.kube)
         self.prepare_for_update(new, old)
         if self.tracks_generation and self.changes_generation(new, old):
             new["metadata"]["generation"] = old["metadata"].get("generation", 0) + 1
@@ -257,6 +273,7 @@ class SubresourceStrategy(Strategy):
                 copy_field(new["metadata"], old["metadata"], name.removeprefix("metadata."))
             else:
                 copy_field(new, old, name)
+        drop_disabled_fields(self.parent.kind.type_name, new, old, self.kube)
         self.prepare_for_update(new, old)
 
     @override

@@ -21,19 +21,10 @@ _SPEC: Final = struct(leaseDurationSeconds=GREATER_THAN_0, leaseTransitions=NON_
 
 
 class LeaseStrategy(BuiltinStrategy):
-    """Validates Leases. The fields of coordinated leader election, which is disabled by default, are dropped."""
+    """Validates Leases. The fields of coordinated leader election are not validated."""
 
     allow_create_on_update = True
     allow_unconditional_update = False
-
-    @override
-    def prepare_for_create(self, obj: JsonObject) -> None:
-        obj["spec"].pop("strategy", None)
-        obj["spec"].pop("preferredHolder", None)
-
-    @override
-    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
-        self.prepare_for_create(new)
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:

@@ -12,7 +12,6 @@ from typing_extensions import override
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.features import Feature
 from crdkit.meta.paths import SPEC, STATUS
 from crdkit.meta.types import JsonObject
 from crdkit.registry.metadata import METADATA_PATH
@@ -59,8 +58,6 @@ class NodeStrategy(BuiltinStrategy):
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
         drop_unless_stored(new["spec"], old["spec"], "configSource")
         drop_unless_stored(new["status"], old["status"], "config")
-        if not self.kube.has(Feature.NODE_DECLARED_FEATURES):
-            drop_unless_stored(new["status"], old["status"], "declaredFeatures")
 
     @override
     def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:

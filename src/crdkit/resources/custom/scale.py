@@ -14,7 +14,6 @@ from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.scale import ScaleFieldManager
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.errors import ConversionFailed
-from crdkit.meta.features import SCHEME_NAMES
 from crdkit.meta.status import bad_request, internal_error, unknown
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
@@ -100,7 +99,7 @@ class _ScaleCodec(Codec):
     @override
     def decode(self, request: Request, options: WriteOptions) -> JsonObject:
         # Every failure gets the same message, because kube-apiserver fails while it describes the real error.
-        scheme = SCHEME_NAMES[self._kube].custom_resource
+        scheme = self._kube.scheme_names.custom_resource
         message = f'no kind is registered for the type v1.Scale in scheme "{scheme}"'
         try:
             body = bodies.parse_object(request, self._kube, strict=options.field_validation != IGNORE)
@@ -165,7 +164,7 @@ class _ScaleCodec(Codec):
             return "Object 'apiVersion' is missing in 'unstructured object has no version'"
         if is_registered(api_version, kind, self._kube):
             return f"converting ({api_version.rpartition('/')[2]}.{kind}) to (v1.Scale): unknown conversion"
-        return bodies.not_registered(kind, api_version, SCHEME_NAMES[self._kube].client)
+        return bodies.not_registered(kind, api_version, self._kube.scheme_names.client)
 
 
 def _sort_keys(obj: JsonObject) -> JsonObject:

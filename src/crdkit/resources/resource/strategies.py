@@ -1,78 +1,184 @@
-"""Serves the dynamic resource allocation kinds, such as ResourceClaim and DeviceClass (resource.k8s.io/v1).
-
-Their specs are defaulted, and changes to immutable fields are rejected, but they are not otherwise validated.
-"""
+"""Serves the dynamic resource allocation kinds of resource.k8s.io, such as ResourceClaim and DeviceClass."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from functools import cached_property
+from typing import Final
 
 from typing_extensions import override
 
-from crdkit.meta import errors
+from crdkit.gocompat import json
+from crdkit.meta import errors, time
 from crdkit.meta.errors import FieldError
+from crdkit.meta.offload import BudgetExceeded
+from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import JsonObject
+from crdkit.registry.context import WriteContext
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
-from crdkit.resources.builtin.fields import string_field
-from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
+from crdkit.resources.builtin.checks import DNS_LABEL, invalid_if
+from crdkit.resources.builtin.field_types.conditions import validate_conditions
+from crdkit.resources.builtin.field_types.resource_lists import is_extended
+from crdkit.resources.builtin.fields import items, string_field
+from crdkit.resources.builtin.rules import Check, struct
+from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules, StatusStrategy, SubresourceStrategy
+from crdkit.resources.builtin.updates import immutable_fields, without_existing
+from crdkit.resources.core.pod.validation.volume_sources import TEMPLATE_METADATA
+from crdkit.resources.resource import claims, v1beta1
+from crdkit.resources.resource.common import CONFIGURATION, DRIVER, POOL, SELECTORS, list_of
+from crdkit.resources.resource.slices import SLICE_SPEC, TAINT
+from crdkit.scheme.kinds import NAMESPACE
+from crdkit.scheme.types import type_name_for_kind
+
+_ADMIN_ACCESS: Final = "resource.kubernetes.io/admin-access"
+_CLASS_SPEC: Final = struct(
+    selectors=SELECTORS,
+    config=list_of(32, CONFIGURATION),
+    extendedResourceName=invalid_if(lambda name: not is_extended(name), "must be a valid extended resource name"),
+)
+_TEMPLATE_SPEC: Final = struct(metadata=TEMPLATE_METADATA, spec=claims.validate_spec)
+_TAINT_RULE_SPEC: Final = struct(deviceSelector=struct(driver=DRIVER, pool=POOL, device=DNS_LABEL), taint=TAINT)
 
 
 class _ResourceStrategy(BuiltinStrategy):
+    """Converts v1beta1 objects, so that they are stored and validated with the fields of the later versions."""
+
     metadata_rules = MetadataRules(standard_finalizers=True)
     return_deleted_object = True
+    validate_spec: Check
+    immutable_paths: tuple[str, ...] = ()
+
+    @cached_property
+    def stored_type(self) -> str:
+        """The name of the Go type that describes the result of `to_storage`."""
+        return type_name_for_kind(self.info.stored_api_version, self.kind.kind)
+
+    @override
+    def to_storage(self, obj: JsonObject) -> JsonObject:
+        return v1beta1.upgrade(obj) if self.kind.version == "v1beta1" else obj
+
+    @override
+    def from_storage(self, obj: JsonObject) -> JsonObject:
+        if obj["apiVersion"].endswith("/v1beta1"):  # kube-apiserver 1.33 stored it.
+            obj = v1beta1.upgrade(obj)
+        return v1beta1.downgrade(obj) if self.kind.version == "v1beta1" else obj
+
+    @override
+    def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+        if ctx.on_event_loop:
+            raise BudgetExceeded  # Validation compiles CEL expressions.
+        return super().validate(ctx, self.to_storage(new), old and self.to_storage(old))
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        yield from self.validate_spec(obj["spec"], SPEC, self.scope)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from immutable_fields(self.stored_type, new, old, self.kube, *self.immutable_paths)
+        if new["spec"] != old["spec"]:
+            yield from without_existing(self.validate_object(new), self.validate_object(old), self.kube)
 
     @override
     def table(self) -> Table:
         return build_table(NAME_COLUMN, AGE_COLUMN)
 
 
-class _ImmutableSpecStrategy(_ResourceStrategy):
-    @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return self.validate_unchanged(new, old, "spec")
-
-
 class DeviceClassStrategy(_ResourceStrategy):
-    """Validates only the metadata of DeviceClasses, and defines their ``kubectl get`` columns."""
+    """Validates DeviceClasses."""
 
     tracks_generation = True
+    validate_spec = staticmethod(_CLASS_SPEC)
 
 
-class ResourceClaimStrategy(_ImmutableSpecStrategy):
-    """Defaults ResourceClaims and rejects changes to their spec."""
+class DeviceTaintRuleStrategy(_ResourceStrategy):
+    """Defaults and validates DeviceTaintRules."""
 
-    status_resets_metadata = True
+    tracks_generation = True
+    validate_spec = staticmethod(_TAINT_RULE_SPEC)
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
-        _set_claim_defaults(obj["spec"])
+        obj["spec"]["taint"].setdefault("timeAdded", time.now())
+
+    @override
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return validate_conditions(new["status"].get("conditions", []), STATUS / "conditions", self.scope)
+
+
+class ResourceClaimTemplateStrategy(_ResourceStrategy):
+    """Defaults and validates ResourceClaimTemplates, whose spec is immutable."""
+
+    validate_spec = staticmethod(_TEMPLATE_SPEC)
+    immutable_paths = ("spec",)
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        for request in obj["spec"].get("spec", obj["spec"])["devices"].get("requests") or ():
+            exactly = request if request.get("deviceClassName") else request.get("exactly")  # The first is v1beta1.
+            for choice in filter(None, (exactly, *request.get("firstAvailable", ()))):
+                if choice.setdefault("allocationMode", "ExactCount") == "ExactCount":
+                    choice.setdefault("count", 1)
+                _default_tolerations(choice)
+        for result in obj.get("status", {}).get("allocation", {}).get("devices", {}).get("results", ()):
+            _default_tolerations(result)
+
+    @override
+    def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+        spec = self.to_storage(new)["spec"]
+        requests = items(spec.get("spec", spec)["devices"], "requests", SPEC / "devices")
+        paths = [path for request, path in requests if request.get("exactly", {}).get("adminAccess")]
+        return [] if old else _authorize_admin_access(ctx, new, paths)
+
+
+class ResourceClaimStrategy(ResourceClaimTemplateStrategy):
+    """Defaults and validates ResourceClaims and their allocation."""
+
+    validate_spec = staticmethod(claims.validate_spec)
+    status_resets_metadata = True
+
+    @override
+    def subresource_strategies(self) -> Mapping[str, SubresourceStrategy]:
+        return {"status": _ClaimStatusStrategy(self)}
+
+    @override
+    def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
+        released = claims.allocated_devices(old["status"]) - claims.allocated_devices(new["status"])
+        if kept := [device for device in new["status"].pop("devices", ()) if claims.device_id(device) not in released]:
+            new["status"]["devices"] = kept
+
+    @override
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return claims.validate_status(self.stored_type, new, old, self.kube)
 
     @override
     def table(self) -> Table:
         return build_table(NAME_COLUMN, column("State", "The progress of the allocation.", _state_cell), AGE_COLUMN)
 
 
-class ResourceClaimTemplateStrategy(_ImmutableSpecStrategy):
-    """Defaults ResourceClaimTemplates and rejects changes to their spec."""
-
+class _ClaimStatusStrategy(StatusStrategy):
     @override
-    def set_defaults(self, obj: JsonObject) -> None:
-        _set_claim_defaults(obj["spec"]["spec"])
+    def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
+        devices = new["status"].get("allocation", {}).get("devices", {})
+        results = items(devices, "results", STATUS / "allocation" / "devices")
+        paths = [path for result, path in results if result.get("adminAccess")]
+        return [] if old and "allocation" in old["status"] else _authorize_admin_access(ctx, new, paths)
 
 
 class ResourceSliceStrategy(_ResourceStrategy):
-    """Rejects changes to the pool name, driver and node of a ResourceSlice."""
+    """Defaults and validates ResourceSlices, whose pool name, driver and node are immutable."""
 
     tracks_generation = True
+    validate_spec = staticmethod(SLICE_SPEC)
+    immutable_paths = ("spec.pool.name", "spec.driver", "spec.nodeName")
 
     @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        for path in ("spec.pool.name", "spec.driver", "spec.nodeName"):
-            value_of = string_field(path)
-            if value_of(new) != value_of(old):
-                yield errors.invalid(path, value_of(new), "field is immutable")
+    def set_defaults(self, obj: JsonObject) -> None:
+        for device in obj["spec"].get("devices") or ():
+            for taint in device.get("basic", device).get("taints", ()):
+                taint.setdefault("timeAdded", time.now())
 
     @override
     def selectable_fields(self) -> Mapping[str, FieldGetter]:
@@ -93,11 +199,20 @@ class ResourceSliceStrategy(_ResourceStrategy):
         )
 
 
-def _set_claim_defaults(spec: JsonObject) -> None:
-    for request in spec["devices"].get("requests") or ():
-        for choice in filter(None, (request.get("exactly"), *request.get("firstAvailable", ()))):
-            if choice.setdefault("allocationMode", "ExactCount") == "ExactCount":
-                choice.setdefault("count", 1)
+def _default_tolerations(request: JsonObject) -> None:
+    for toleration in request.get("tolerations", ()):
+        toleration.setdefault("operator", "Equal")
+
+
+def _authorize_admin_access(ctx: WriteContext, obj: JsonObject, paths: list[FieldPath]) -> list[FieldError]:
+    """Return an error if the requests or results at ``paths`` ask for admin access in a namespace that forbids it."""
+    if not paths or ctx.cluster is None:
+        return []
+    namespace = ctx.cluster.cache.get(NAMESPACE.prefix + obj["metadata"]["namespace"])
+    if namespace and json.decode(namespace.value)["metadata"].get("labels", {}).get(_ADMIN_ACCESS) == "true":
+        return []
+    detail = f"admin access to devices requires the `{_ADMIN_ACCESS}: true` label on the containing namespace"
+    return [errors.forbidden(paths[0] / "adminAccess", detail)]
 
 
 def _state_cell(claim: JsonObject) -> str:

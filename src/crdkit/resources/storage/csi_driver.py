@@ -10,7 +10,6 @@ from typing_extensions import override
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.features import Feature
 from crdkit.meta.paths import SPEC
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, build_table, column
@@ -18,7 +17,6 @@ from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.checks import TOKEN_LIFETIME, invalid_if, one_of
 from crdkit.resources.builtin.rules import all_of, each, struct, unique
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
-from crdkit.resources.builtin.updates import drop_unless_stored
 
 _DEFAULTS: Final = {
     "attachRequired": True,
@@ -53,13 +51,6 @@ class CSIDriverStrategy(BuiltinStrategy):
     @override
     def prepare_for_create(self, obj: JsonObject) -> None:
         del obj["metadata"]["generation"]
-        self.prepare_for_update(obj, {"spec": {}})
-
-    @override
-    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
-        drop_unless_stored(new["spec"], old["spec"], "preventPodSchedulingIfMissing")
-        if not self.kube.has(Feature.MUTABLE_CSI_NODE_ALLOCATABLE):
-            drop_unless_stored(new["spec"], old["spec"], "nodeAllocatableUpdatePeriodSeconds")
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:

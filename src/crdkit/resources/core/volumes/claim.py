@@ -9,11 +9,11 @@ from typing_extensions import override
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.features import Feature
 from crdkit.meta.paths import ROOT, SPEC, STATUS, FieldPath
 from crdkit.meta.quantity import Quantity
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
+from crdkit.meta.version import KubeVersion
 from crdkit.registry.strategy import FieldGetter, copy_field
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
@@ -23,7 +23,7 @@ from crdkit.resources.builtin.field_types.resource_lists import is_native, quant
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.rules import Scope, all_of, each, first_failure, struct
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
-from crdkit.resources.builtin.updates import describe_changes, drop_unless_stored, immutable, twice
+from crdkit.resources.builtin.updates import describe_changes, immutable, twice
 from crdkit.resources.core.volumes.common import (
     CLASS_ANNOTATION,
     CLASS_COLUMNS,
@@ -31,11 +31,11 @@ from crdkit.resources.core.volumes.common import (
     STATUS_COLUMN,
     annotated_class,
     class_annotation_warnings,
-    drop_attributes_class,
     format_access_modes,
     validate_sizes,
 )
 from crdkit.scheme.equality import semantic_equal
+from crdkit.scheme.feature_gates import is_enabled
 
 _SPEC_TYPE: Final = "core.v1.PersistentVolumeClaimSpec"
 _BUILTIN_SOURCES: Final = (("", "PersistentVolumeClaim"), ("snapshot.storage.k8s.io", "VolumeSnapshot"))
@@ -50,14 +50,15 @@ def requested_size(claim: JsonObject) -> Quantity:
     return quantity(claim["spec"]["resources"].get("requests", {}).get("storage", "0"))
 
 
-def _normalize_data_sources(spec: JsonObject, old: JsonObject) -> None:
+def _normalize_data_sources(spec: JsonObject, old: JsonObject, kube: KubeVersion) -> None:
     """Make a PVC's ``dataSource`` and ``dataSourceRef`` agree if only one is set (KEP-1495, KEP-3294).
 
     A supported value is copied to the other field. An unsupported value is dropped, unless the stored spec ``old``
-    already has that field. A ``dataSourceRef`` is unsupported if it names a namespace, and a ``dataSource`` if it
-    names neither a PVC nor a VolumeSnapshot.
+    already has that field. A ``dataSourceRef`` is unsupported if it names a namespace without the feature gate
+    for that, and a ``dataSource`` if it names neither a PVC nor a VolumeSnapshot.
     """
-    if spec.get("dataSourceRef", {}).get("namespace") and "dataSourceRef" not in old:
+    has_namespace = spec.get("dataSourceRef", {}).get("namespace")
+    if has_namespace and "dataSourceRef" not in old and not is_enabled("CrossNamespaceVolumeDataSource", kube):
         del spec["dataSourceRef"]
     if reference := spec.get("dataSourceRef"):
         if not reference.get("namespace"):
@@ -69,13 +70,13 @@ def _normalize_data_sources(spec: JsonObject, old: JsonObject) -> None:
             del spec["dataSource"]
 
 
-def _permitted_spec(new: JsonObject, old: JsonObject) -> JsonObject:
+def _permitted_spec(new: JsonObject, old: JsonObject, kube: KubeVersion) -> JsonObject:
     """Return a copy of a PVC's old spec to which only the allowed changes in ``new``, such as a resize, are applied.
 
     If the result differs from the new spec, the update changes an immutable field.
     """
     spec: JsonObject = deep_copy(old["spec"])
-    _normalize_data_sources(spec, old["spec"])
+    _normalize_data_sources(spec, old["spec"], kube)
     if "volumeName" not in spec:
         copy_field(spec, new["spec"], "volumeName")
     if "storageClassName" not in spec and annotated_class(old) in (None, new["spec"].get("storageClassName")):
@@ -131,13 +132,7 @@ class PersistentVolumeClaimStrategy(BuiltinStrategy):
 
     @override
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
-        drop_attributes_class(new["spec"], old["spec"], self.kube)
-        _normalize_data_sources(new["spec"], old["spec"])
-
-    @override
-    def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
-        if not self.kube.has(Feature.VOLUME_ATTRIBUTES_CLASS):
-            drop_unless_stored(new["status"], old["status"], "currentVolumeAttributesClassName", "modifyVolumeStatus")
+        _normalize_data_sources(new["spec"], old["spec"], self.kube)
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
@@ -145,7 +140,7 @@ class PersistentVolumeClaimStrategy(BuiltinStrategy):
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        spec, permitted = new["spec"], _permitted_spec(new, old)
+        spec, permitted = new["spec"], _permitted_spec(new, old, self.kube)
         yield from twice(self.validate_object(new))
         yield from _validate_class_annotation(new, old)
         if not semantic_equal(_SPEC_TYPE, spec, permitted, self.kube):

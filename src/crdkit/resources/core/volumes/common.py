@@ -7,15 +7,12 @@ from typing import Final
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.features import Feature
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
 from crdkit.registry.tables.builder import column
 from crdkit.resources.builtin.field_types.resource_lists import milli_value, quantity
 from crdkit.resources.builtin.fields import annotations_of, string_field
 from crdkit.resources.builtin.rules import Scope
-from crdkit.resources.builtin.updates import drop_unless_stored
 
 CLASS_ANNOTATION: Final = "volume.beta.kubernetes.io/storage-class"
 """The predecessor of storageClassName."""
@@ -46,15 +43,6 @@ def class_annotation_warnings(obj: JsonObject) -> Iterator[str]:
     if annotated_class(obj) is not None:
         advice = 'use "storageClassName" attribute instead'
         yield f"metadata.annotations[{CLASS_ANNOTATION}]: deprecated since v1.8; {advice}"
-
-
-def drop_attributes_class(spec: JsonObject, old: JsonObject, kube: KubeVersion) -> None:
-    """Remove volumeAttributesClassName from a PV or PVC spec if this Kubernetes version has the feature turned off.
-
-    The field is kept if the stored spec ``old`` already has it.
-    """
-    if not kube.has(Feature.VOLUME_ATTRIBUTES_CLASS):
-        drop_unless_stored(spec, old, "volumeAttributesClassName")
 
 
 def validate_sizes(sizes: Mapping[str, str], path: FieldPath, _scope: Scope) -> Iterator[FieldError]:

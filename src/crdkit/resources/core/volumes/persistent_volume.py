@@ -31,7 +31,6 @@ from crdkit.resources.core.volumes.common import (
     MODE_COLUMN,
     STATUS_COLUMN,
     class_annotation_warnings,
-    drop_attributes_class,
     format_access_modes,
     validate_sizes,
 )
@@ -126,11 +125,6 @@ class PersistentVolumeStrategy(BuiltinStrategy):
     @override
     def prepare_for_create(self, obj: JsonObject) -> None:
         obj["status"] = {"phase": "Pending", "lastPhaseTransitionTime": time.now()}
-        drop_attributes_class(obj["spec"], {}, self.kube)
-
-    @override
-    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
-        drop_attributes_class(new["spec"], old["spec"], self.kube)
 
     @override
     def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:

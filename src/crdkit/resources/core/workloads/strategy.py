@@ -9,13 +9,11 @@ from typing_extensions import override
 
 from crdkit.gocompat import fmt
 from crdkit.meta.errors import FieldError
-from crdkit.meta.features import Feature
 from crdkit.meta.paths import SPEC
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import TableColumn
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
-from crdkit.resources.builtin.updates import drop_unless_stored
 from crdkit.resources.core.pod.defaults import set_spec_defaults
 from crdkit.resources.core.pod.template import drop_disabled_template_fields
 from crdkit.resources.core.pod.warnings import pod_warnings
@@ -78,11 +76,6 @@ class WorkloadStrategy(BuiltinStrategy):
         """Remove the spec fields whose feature gates are off, unless the old object uses them."""
         if template := self.pod_template(new):
             drop_disabled_template_fields(template, old and self.pod_template(old), self.kube)
-
-    @override
-    def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
-        if not self.kube.has(Feature.TERMINATING_REPLICAS):
-            drop_unless_stored(new["status"], old["status"], "terminatingReplicas")
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:

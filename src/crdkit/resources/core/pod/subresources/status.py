@@ -19,7 +19,6 @@ from crdkit.resources.builtin.fields import items
 from crdkit.resources.builtin.rules import Always, Check, Scope, all_of, each, reported_as, struct, unique
 from crdkit.resources.builtin.strategy import BuiltinStrategy, StatusStrategy
 from crdkit.resources.builtin.updates import without_existing
-from crdkit.resources.core.pod.gated_fields import drop_disabled_status_fields
 from crdkit.resources.core.pod.traversal import all_containers
 from crdkit.resources.core.pod.validation.annotations import validate_annotation_update
 from crdkit.resources.core.pod.validation.common import LINUX_ID, PodScope
@@ -42,7 +41,6 @@ class PodStatusStrategy(StatusStrategy):
         for condition in status.get("conditions", ()):
             if "observedGeneration" not in condition:
                 copy_field(condition, old_conditions.get(condition["type"], {}), "observedGeneration")
-        drop_disabled_status_fields(status, old_status, self.kube)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:

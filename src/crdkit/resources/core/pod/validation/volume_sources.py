@@ -117,9 +117,8 @@ _DRIVER_FORMAT: Final = all_of(max_bytes(63), string_format(lambda name: names.d
 CSI_DRIVER_NAME: Final = Always(
     since(Feature.POD_ERROR_WORDING, not_empty(_DRIVER_FORMAT), before=all_of(not_empty(), _DRIVER_FORMAT))
 )
-_CLAIM_TEMPLATE: Final = struct(
-    metadata=struct(_validate_claim_metadata, annotations=ANNOTATIONS, labels=LABELS), spec=CLAIM_SPEC
-)
+TEMPLATE_METADATA: Final = struct(_validate_claim_metadata, annotations=ANNOTATIONS, labels=LABELS)
+_CLAIM_TEMPLATE: Final = struct(metadata=TEMPLATE_METADATA, spec=CLAIM_SPEC)
 
 SOURCES: Final[Mapping[str, Check]] = {
     "emptyDir": struct(sizeLimit=_validate_size_limit),
