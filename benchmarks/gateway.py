@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -15,7 +16,8 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT
 from crdkit.resources.apiextensions.crd_resource import decode_crd
 
-CRD_DIRECTORY: Final = Path(__file__).resolve().parent.parent.parent / "shared" / "crds" / "gateway-api" / "crds"
+SHARED: Final = Path(os.environ.get("SHARED", Path(__file__).resolve().parents[2] / "shared"))
+CRD_DIRECTORY: Final = SHARED / "crds" / "gateway-api" / "crds"
 
 
 def available() -> bool:

@@ -98,6 +98,8 @@ class Sources:
     constants: dict[str, str] = field(default_factory=dict)
     values: dict[str, set[str]] = field(default_factory=dict)
     """The values of the constants of each type."""
+    borrowed: dict[str, set[str]] = field(default_factory=dict)
+    """The constants of other packages that each type converts to values of its own."""
     kinds: set[str] = field(default_factory=set)
 
     def read(self, path: Path) -> None:
@@ -111,6 +113,8 @@ class Sources:
         for name, declared, converted, value in _CONSTANT.findall(source):
             self.constants[f"{package}.{name}"] = value
             self.values.setdefault(f"{package}.{declared or converted}", set()).add(value)
+        for declared, qualifier, name in re.findall(r"^\t\w+ += (\w+)\((\w+)\.(\w+)\)$", source, re.MULTILINE):
+            self.borrowed.setdefault(f"{package}.{declared}", set()).add(f"{imports.get(qualifier)}.{name}")
         if path.name == "register.go":
             self.kinds |= {f"{package}.{name}" for name in re.findall(r"&(\w+)\{\}", source)}
 
@@ -122,7 +126,8 @@ class Sources:
             is_enum = "enum" in markers or "k8s:enum" in markers
             underlying = self._expression(declaration.body.split()[0], declaration)
             wrapped = underlying.startswith("[]") and "protobuf.nullable" in markers
-            values = [quote(value, safe="*/") for value in sorted(self.values.get(name, ()))]
+            borrowed = {self.constants[each] for each in self.borrowed.get(name, ()) if is_enum}
+            values = [quote(value, safe="*/") for value in sorted(self.values.get(name, set()) | borrowed)]
             return [row(local_name, underlying, wrapped=wrapped, enum=is_enum and values)]
         fields = [match for match in _FIELD.finditer(declaration.body) if 'json:"-"' not in match["tags"]]
         heading = row(

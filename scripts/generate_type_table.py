@@ -100,6 +100,7 @@ def used_types(types: Types, gates: set[str], kube: KubeVersion) -> Types:
             pending += [word if "." in word else f"{name.rpartition('.')[0]}.{word}" for word in words]
     for name, api_version in META_TYPES.items():
         used[f"meta.v1.{name}"][0] = f"{name} struct" + (api_version and f" apiVersion={api_version}")
+    used["admissionregistration.v1.ScopeType"] = ["ScopeType string"]  # kube-apiserver does not publish this enum.
     return used
 
 

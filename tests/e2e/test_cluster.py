@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import base64
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -12,8 +11,9 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from tests.e2e.kubectl import NEWEST, Kubectl
+from tests.support.shared_data import SHARED
 
-INSTALLS = Path(__file__).parents[3] / "shared" / "installs"
+INSTALLS = SHARED / "installs"
 NO_INSTALLS = pytest.param(None, marks=pytest.mark.skip(reason=f"needs operators' install manifests in {INSTALLS}"))
 
 pytestmark = pytest.mark.parametrize("kubectl", NEWEST, indirect=True)

@@ -1,22 +1,21 @@
-"""Install the Gateway API CRDs and samples from the directory of public CRDs named by ``CRDKIT_CRDS``."""
+"""Install the Gateway API CRDs and samples from the shared directory of public CRDs."""
 
 from __future__ import annotations
 
 import json
-import os
-from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
 
 from tests.e2e.kubectl import NEWEST, Kubectl
+from tests.support.shared_data import SHARED
 
-PUBLIC_CRDS = Path(os.environ.get("CRDKIT_CRDS", Path(__file__).parents[3] / "shared" / "crds"))
+PUBLIC_CRDS = SHARED / "crds"
 GATEWAY_API = PUBLIC_CRDS / "gateway-api"
 RECORDED_RESPONSES = PUBLIC_CRDS / "verdicts-1.36.json"
 
-pytestmark = pytest.mark.skipif(not GATEWAY_API.is_dir(), reason="needs a directory of public CRDs (CRDKIT_CRDS)")
+pytestmark = pytest.mark.skipif(not GATEWAY_API.is_dir(), reason="needs the public CRDs in $SHARED/crds")
 
 
 def accepted_samples() -> list[dict[str, Any]]:

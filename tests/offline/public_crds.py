@@ -8,11 +8,9 @@ from __future__ import annotations
 
 import hashlib
 import json
-import os
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
 from crdkit.crd import decoding
@@ -20,8 +18,9 @@ from crdkit.gocompat import yaml
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline.dry_run.crd import CRD, validate_crd
 from crdkit.offline.dry_run.result import ValidationResult
+from tests.support.shared_data import SHARED
 
-DIRECTORY = Path(os.environ.get("SHARED", Path(__file__).parents[3] / "shared")) / "crds"
+DIRECTORY = SHARED / "crds"
 
 
 @dataclass
