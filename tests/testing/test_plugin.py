@@ -70,6 +70,7 @@ def test_fixtures_work_without_a_conftest(tmp_path: Path) -> None:
     [
         ("crdkit_crds = kits.yaml", "kits.yaml does not exist"),
         ("crdkit_kube_version = 1.2", "crdkit_kube_version: unsupported Kubernetes version '1.2'"),
+        ("crdkit_feature_gates = Kites=true", "unrecognized feature gate: Kites"),
     ],
 )
 def test_reports_invalid_ini_options(tmp_path: Path, line: str, message: str) -> None:

@@ -23,6 +23,29 @@ def test_kube_version_is_configurable() -> None:
         Server(kube_version="1.2")
 
 
+@pytest.mark.parametrize(
+    ("version", "gates"), [("1.33", "DynamicResourceAllocation=true,VolumeAttributesClass=true"), ("1.37", "")]
+)
+def test_controllers_work_with_the_beta_apis(version: str, gates: str) -> None:
+    claim = {
+        "apiVersion": "resource.k8s.io/v1beta1",
+        "kind": "ResourceClaim",
+        "metadata": {"name": "a", "namespace": "shop"},
+        "spec": {"devices": {"requests": [{"name": "a", "deviceClassName": "gpu"}]}},
+    }
+    with Server(tls=False, kube_version=version, feature_gates=gates, runtime_config="api/beta=true") as server:
+        server.apply([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}}, claim])
+        path = "/apis/resource.k8s.io/v1beta2/resourceclaims"
+        assert server.request("GET", path).body["items"][0]["spec"]["devices"]["requests"][0]["exactly"]["count"] == 1
+        server.delete("namespace", "shop")
+        wait_until(lambda: not server.request("GET", path).body["items"])
+
+
+def test_gate_that_is_not_implemented_causes_a_warning() -> None:
+    with pytest.warns(UserWarning, match="ContainerStopSignals"):
+        Server(feature_gates="ContainerStopSignals=true")
+
+
 def test_reset_returns_to_the_checkpoint_and_keeps_crds_compiled() -> None:
     with Server() as server:
         server.apply([CRD, kite("a", lines=1), kite("b", lines=2)])

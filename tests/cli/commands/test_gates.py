@@ -1,0 +1,44 @@
+"""``--feature-gates`` and ``--runtime-config`` in the commands that check manifests."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner, Result
+
+from crdkit.cli.main import main
+
+BINDING = """
+apiVersion: admissionregistration.k8s.io/v1beta1
+kind: MutatingAdmissionPolicyBinding
+metadata: {name: a}
+spec: {policyName: a}
+"""
+FLAGS = "--runtime-config=admissionregistration.k8s.io/v1beta1=true --feature-gates=MutatingAdmissionPolicy=true"
+
+
+@pytest.fixture(autouse=True)
+def manifest(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("a.yaml").write_text(BINDING)
+
+
+def validate(*options: str) -> Result:
+    return CliRunner().invoke(main, ["validate", "a.yaml", "--kube-version=1.34", *options])
+
+
+def test_api_that_is_off_is_reported_with_the_options_that_turn_it_on() -> None:
+    result = validate()
+    assert result.exit_code == 1
+    assert FLAGS in " ".join(result.output.split())
+    assert validate(*FLAGS.split(), "--kube-version=1.36").exit_code == 0
+
+
+def test_configuration_file_sets_gates_and_apis() -> None:
+    Path(".crdkit.yaml").write_text(
+        "feature-gates: [MutatingAdmissionPolicy=true, ContainerStopSignals=true]\nruntime-config: api/beta=true"
+    )
+    result = validate()
+    assert result.exit_code == 0
+    assert "does not validate their fields: ContainerStopSignals" in result.output
