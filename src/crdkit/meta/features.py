@@ -167,7 +167,7 @@ IMPLEMENTED_GATES: Final = frozenset((
     "DRAExtendedResource", "DRAPartitionableDevices", "DRAPrioritizedList", "DRAResourceClaimDeviceStatus",
     "DeploymentReplicaSetTerminatingReplicas", "DynamicResourceAllocation", "HPAConfigurableTolerance",
     "HostnameOverride", "MutatingAdmissionPolicy", "OpenAPIEnums", "PodObservedGenerationTracking",
-    "VolumeAttributesClass",
+    "DRADeviceTaintRules", "VolumeAttributesClass",
 ))  # fmt: skip
 """The gates that act as in kube-apiserver. Changing any other only keeps or drops fields, and causes a warning."""
 
