@@ -13,6 +13,7 @@ subtrees:
   entries:
   - file: docs/guides/envtest
   - file: docs/guides/pytest
+  - file: docs/guides/run
   - file: docs/guides/simulation
   - file: docs/guides/fault-injection
   - file: docs/guides/service-accounts

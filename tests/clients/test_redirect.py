@@ -50,6 +50,30 @@ def test_afterwards():
     kubernetes.config.load_kube_config()
     kubernetes.client.CoreV1Api().list_node()
 """
+AUTOSTART_CONFTEST = """
+import kubernetes
+kubernetes.config.load_kube_config()
+CLIENT = kubernetes.client.CoreV1Api()
+"""
+AUTOSTART = """
+import kubernetes, pytest
+from conftest import CLIENT
+
+def test_without_the_fixture():
+    CLIENT.create_namespaced_secret("default", {"metadata": {"name": "a"}})
+
+def test_the_fixture_resets_the_same_server(apiserver):
+    assert CLIENT.list_namespaced_secret("default").items == []
+    assert apiserver.requests(verb="list", kind="Secret")
+
+def test_in_cluster_configuration_has_the_identity_of_the_kubeconfig(apiserver):
+    kubernetes.config.load_incluster_config()
+    kubernetes.client.CoreV1Api().list_namespaced_secret("default")
+    with apiserver.redirect_clients(apiserver.kubeconfig_for("default")):
+        kubernetes.config.load_incluster_config()
+        with pytest.raises(kubernetes.client.ApiException, match="403"):
+            kubernetes.client.CoreV1Api().list_namespaced_secret("default")
+"""
 KOPF_ALONE = """
 import sys
 sys.modules["kubernetes"] = None
@@ -74,3 +98,11 @@ def test_kopf_logs_in_although_it_was_imported_without_a_kubeconfig(tmp_path: Pa
     (tmp_path / "test_it.py").write_text(KOPF_ALONE)
     process = run_pytest(tmp_path, HOME=str(tmp_path), KUBECONFIG="")
     assert process.returncode == 0, process.stdout
+
+
+def test_autostart_redirects_clients_that_are_created_on_import(apiserver: Server, tmp_path: Path) -> None:
+    (tmp_path / "conftest.py").write_text(AUTOSTART_CONFTEST)
+    (tmp_path / "test_it.py").write_text(AUTOSTART)
+    process = run_pytest(tmp_path, "--crdkit-autostart")
+    assert process.returncode == 0, process.stdout
+    assert apiserver.requests() == []

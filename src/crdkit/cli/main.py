@@ -17,6 +17,7 @@ SECTIONS: Final = {
     "Run a server": {
         "serve": "Run the API server.",
         "ui": "Explore CRDs and objects in a web console.",
+        "run": "Run any command against a temporary server.",
         "envtest": "Run a Go or Java operator's tests on crdkit.",
     },
     "Check manifests and CRDs": {

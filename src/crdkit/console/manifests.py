@@ -7,7 +7,6 @@ from dataclasses import replace
 
 from crdkit.gocompat import json, yaml
 from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.cluster import Cluster, without_metadata
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.write import FieldValidation
@@ -22,10 +21,11 @@ from crdkit.resources.registry import Registry
 
 
 class Applier:
-    """Applies the manifests given to ``crdkit ui``, at start-up and whenever they have been read again."""
+    """Applies the manifests given to ``crdkit ui`` or ``run``, at start-up and whenever they have been read again."""
 
-    def __init__(self, registry: Registry) -> None:
-        self._cluster, self._kube = Cluster(registry), registry.kube
+    def __init__(self, registry: Registry, field_validation: FieldValidation = FieldValidation.WARN) -> None:
+        self._cluster = Cluster(registry)
+        self._settings = validator.Settings(registry.kube, field_validation, store=True)
         self._applied: set[bytes] = set()
 
     async def apply(self, inputs: Sequence[Input]) -> tuple[Report, list[JsonObject]]:
@@ -47,16 +47,15 @@ class Applier:
             if is_new[number] or number in crds or (isinstance(it, Document) and group_kind(it.value) in changed_kinds)
         ]
         selected = [inputs[number] for number in numbers]
-        report = await _apply(self._cluster, self._kube, selected)
+        report = await _apply(self._cluster, self._settings, selected)
         self._applied = set(contents) - {b"", *(contents[numbers[it.subject.number]] for it in report.findings)}
         return report, _describe_problems(report, selected)
 
 
-async def _apply(cluster: Cluster, kube: KubeVersion, inputs: Sequence[Input]) -> Report:
+async def _apply(cluster: Cluster, settings: validator.Settings, inputs: Sequence[Input]) -> Report:
     """Apply manifests, and report each object that was rejected, skipped or altered."""
-    settings = validator.Settings(kube, FieldValidation.WARN, store=True)
     orphaned = [Input(file, _without_owners(document)) for file, document in inputs]
-    plan = Plan(orphaned, (), CRDLibrary(), kube)
+    plan = Plan(orphaned, (), CRDLibrary(), settings.kube)
     report = await validator.apply_plan(cluster, plan, settings)
 
     def warn(subject: Subject, path: str, message: str) -> None:

@@ -37,7 +37,8 @@ class StandIn:
         if self._log_path:
             self._log = os.open(self._log_path, os.O_WRONLY | os.O_APPEND)
             fcntl.flock(self._log, fcntl.LOCK_SH)
-            os.write(self._log, b"\n")  # an empty log means that no stand-in was used
+            if program == "kube-apiserver":
+                os.write(self._log, b"\n")  # shows that the tests used crdkit
         threading.Thread(target=self._terminate_after_run, name="envtest-watchdog", daemon=True).start()
 
     def report(self, message: str) -> None:

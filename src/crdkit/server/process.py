@@ -6,15 +6,17 @@ import asyncio
 import gc
 import signal
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine
 from contextlib import AbstractAsyncContextManager, nullcontext, suppress
-from typing import Final
+from typing import Any, Final, TypeVar
 
 from crdkit.server.malloc import tune_malloc
 from crdkit.server.run import Address, Server
 from crdkit.server.settings import Settings
 from crdkit.server.warmup import warm_up
 
+T = TypeVar("T")
+Job = Callable[[Server, Address], Coroutine[Any, Any, T]]
 Extension = Callable[[Server, Address], AbstractAsyncContextManager[None]]
 """Runs beside a server: the context is entered once the server has started, and left before it stops."""
 
@@ -39,32 +41,38 @@ def run(settings: Settings, on_ready: Callable[[Address], object], extension: Ex
 
     Raises `OSError` or `StorageError` if the server cannot start.
     """
+
+    async def serve_until_cancelled(server: Server, address: Address) -> None:
+        async with extension(server, address) if extension else nullcontext():
+            on_ready(address)
+            await asyncio.Future()
+
+    run_job(settings, serve_until_cancelled)
+
+
+def run_job(settings: Settings, job: Job[T]) -> T | None:
+    """Serve while ``job`` runs, and return its result, or None if a signal cancelled it. Raises as `run` does."""
     tune_malloc()
     sys.setswitchinterval(SWITCH_INTERVAL)
     with asyncio.Runner(loop_factory=new_event_loop) as runner:
-        runner.run(_serve(settings, on_ready, extension))
+        return runner.run(_serve(settings, job))
 
 
-async def _serve(settings: Settings, on_ready: Callable[[Address], object], extension: Extension | None) -> None:
+async def _serve(settings: Settings, job: Job[T]) -> T | None:
     stop = asyncio.Event()
     _handle_signals(stop)
     server = Server(settings)
     address = await server.start()
     tuning = asyncio.create_task(_warm_up_and_tune_gc(settings), name="warm-up")
-
-    async def run_until_cancelled() -> None:
-        async with extension(server, address) if extension else nullcontext():
-            on_ready(address)
-            await asyncio.Future()
-
-    # A task of its own, so that a signal also interrupts an extension that is slow to start.
-    serving = asyncio.create_task(run_until_cancelled(), name="serve")
+    # A task of its own, so that a signal also interrupts a job that is slow to start.
+    serving = asyncio.create_task(job(server, address), name="serve")
     serving.add_done_callback(lambda _: stop.set())
     try:
         await stop.wait()
         serving.cancel()
         with suppress(asyncio.CancelledError):
-            await serving
+            return await serving
+        return None
     finally:
         tuning.cancel()
         await server.stop(seconds=settings.shutdown_timeout)

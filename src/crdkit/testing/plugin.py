@@ -22,7 +22,10 @@ _REDIRECTION: Final = pytest.StashKey[ExitStack]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Register the ini options."""
+    """Register the options."""
+    early = "start the test server before collection, and point all Kubernetes clients at it"
+    parser.getgroup("crdkit").addoption("--crdkit-autostart", action="store_true", help=early)
+    parser.addini("crdkit_autostart", early, type="bool")
     parser.addini("crdkit_crds", "manifest files or directories that every `apiserver` test starts with", type="paths")
     parser.addini("crdkit_kube_version", "Kubernetes version that `apiserver` emulates")
     parser.addini("crdkit_feature_gates", "feature gates of `apiserver`, as NAME=BOOL,...")
@@ -31,9 +34,22 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("crdkit_timeout", "seconds that the wait methods of `apiserver` wait by default")
 
 
+def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
+    """With ``crdkit_autostart``, redirect clients before any ``conftest.py`` or test module creates one on import."""
+    if early_config.known_args_namespace.crdkit_autostart or early_config.getini("crdkit_autostart"):
+        _read_options(early_config)
+        redirection = ExitStack()
+        redirection.enter_context(_session_server(early_config).redirect_clients())
+        early_config.add_cleanup(redirection.close)
+
+
 @pytest.hookimpl(trylast=True)
 def pytest_configure(config: pytest.Config) -> None:
     """Validate the ini options. Runs last, because other plugins may generate the CRD files."""
+    _read_options(config)
+
+
+def _read_options(config: pytest.Config) -> None:
     options: dict[str, Any] = {}
     for name, parse in (
         ("kube_version", KubeVersion.parse),

@@ -6,6 +6,7 @@ Setting ``KUBECONFIG`` is not enough: libraries read it on import, cache clients
 from __future__ import annotations
 
 # ruff: noqa: SLF001 (the libraries have no public way to save and restore their defaults)
+import importlib.util
 import os
 import sys
 import tempfile
@@ -16,11 +17,11 @@ from typing import Any, Final
 from unittest.mock import patch
 
 from crdkit.server.run import Address
+from crdkit.supervision.environment import client_environment
+from crdkit.supervision.python_site import sitecustomize
 from crdkit.testing import connection_guard
 
 _OFFICIAL_CLIENTS: Final = ("kubernetes", "kubernetes.aio", "kubernetes_asyncio")
-_OVERRIDING_VARIABLES: Final = ("KUBERNETES_SERVICE_", "KUBERNETES_MASTER", "HELM_KUBE", "HELM_NAMESPACE")
-"""Prefixes of the environment variables that take precedence over a kubeconfig."""
 
 
 @contextmanager
@@ -34,13 +35,13 @@ def redirect_clients(address: Address, ca_file: Path) -> Iterator[None]:
         stack.enter_context(_replace("kr8s._api:Api", "_instances", {}, initial={}))
         if "KUBERNETES_SERVICE_HOST" in os.environ:
             _hide_pod_credentials_from_lightkube(stack)
-        variables: dict[str, str | None] = {name: None for name in os.environ if name.startswith(_OVERRIDING_VARIABLES)}
-        variables["KUBECONFIG"] = str(address.kubeconfig)
-        # kubectl would otherwise cache the CRDs of one test for the next.
-        variables["KUBECACHEDIR"] = stack.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
+        _redirect_in_cluster_configuration(stack)
+        cache = Path(stack.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
+        wanted = client_environment(address.kubeconfig, cache)
+        changed = [name for name in {*os.environ, *wanted} if os.environ.get(name) != wanted.get(name)]
         stack.callback(_refresh_kopf_login)
-        stack.callback(_set_environment, {name: os.environ.get(name) for name in variables})
-        _set_environment(variables)
+        stack.callback(_set_environment, {name: os.environ.get(name) for name in (*changed, "KUBECONFIG")})
+        _set_environment({name: wanted.get(name) for name in changed})
         _refresh_kopf_login()
         yield
 
@@ -69,7 +70,19 @@ def _redirect_official_client(stack: ExitStack, package: str, address: Address, 
     stack.enter_context(_replace(f"{package}.client.api_client:ApiClient", "_default", None, initial=None))
 
 
+def _redirect_in_cluster_configuration(stack: ExitStack) -> None:
+    """Patch the official clients. One that is imported later stays patched, which matters only for our kubeconfigs."""
+    for module in sitecustomize.MODULES:
+        if loader := _imported(f"{module}:InClusterConfigLoader"):
+            stack.enter_context(patch.object(loader, "load_and_set", sitecustomize.redirected(loader.load_and_set)))
+    hook = sitecustomize.ImportHook()
+    sys.meta_path.insert(0, hook)
+    stack.callback(sys.meta_path.remove, hook)
+
+
 def _hide_pod_credentials_from_lightkube(stack: ExitStack) -> None:
+    if importlib.util.find_spec("lightkube") is None:
+        return
     from lightkube import ConfigError, KubeConfig  # noqa: PLC0415 (needed only inside a pod)
 
     error = ConfigError("crdkit hides the pod's credentials during a test")

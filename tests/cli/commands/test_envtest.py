@@ -67,7 +67,6 @@ def test_server_options_are_passed_on_with_absolute_paths(tmp_path: Path) -> Non
         ("--kube-version 1.99 -- true", "unsupported Kubernetes version"),
         ("--controlers -- true", "No such option"),
         ("--port 1 -- true", "No such option"),
-        ("-- no-such-program", "no-such-program: No such file"),
     ],
 )
 def test_usage_errors(arguments: str, message: str) -> None:
@@ -82,8 +81,23 @@ def test_messages_are_shown_once_and_the_exit_status_is_kept() -> None:
     assert result.exit_code == 7
 
 
-def test_a_command_that_starts_no_server_gets_a_warning() -> None:
-    assert "the command did not start crdkit" in envtest("--", "true").output
+@pytest.mark.parametrize(
+    ("script", "status"), [("true", 1), ("exit 3", 3), ('"$TEST_ASSET_ETCD" --listen-client-urls=x; true', 1)]
+)
+def test_a_command_that_starts_no_api_server_fails_with_the_remedy(script: str, status: int) -> None:
+    result = envtest("--", "sh", "-c", script)
+    assert result.exit_code == status
+    assert "DownloadBinaryAssets: os.Getenv" in result.output
+
+
+def test_an_unused_server_can_be_allowed() -> None:
+    result = envtest("--allow-unused", "--", "true")
+    assert (result.exit_code, result.output) == (0, "")
+
+
+def test_the_test_cache_of_go_is_off_and_other_flags_are_kept(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("GOFLAGS", "-mod=vendor")
+    assert envtest("--allow-unused", "--", "sh", "-c", 'test "$GOFLAGS" = "-count=1 -mod=vendor"').exit_code == 0
 
 
 def test_a_signal_stops_the_command_and_its_servers() -> None:

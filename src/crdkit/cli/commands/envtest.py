@@ -17,7 +17,7 @@ from crdkit.meta.version import DEFAULT, SUPPORTED, KubeVersion
 from crdkit.server.directories import default_cache_directory
 
 _OLDEST: Final = min(SUPPORTED)
-_OWN_FLAGS: Final = ("--path",)
+_OWN_FLAGS: Final = ("--path", "--allow-unused")
 _SERVER_OPTIONS: Final = [
     option
     for option in serve.params
@@ -36,6 +36,7 @@ _SERVER_OPTIONS: Final = [
     ),
 )
 @click.option("--path", "print_path", is_flag=True, help="Print a directory for KUBEBUILDER_ASSETS and exit.")
+@click.option("--allow-unused", is_flag=True, help="Do not fail if COMMAND never starts an API server.")
 @options.section(
     options.CLUSTER,
     click.option(
@@ -52,11 +53,18 @@ _SERVER_OPTIONS: Final = [
     ),
 )
 def envtest(
-    *, print_path: bool, kube_version: str, controllers: bool | None, command: Sequence[str], **values: Any
+    *,
+    print_path: bool,
+    allow_unused: bool,
+    kube_version: str,
+    controllers: bool | None,
+    command: Sequence[str],
+    **values: Any,
 ) -> None:
     """Run envtest or fabric8 kube-api-test suites with crdkit in place of kube-apiserver and etcd.
 
-    The server options apply to every server that the tests start. The exit status is that of COMMAND.
+    The server options apply to every server that the tests start. The exit status is that of COMMAND, or 1
+    if it succeeds without starting crdkit.
     """
     if os.name != "posix":
         raise click.ClickException("crdkit envtest needs Linux or macOS; on Windows, use WSL")
@@ -73,7 +81,9 @@ def envtest(
         if print_path:
             click.echo(stand_ins.install(default_cache_directory() / "envtest"))
         else:
-            raise SystemExit(runner.run(command, stand_ins, functools.partial(click.echo, err=True)))
+            raise SystemExit(
+                runner.run(command, stand_ins, functools.partial(click.echo, err=True), allow_unused=allow_unused)
+            )
     except OSError as error:
         raise click.ClickException(f"{error.filename}: {error.strerror}" if error.filename else str(error)) from error
 

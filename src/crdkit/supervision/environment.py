@@ -1,0 +1,24 @@
+"""The environment variables that point a program's Kubernetes clients at one server."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+from typing import Final
+
+_OVERRIDING_VARIABLES: Final = ("KUBERNETES_SERVICE_", "KUBERNETES_MASTER", "HELM_KUBE", "HELM_NAMESPACE")
+"""Prefixes of the environment variables that take precedence over a kubeconfig."""
+_PYTHON_SITE: Final = str(Path(__file__).with_name("python_site"))
+
+
+def client_environment(kubeconfig: Path, cache: Path, *, patch_python: bool = True) -> dict[str, str]:
+    """Return this process's environment, changed so that clients use ``kubeconfig``.
+
+    kubectl keeps its discovery cache in ``cache``, so that it does not remember the CRDs of another server. With
+    ``patch_python``, the official Python clients' ``load_incluster_config()`` uses the kubeconfig too.
+    """
+    variables = {name: value for name, value in os.environ.items() if not name.startswith(_OVERRIDING_VARIABLES)}
+    search_path = [variables["PYTHONPATH"]] if variables.get("PYTHONPATH") else []
+    if patch_python and _PYTHON_SITE not in "".join(search_path):
+        variables["PYTHONPATH"] = os.pathsep.join([_PYTHON_SITE, *search_path])
+    return variables | {"KUBECONFIG": str(kubeconfig), "KUBECACHEDIR": str(cache)}

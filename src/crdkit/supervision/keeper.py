@@ -1,0 +1,136 @@
+"""The process between crdkit and a `Command`'s program. It runs as a script, with only the standard library.
+
+crdkit holds the other end of a pipe. Each byte on it is a signal for the program, 0 asks to stop everything, and
+the end of the pipe means that crdkit has died. On Linux, the keeper adopts orphans, so daemons cannot escape it.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import os
+import select
+import shutil
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+from typing import Final
+
+GRACE_SECONDS: Final = 5.0
+SERVICE_ACCOUNT: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount")
+_PR_SET_PDEATHSIG, _PR_SET_CHILD_SUBREAPER = 1, 36
+_CLONE_NEWNS, _CLONE_NEWUSER = 0x20000, 0x10000000
+_MS_BIND, _MS_REC, _MS_SLAVE = 0x1000, 0x4000, 0x80000
+_LIBC: Final = ctypes.CDLL(None, use_errno=True)
+
+
+def main(lifeline: int, temporary: str, service_account: str, arguments: list[str]) -> int:
+    """Run the program until it exits or crdkit asks to stop it, and return its exit status."""
+    os.set_inheritable(lifeline, False)
+    wakeups, writer = os.pipe()
+    os.set_blocking(writer, False)
+    signal.set_wakeup_fd(writer)
+    for number in (signal.SIGCHLD, signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT):
+        if number == signal.SIGCHLD or signal.getsignal(number) != signal.SIG_IGN:
+            signal.signal(number, lambda *_: None)  # The program would inherit SIG_IGN.
+    try:
+        if service_account:
+            _mount_service_account(service_account)
+    except (OSError, AttributeError) as error:
+        sys.stderr.write(f"crdkit: cannot provide {SERVICE_ACCOUNT}, which needs Linux user namespaces: {error}\n")
+        return 2
+    _prctl(_PR_SET_CHILD_SUBREAPER, 1)
+    try:
+        program = subprocess.Popen(arguments, close_fds=False, preexec_fn=lambda: _prctl(_PR_SET_PDEATHSIG, 9))  # noqa: S603, PLW1509
+    except OSError as error:
+        sys.stderr.write(f"crdkit: cannot run {arguments[0]}: {error.strerror}\n")
+        return 127 if isinstance(error, FileNotFoundError) else 126
+    request = None
+    while _reap(program) and program.returncode is None and request not in (b"", b"\0"):
+        if lifeline not in select.select([lifeline, wakeups], [], [])[0]:
+            os.read(wakeups, 1024)
+        elif request := os.read(lifeline, 1):
+            os.kill(program.pid, request[0])
+    _stop_descendants(program)
+    if temporary and request == b"":
+        shutil.rmtree(temporary, ignore_errors=True)
+    status = -signal.SIGKILL if program.returncode is None else program.returncode
+    return status if status >= 0 else 128 - status
+
+
+def _prctl(option: int, value: int) -> None:
+    if sys.platform == "linux":
+        _LIBC.prctl(option, ctypes.c_ulong(value), 0, 0, 0)
+
+
+def _reap(program: subprocess.Popen[bytes]) -> bool:
+    """Collect the children that have exited, and return whether any is left."""
+    try:
+        while (child := os.waitpid(-1, os.WNOHANG))[0]:
+            if child[0] == program.pid and program.returncode is None:
+                program.returncode = os.waitstatus_to_exitcode(child[1])
+    except ChildProcessError:
+        return False
+    return True
+
+
+def _stop_descendants(program: subprocess.Popen[bytes]) -> None:
+    for number in (signal.SIGTERM, signal.SIGKILL):
+        signalled: set[int] = set()
+        deadline = time.monotonic() + GRACE_SECONDS  # Even SIGKILL fails for the process of another user.
+        while _reap(program) and time.monotonic() < deadline:
+            for pid in (_descendants() or {program.pid}) - signalled:
+                signalled.add(pid)
+                with contextlib.suppress(ProcessLookupError, PermissionError):
+                    os.kill(pid, number)
+            time.sleep(0.02)
+
+
+def _descendants() -> set[int]:
+    """Return the IDs of this process's descendants, or none where there is no /proc."""
+    children: dict[int, list[int]] = {}
+    for stat in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError, IndexError):  # it has just exited
+            parent = int((stat / "stat").read_bytes().rpartition(b")")[2].split()[1])
+            children.setdefault(parent, []).append(int(stat.name))
+    found = children.pop(os.getpid(), [])
+    for pid in found:
+        found += children.pop(pid, [])
+    return set(found)
+
+
+def _mount_service_account(source: str) -> None:
+    """Copy ``source`` to `SERVICE_ACCOUNT` in a new mount namespace, which leaves the machine's files unchanged."""
+    user, group = os.getuid(), os.getgid()
+    if _LIBC.unshare(_CLONE_NEWNS):  # only root may do this without a user namespace
+        _check(_LIBC.unshare(_CLONE_NEWUSER | _CLONE_NEWNS))
+        for name, text in (("setgroups", "deny"), ("uid_map", f"{user} {user} 1"), ("gid_map", f"{group} {group} 1")):
+            Path("/proc/self", name).write_text(text, encoding="ascii")
+    _mount("none", "/", _MS_REC | _MS_SLAVE)
+    # Cover the deepest directory that exists with a writable one, and put its entries back.
+    covered = next(path for path in (SERVICE_ACCOUNT, *SERVICE_ACCOUNT.parents) if path.is_dir())
+    original = Path(f"/proc/self/fd/{os.open(covered, os.O_RDONLY)}")
+    _mount("tmpfs", covered, 0)
+    for entry in () if covered == SERVICE_ACCOUNT else original.iterdir():
+        target = covered / entry.name
+        if entry.is_symlink():
+            target.symlink_to(entry.readlink())
+        else:
+            (target.mkdir if entry.is_dir() else target.touch)()
+            _mount(entry, target, _MS_BIND | _MS_REC)
+    shutil.copytree(source, SERVICE_ACCOUNT, dirs_exist_ok=True)
+
+
+def _mount(source: Path | str, target: Path | str, flags: int) -> None:
+    _check(_LIBC.mount(os.fsencode(source), os.fsencode(target), b"tmpfs", ctypes.c_ulong(flags), None))
+
+
+def _check(result: int) -> None:
+    if result:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+
+
+if __name__ == "__main__":
+    sys.exit(main(int(sys.argv[1]), sys.argv[2], sys.argv[3], sys.argv[4:]))

@@ -1,0 +1,105 @@
+"""The ``crdkit run`` command."""
+
+from __future__ import annotations
+
+import os
+import re
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import psutil
+import pytest
+
+from tests.supervision.test_command import DAEMON, daemon_pid
+from tests.support.waiting import TIMEOUT, wait_until
+
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs setsid and adoption of orphans")
+RUN = (sys.executable, "-m", "crdkit", "run")
+CONFIG_MAP = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {color: red}}"
+CLIENT = """
+import json, os, ssl, base64, urllib.request
+config = json.load(open(os.environ["KUBECONFIG"]))
+cluster, token = config["clusters"][0]["cluster"], config["users"][0]["user"]["token"]
+tls = ssl.create_default_context(cadata=base64.b64decode(cluster["certificate-authority-data"]).decode())
+url = cluster["server"] + "/api/v1/namespaces/default/configmaps/a"
+request = urllib.request.Request(url, headers={"Authorization": "Bearer " + token})
+print(json.load(urllib.request.urlopen(request, context=tls))["data"]["color"], os.getenv("KUBERNETES_SERVICE_HOST"))
+raise SystemExit(7)
+"""
+
+
+@pytest.fixture(autouse=True)
+def isolated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "tmp").mkdir()
+    monkeypatch.setenv("TMPDIR", str(tmp_path / "tmp"))
+    monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "192.0.2.1")
+    Path("in.yaml").write_text(CONFIG_MAP)
+    Path("client.py").write_text(CLIENT)
+
+
+def run(*arguments: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([*RUN, *arguments], capture_output=True, text=True, check=False)
+
+
+def test_the_command_sees_the_manifests_and_decides_the_status() -> None:
+    result = run("in.yaml", "--", sys.executable, "client.py")
+    assert (result.returncode, result.stdout, result.stderr) == (7, "red None\n", "")
+    assert not any(Path("tmp").iterdir())
+
+
+@pytest.mark.parametrize(
+    ("manifest", "message"),
+    [
+        (CONFIG_MAP.replace("data:", "date:", 2).replace("metadate", "metadata"), "date"),
+        (CONFIG_MAP.replace("v1", "a.io/v1"), "a.io"),
+    ],
+)
+def test_a_manifest_that_is_not_applied_prevents_the_command(manifest: str, message: str) -> None:
+    Path("in.yaml").write_text(manifest)
+    result = run("in.yaml", "--", "echo", "ran")
+    assert (result.returncode, result.stdout) == (2, "")
+    assert message in result.stderr
+
+
+def test_the_configuration_file_cannot_open_the_server_to_others() -> None:
+    Path(".crdkit.yaml").write_text("run: {host: 0.0.0.0}")
+    assert "unknown option 'host'" in run("--", "true").stderr
+
+
+def test_gaps_of_the_simulation_are_printed() -> None:
+    spread = "[{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: DoNotSchedule}]"
+    spec = f"{{containers: [{{name: a, image: a}}], topologySpreadConstraints: {spread}}}"
+    Path("in.yaml").write_text(f"{{apiVersion: v1, kind: Pod, metadata: {{name: web}}, spec: {spec}}}")
+    result = run("--simulate", "in.yaml", "--", "true")
+    assert result.returncode == 0
+    assert re.search("crdkit run: warning: Pod .*web", result.stderr)
+
+
+def test_in_cluster_configuration_of_python_reaches_the_server(monkeypatch: pytest.MonkeyPatch) -> None:
+    pytest.importorskip("kubernetes")
+    Path("sitecustomize.py").write_text("print('own', end=' ')")
+    monkeypatch.setenv("PYTHONPATH", str(Path.cwd()))
+    code = """from kubernetes import client, config; config.load_incluster_config()
+print(client.CoreV1Api().read_namespaced_config_map('a', 'default').data['color'])"""
+    assert run("in.yaml", "--", sys.executable, "-c", code).stdout.count("own red\n") == 1
+
+
+def test_the_server_outlasts_the_cleanup_after_ctrl_c() -> None:
+    script = f"trap '{sys.executable} client.py; exit $?' INT; {DAEMON}; sleep 600 & wait"
+    command = [*RUN, "in.yaml", "--", "sh", "-c", script]
+    reset = lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)  # noqa: E731 (a background job ignores it)
+    with subprocess.Popen(command, start_new_session=True, preexec_fn=reset) as process:  # noqa: PLW1509
+        pid = daemon_pid()
+        process.send_signal(signal.SIGINT)
+        assert process.wait(TIMEOUT) == 7
+    assert not psutil.pid_exists(pid)
+
+
+def test_nothing_is_left_after_crdkit_is_killed() -> None:
+    with subprocess.Popen([*RUN, "--", "sh", "-c", f"{DAEMON}; sleep 600"]) as process:
+        pid = daemon_pid()
+        os.kill(process.pid, signal.SIGKILL)
+    wait_until(lambda: not psutil.pid_exists(pid) and not any(Path("tmp").iterdir()))
