@@ -22,8 +22,8 @@ KUBE_VERSIONS: Final = ("1.36", "1.35", "1.34", "1.33")
 KUBECTL_RETRIES: Final = 2
 DEPENDS_ON_TIMING: Final = {"controllers/namespaces/kubectl-delete-no-wait"}
 """Cases that are never required. This one must finish within the five seconds before the namespace controller acts."""
-WITH_CONTROLLERS: Final = "controllers"
-"""The only area recorded with kube-controller-manager running. It was not recorded for 1.33 or 1.35."""
+WITH_CONTROLLERS: Final = ("controllers", "plugins")
+"""The areas recorded with kube-controller-manager running."""
 SERVER_FLAGS: Final = {
     **{(kube, "protocol"): ("--api-audiences=https://localhost",) for kube in KUBE_VERSIONS},
     ("1.34", "gates"): (
@@ -34,6 +34,7 @@ SERVER_FLAGS: Final = {
         "--feature-gates=DRAExtendedResource=true,DRADeviceTaints=true,DRAConsumableCapacity=true",
         "--feature-gates=DRAPartitionableDevices=true,DRADeviceBindingConditions=true",
     ),
+    ("1.34", "plugins"): ("--enable-admission-plugins=OwnerReferencesPermissionEnforcement",),
     ("1.33", "gates"): (
         "--runtime-config=api/all=true",
         "--feature-gates=DynamicResourceAllocation=true,MutatingAdmissionPolicy=true,VolumeAttributesClass=true",
@@ -41,8 +42,8 @@ SERVER_FLAGS: Final = {
 }
 """The additional kube-apiserver flags with which an area was recorded, by version and area."""
 _NOT_RECORDED: Final = {
-    *((kube, WITH_CONTROLLERS) for kube in ("1.33", "1.35")),
-    *((kube, "gates") for kube in KUBE_VERSIONS if (kube, "gates") not in SERVER_FLAGS),
+    *((kube, "controllers") for kube in ("1.33", "1.35")),
+    *((kube, area) for kube in KUBE_VERSIONS for area in ("gates", "plugins") if (kube, area) not in SERVER_FLAGS),
 }
 
 
@@ -101,7 +102,7 @@ def replay(run: Run, cases: Collection[str] = ()) -> dict[str, bool | None]:
     """
     options = ["--memory", "--kube-version", run.kube, "--token-file", str(HERE / "tokens.csv")]
     # The recorded kube-controller-manager ran without its root CA publisher.
-    options.append("--no-publish-root-ca" if run.area == WITH_CONTROLLERS else "--no-controllers")
+    options.append("--no-publish-root-ca" if run.area in WITH_CONTROLLERS else "--no-controllers")
     options += SERVER_FLAGS.get((run.kube, run.area), ())
     with tempfile.TemporaryDirectory() as directory, server_process(Path(directory), *options) as server:
         command = [sys.executable, "-m", "tests.compat.replay_area", server.url, server.kubeconfig, run.kube, run.area]

@@ -86,7 +86,22 @@ async def test_service_is_resolved(authority, tmp_path):
         await caller.close()
     assert response.status == 200
     assert server.requests[0].headers["host"] == "hooks.prod.svc:8443"
-    assert message == 'Post "https://hooks.prod.svc:8443/c?timeout=30s": service "other" not found'
+    assert message.endswith('service "other" has no address: give one with --service-resolver other.prod=HOST:PORT')
+
+
+@pytest.mark.parametrize(
+    ("trust_loopback", "has_bundle", "succeeds"), [(True, False, True), (True, True, False), (False, False, False)]
+)
+async def test_loopback_is_trusted_only_without_a_ca_bundle(authority, tmp_path, trust_loopback, has_bundle, succeeds):
+    async with webhook_server(OK, authority.issue(tmp_path, names=("wrong.example.com",))) as server:
+        caller = HttpCaller(ServiceResolver({"hooks.prod": server.host}, trust_loopback=trust_loopback))
+        config = ClientConfig("hooks.prod.svc:443", "/", Service("prod", "hooks"), authority.bundle * has_bundle)
+        if succeeds:
+            assert (await caller.post(config, b"{}", timeout_seconds=30)).status == 200
+        else:
+            assert "failed to verify certificate" in await failure(caller, config, 30)
+        await caller.close()
+    assert not ServiceResolver({"hooks.prod": "10.0.0.1:443"}, trust_loopback=True).is_trusted(config)
 
 
 async def test_redirect_without_location_is_returned(caller, authority, context):

@@ -38,7 +38,7 @@ def allows(rule: PolicyRule, request: RequestAttributes) -> bool:
     if request.verb not in rule.verbs and ALL not in rule.verbs:
         return False
     if not request.is_resource:
-        return _matches_url(rule.urls, request.path)
+        return matches_url(rule.urls, request.path)
     if request.group not in rule.groups and ALL not in rule.groups:
         return False
     if rule.names and request.name not in rule.names:
@@ -54,7 +54,7 @@ def covers(held: PolicyRule, requested: PolicyRule) -> bool:
         and (ALL in held.groups or set(held.groups).issuperset(requested.groups))
         and (not held.names or (bool(requested.names) and set(held.names).issuperset(requested.names)))
         and all(name in resources or _matches_resource(resources, *name.split("/", 1)) for name in requested.resources)
-        and all(_matches_url(held.urls, url) for url in requested.urls)
+        and all(matches_url(held.urls, url) for url in requested.urls)
     )
 
 
@@ -64,7 +64,8 @@ def _matches_resource(patterns: Container[str], resource: str, subresource: str 
     return ALL in patterns or resource in patterns
 
 
-def _matches_url(patterns: Iterable[str], url: str) -> bool:
+def matches_url(patterns: Iterable[str], url: str) -> bool:
+    """Return whether a path matches one of a rule's nonResourceURLs, which may end in ``*``."""
     return any(url.startswith(pattern.rstrip(ALL)) if pattern.endswith(ALL) else url == pattern for pattern in patterns)
 
 

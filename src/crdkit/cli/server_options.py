@@ -23,6 +23,7 @@ from crdkit.server.malloc import tune_malloc
 
 if TYPE_CHECKING:
     from crdkit.server.http.tls import ServingCertificate
+    from crdkit.server.observability.audit_policy import AuditPolicy
     from crdkit.server.settings import Settings
 
 NETWORK: Final = "Network"
@@ -48,6 +49,15 @@ def _port_range(value: str) -> range:
     if not match or not 0 < int(match[1]) <= int(match[2]) <= _MAX_PORT:
         raise click.BadParameter(f"expected a port range such as 30000-32767, got {value!r}")
     return range(int(match[1]), int(match[2]) + 1)
+
+
+def _audit_policy(value: str) -> AuditPolicy:
+    from crdkit.server.observability.audit_policy import AuditPolicy
+
+    try:
+        return AuditPolicy.load(Path(value))
+    except (OSError, ValueError) as error:
+        raise click.BadParameter(str(error)) from error
 
 
 _list_option: Final = functools.partial(click.option, multiple=True, metavar="NAME,...", callback=_comma_separated)
@@ -108,6 +118,11 @@ _SECTIONS: Final = (
         ),
         options.services,
         click.option(
+            "--skip-unresolved-webhooks",
+            is_flag=True,
+            help="Skip, with a warning to the client, the admission webhooks whose Service has no --service-resolver.",
+        ),
+        click.option(
             "--conversion-batch-size",
             default=1,
             show_default=True,
@@ -158,6 +173,12 @@ _SECTIONS: Final = (
         click.option("--access-log", is_flag=True, help="Log each request to standard error."),
         click.option(
             "--audit-log-path", type=options.FILE, help="Write an audit log, which `crdkit versions` can read."
+        ),
+        click.option(
+            "--audit-policy-file",
+            type=_audit_policy,
+            metavar="FILE",
+            help="Audit policy that says what to log.  [default: one event per request, at the Metadata level]",
         ),
         click.option(
             "--fault-injection",
@@ -254,6 +275,7 @@ def settings(flags: SimpleNamespace, directory: Path) -> Settings:
         check_plugin_names(cluster)
     except (TokenFileError, PluginNameError) as error:
         raise click.ClickException(str(error)) from error
+    services = options.parsed("--service-resolver", ServiceResolver.parse, flags.services)
     return Settings(
         directory=directory,
         shared_directory=shared_directory,
@@ -271,13 +293,14 @@ def settings(flags: SimpleNamespace, directory: Path) -> Settings:
         controllers=not flags.etcd_shared if flags.controllers is None else flags.controllers,
         simulate=flags.simulate,
         publish_root_ca=flags.publish_root_ca,
-        services=options.parsed("--service-resolver", ServiceResolver.parse, flags.services),
+        services=replace(services, skip_unresolved=flags.skip_unresolved_webhooks),
         conversion_batch_size=flags.conversion_batch_size,
         cluster=cluster,
         shutdown_timeout=flags.shutdown_timeout,
         fault_injection=flags.fault_injection,
         access_log=flags.access_log,
         audit_log=flags.audit_log_path,
+        audit_policy=flags.audit_policy_file,
     )
 
 

@@ -81,11 +81,14 @@ class Client:
         """Delete the objects of a resource in a namespace, stopping at the first that cannot be deleted."""
         await self._registry.handle(self._request("deletecollection", resource, namespace, "", options, user))
 
-    async def apply(self, kind: BuiltinKind, config: JsonObject, user: User, manager: str) -> None:
+    async def apply(
+        self, kind: BuiltinKind, config: JsonObject, user: User, manager: str, subresource: str = ""
+    ) -> None:
         """Apply a configuration as the field manager ``manager``, taking over any conflicting fields."""
         resource, metadata = self._registry.resource_of(kind), config["metadata"]
         request = self._request("patch", resource, metadata.get("namespace", ""), metadata["name"], config, user)
         request.content_type, request.query = APPLY_PATCH, Query(fieldManager=[manager], force=["true"])
+        request.subresource = subresource
         await self._registry.handle(request)
 
     async def update(

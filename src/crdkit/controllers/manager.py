@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from crdkit.controllers.api_services import APIServiceController
 from crdkit.controllers.controller import Controller
 from crdkit.controllers.crd_finalizer import CRDFinalizer
 from crdkit.controllers.crd_status import CRDStatusController
@@ -9,6 +10,7 @@ from crdkit.controllers.garbage_collection.collector import GarbageCollector
 from crdkit.controllers.namespace_defaults import NamespaceDefaultsController
 from crdkit.controllers.namespaces import DELETION_GRACE_SECONDS, NamespaceController
 from crdkit.controllers.pod_termination import PodTerminationController
+from crdkit.controllers.policy_status import PolicyStatusController
 from crdkit.controllers.quota_status import QuotaStatusController
 from crdkit.controllers.role_aggregation import RoleAggregationController
 from crdkit.controllers.storage_migration import StorageMigrationController
@@ -45,11 +47,11 @@ class ControllerSet:
 
 
 class CRDControllers(ControllerSet):
-    """The CRD naming, establishing and finalizer controllers. Every server runs them, through `Registry.start`."""
+    """The controllers of CRDs and APIServices. Every server runs them, through `Registry.start`."""
 
     def __init__(self, registry: Registry) -> None:
         self._status = CRDStatusController(registry)
-        super().__init__(self._status, CRDFinalizer(registry))
+        super().__init__(self._status, CRDFinalizer(registry), APIServiceController(registry))
 
     async def sync(self) -> None:
         """Wait until the status of every CRD is up to date, so that a new CRD is served once its creation returns."""
@@ -78,6 +80,7 @@ class ControllerManager(ControllerSet):
             NamespaceDefaultsController(registry, root_ca),
             TokenSecretController(registry, root_ca),
             QuotaStatusController(registry),
+            PolicyStatusController(registry),
             ClaimProtectionController(registry),
             VolumeProtectionController(registry),
         )

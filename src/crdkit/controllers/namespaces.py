@@ -52,6 +52,8 @@ class RemainingContent:
     finalizers: Counter[str] = field(default_factory=Counter)
     """Object counts by finalizer."""
     errors: list[str] = field(default_factory=list)
+    undiscovered: list[str] = field(default_factory=list)
+    """The API versions of unavailable APIServices, which might have further objects."""
     waits_for_pods: bool = False
     """Whether pods remain. As on a real cluster, nothing is counted or reported until they are gone."""
 
@@ -59,6 +61,13 @@ class RemainingContent:
 def conditions(remaining: RemainingContent) -> list[Condition]:
     """Return the status conditions of a terminating namespace, which report what could not be deleted yet."""
     problems = {}
+    if stale := remaining.undiscovered:
+        causes = ", ".join(f"{name}: stale GroupVersion discovery: {name}" for name in stale)
+        message = f"{len(stale)} failing: unable to retrieve the complete list of server APIs: {causes}"
+        problems["NamespaceDeletionDiscoveryFailure"] = (
+            "DiscoveryFailed",
+            f"Discovery failed for some groups, {message}",
+        )
     if errors := sorted(set(remaining.errors)):
         message = f"Failed to delete all resource types, {len(errors)} remaining: {', '.join(errors)}"
         problems["NamespaceDeletionContentFailure"] = ("ContentDeletionFailed", message)
@@ -124,8 +133,9 @@ class NamespaceController(Controller):
             return
         self._terminating[key] = True
         remaining = await self._delete_content(key)
+        remaining.undiscovered = [f"{api.group}/{api.version}" for api in self.registry.remote_apis.failing()]
         await self._update(key, "status", lambda old: with_conditions(old, *conditions(remaining), now=time.now()))
-        if remaining.errors:
+        if remaining.errors or remaining.undiscovered:
             self.queue.add_after(key, RETRY_SECONDS)
         elif not remaining.objects and not remaining.waits_for_pods:
             await self._update(key, "finalize", _without_finalizer)

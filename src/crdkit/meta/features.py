@@ -55,6 +55,7 @@ class Feature(enum.Enum):
     # Requests
     OMIT_NULL_CREATION_TIMESTAMP = "1.34", "An unset creationTimestamp is omitted instead of null."
     WATCH_LIST = "1.34", "Watches support sendInitialEvents, and default to it without a resourceVersion."
+    API_SERVICE_ENDPOINT_SLICES = "1.34", "An APIService's availability depends on EndpointSlices, not Endpoints."
     EXACT_LIST_WAITS = "1.34", "A list at an exact future resourceVersion waits for it before failing."
     BAD_DELETE_OPTIONS_ARE_400 = "1.35", "An undecodable DeleteOptions body is 400 instead of 500."
     NOT_FOUND_BEFORE_UID_CHECK = "1.34", "Updating a missing object is 404 even if the request has a UID."
@@ -127,6 +128,7 @@ class Feature(enum.Enum):
     # Admission and authorization
     IGNORABLE_UNDECODABLE_PATCH = "1.34", "An undecodable webhook patch is a failed call, subject to failurePolicy."
     WEBHOOKS_SKIP_REVIEWS = "1.37", "Admission webhooks are not called for token reviews and access reviews."
+    TYPE_CHECK_UNKNOWN_PARAMS = "1.36", "Type checking declares params even if the schema of its kind is unknown."
     UPGRADE_NEEDS_CREATE = "1.35", "Exec and port-forward need the create permission even over a WebSocket."
     CONSTRAINED_IMPERSONATION = "1.36", "The constrained impersonation verbs are tried before the legacy verb."
     TOKEN_REQUEST_UID = "1.34", "A TokenRequest has the UID of its ServiceAccount, which acts as a precondition."

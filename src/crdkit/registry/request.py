@@ -70,6 +70,8 @@ class Request:
     """Collects the warnings for the client, which error responses carry too."""
     annotations: dict[str, str] = field(default_factory=dict)
     """Collects the audit annotations that admission adds."""
+    audit_bodies: dict[str, bytes | ChunkedBody] | None = field(default=None, kw_only=True)
+    """Collects the decoded object as JSON under ``requestObject``, if the audit log wants it."""
     content_type: str = ""
     body: bytes = b""
     response_format: ResponseFormat = OBJECT_FORMAT

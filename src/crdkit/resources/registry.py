@@ -27,6 +27,7 @@ from crdkit.registry.store import Store
 from crdkit.resources.admission_plugins.plugins import AdmissionPlugins
 from crdkit.resources.apiextensions.crd_index import CRDIndex
 from crdkit.resources.apiextensions.crd_resource import CRDResource
+from crdkit.resources.apiregistration.availability import RemoteAPIs
 from crdkit.resources.bootstrap.objects import bootstrap_objects
 from crdkit.resources.bootstrap.seeding import seed
 from crdkit.resources.builtin.resource import BuiltinResource
@@ -92,6 +93,7 @@ class Registry:
         conversion = conversion or ConverterFactory()
         self.crd_resource = CRDResource(kube)
         self.crds = CRDIndex(cache, self.crd_resource, conversion)
+        self.remote_apis = RemoteAPIs()
         # Where the migration API is optional, it is served only if a controller will carry migrations out.
         by_default = controllers or kube.has(Feature.MIGRATION_API_BY_DEFAULT)
         self._kinds = [
@@ -115,6 +117,7 @@ class Registry:
     async def start(self, crd_controllers: CRDReconciler) -> None:
         """Load the stored CRDs and admission configuration, create the bootstrap objects and start background work."""
         self.crds.start()
+        self.remote_apis.start(self.cache)
         self.admission.configurations.start()
         await seed(self.cache, self.builtin(), bootstrap_objects(self._kinds, self.options))
         self._crd_controllers = crd_controllers
@@ -131,6 +134,7 @@ class Registry:
         if self._crd_controllers is not None:
             await self._crd_controllers.stop()
         self.crds.stop()
+        self.remote_apis.stop()
         self.admission.configurations.stop()
         for resource in self._builtin.values():
             resource.close()
@@ -151,7 +155,10 @@ class Registry:
         return None
 
     def resolve_kind(self, api_version: str, kind: str) -> ResourceInfo | None:
-        """Return the description (group, plural, scope and so on) of the resource for a kind, or None if not served."""
+        """Describe the resource for a kind, or return None. As in client-go, the kind may be in lower case."""
+        if kind.islower():
+            served = (*(each.kind for each in self._kinds), *(crd.names.kind for crd in self.crds.served()))
+            kind = next((name for name in served if name.lower() == kind), kind)
         resource = self.find_kind(api_version, kind)
         return resource.info if resource else None
 

@@ -92,7 +92,7 @@ class Application:
             await self._cache.catch_up()  # RBAC and reads must see the writes of other servers on the same etcd.
         if headers := request.headers.with_prefix(b"impersonate-"):
             request.user = impersonate(request.user, headers, request.info, self._authorizer, self._kube)
-        decision = self._authorizer.authorize(request.user, request.info)
+        decision = request.decision = self._authorizer.authorize(request.user, request.info)
         if decision.allowed:
             return None
         return await error_response(request, forbidden_error(request.user, request.info, decision), NOSNIFF)

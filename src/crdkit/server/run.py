@@ -26,7 +26,7 @@ from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
 from crdkit.resources.bootstrap.address import publish_address
 from crdkit.resources.registry import Registry
-from crdkit.scheme.kinds import CONFIG_MAP
+from crdkit.scheme.kinds import CONFIG_MAP, find_kind
 from crdkit.server import kubeconfig
 from crdkit.server.app import Application
 from crdkit.server.directories import ADMIN_TOKEN
@@ -41,6 +41,7 @@ from crdkit.storage.cache import Cache
 from crdkit.storage.types import Entry, SharedDriver
 from crdkit.webhooks.caller import Caller
 from crdkit.webhooks.client import HttpCaller
+from crdkit.webhooks.client_config import Service
 
 if TYPE_CHECKING:
     from crdkit.server.observability.access_log import AccessLog
@@ -108,7 +109,8 @@ class Server:
             if settings.audit_log is not None:
                 from crdkit.server.observability.audit_log import AuditLog
 
-                self._logs["audit"] = AuditLog(settings.audit_log)
+                audit_log = self._logs["audit"] = AuditLog(settings.audit_log, settings.audit_policy)
+                self._filters = (audit_log.collect_bodies, *self._filters)
             with self.simulation.clock.active() if self.simulation else nullcontext():
                 await self._open(*sock.getsockname()[:2])
             self._listener = Listener(self.application, sock, self._tls)
@@ -161,7 +163,7 @@ class Server:
         authenticator = self._create_authenticator()
         rules = RuleResolver(self._cache)
         authorizer: Authorizer = RbacAuthorizer(rules) if settings.rbac else AlwaysAllow()
-        caller = HttpCaller(settings.services)
+        caller = HttpCaller(settings.services, self._has_service)
         on_close(caller.close)
         self.registry = Registry(
             self._cache,
@@ -184,6 +186,9 @@ class Server:
         on_close(self._stop_controllers)
         self._new_application = partial(self._build_application, authenticator, authorizer)
         self.application = self._new_application()
+
+    def _has_service(self, service: Service) -> bool:
+        return self._cache.get(f"{find_kind('v1', 'Service').prefix}{service.namespace}/{service.name}") is not None
 
     async def _start_controllers(self) -> None:
         if not (self._settings.controllers or self.simulation):
@@ -244,7 +249,9 @@ class Server:
             from crdkit.server.discovery.handler import DiscoveryHandler
 
             host_port = self._address.url.partition("://")[2]
-            return DiscoveryHandler(registry.crds, registry.kinds(), registry.kube, address=host_port)
+            return DiscoveryHandler(
+                registry.crds, registry.kinds(), registry.kube, address=host_port, remote=registry.remote_apis
+            )
 
         def openapi_handler() -> PathHandler:
             from crdkit.server.openapi.handler import OpenAPIHandler

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import field
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from crdkit.auth.user import User
 from crdkit.controllers.namespaces import DELETION_GRACE_SECONDS
@@ -15,6 +15,9 @@ from crdkit.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
 from crdkit.server.http.tls import ServingCertificate
 from crdkit.storage.etcd.settings import EtcdSettings
 from crdkit.webhooks.services import ServiceResolver
+
+if TYPE_CHECKING:
+    from crdkit.server.observability.audit_policy import AuditPolicy
 
 LOOPBACK: Final = "127.0.0.1"
 SHUTDOWN_GRACE_SECONDS: Final = 30.0
@@ -62,3 +65,4 @@ class Settings:
     """Whether to record requests, and to let administrators inject faults."""
     access_log: bool = False
     audit_log: Path | None = None
+    audit_policy: AuditPolicy | None = None

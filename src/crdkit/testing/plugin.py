@@ -31,6 +31,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("crdkit_feature_gates", "feature gates of `apiserver`, as NAME=BOOL,...")
     parser.addini("crdkit_runtime_config", "optional APIs of `apiserver`, as GROUP/VERSION=BOOL,...")
     parser.addini("crdkit_simulate", "whether workloads in `apiserver` get pods and become ready", type="bool")
+    parser.addini("crdkit_skip_unresolved_webhooks", "whether to skip webhooks that have no server", type="bool")
+    parser.addini("crdkit_enable_admission_plugins", "admission plugins to add to the defaults", type="args")
     parser.addini("crdkit_timeout", "seconds that the wait methods of `apiserver` wait by default")
 
 
@@ -56,6 +58,8 @@ def _read_options(config: pytest.Config) -> None:
         ("feature_gates", lambda value: ",".join(value.split())),
         ("runtime_config", lambda value: ",".join(value.split())),
         ("simulate", bool),
+        ("skip_unresolved_webhooks", bool),
+        ("enable_admission_plugins", tuple),
         ("timeout", float),
     ):
         try:

@@ -6,7 +6,7 @@ import asyncio
 import shutil
 import tempfile
 import warnings
-from collections.abc import Callable, Coroutine, Mapping
+from collections.abc import Callable, Coroutine, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack
 from functools import partial, wraps
 from pathlib import Path
@@ -15,6 +15,8 @@ from typing import TYPE_CHECKING, Any, ParamSpec, Self, TypeVar
 from crdkit.auth.user import User
 from crdkit.gocompat import yaml
 from crdkit.meta.version import DEFAULT, KubeVersion
+from crdkit.registry.cluster_options import ClusterOptions
+from crdkit.resources.admission_plugins.plugins import check_plugin_names
 from crdkit.scheme.runtime_config import configure
 from crdkit.server import kubeconfig
 from crdkit.server.directories import CERTIFICATES
@@ -29,6 +31,7 @@ from crdkit.testing.faults import Faults
 from crdkit.testing.recording import RecordingClient
 from crdkit.testing.redirect import redirect_clients
 from crdkit.testing.webhooks import Webhooks
+from crdkit.webhooks.services import ServiceResolver
 
 if TYPE_CHECKING:
     from crdkit.testing.simulation import Simulation
@@ -50,7 +53,9 @@ class Server(RecordingClient):
     version to emulate, and ``controllers`` enables controllers such as the garbage collector. With ``simulate``,
     workloads get pods, which `simulation` controls. ``tokens`` maps additional bearer tokens to users, each a
     `User` with a name and groups. ``port`` is the loopback port to listen on, and 0 selects a free one.
-    ``timeout`` is the default for waits, in seconds. Raises `ValueError` for an unsupported version.
+    ``timeout`` is the default for waits, in seconds. ``skip_unresolved_webhooks`` skips, with a warning, the admission
+    webhooks whose Service has no address, and ``enable_admission_plugins`` adds plugins to the defaults. Raises
+    `ValueError` for an unsupported version or plugin.
 
     ``feature_gates`` and ``runtime_config`` take the values of kube-apiserver's flags, such as ``EnvFiles=true`` and
     ``api/beta=true``. An invalid one raises `ValueError`, and one that crdkit does not implement causes a warning.
@@ -84,11 +89,15 @@ class Server(RecordingClient):
         runtime_config: str = "",
         controllers: bool = True,
         simulate: bool = False,
+        skip_unresolved_webhooks: bool = False,
+        enable_admission_plugins: Sequence[str] = (),
         tokens: Mapping[str, User] | None = None,
         port: int = 0,
         timeout: float = DEFAULT_TIMEOUT,
     ) -> None:
         kube = KubeVersion.parse(kube_version) if isinstance(kube_version, str) else kube_version
+        cluster = ClusterOptions(enable_admission_plugins=tuple(enable_admission_plugins))
+        check_plugin_names(cluster)
         self.timeout = timeout
         self.aio = AsyncMethods(self)
         self._tls = tls
@@ -101,6 +110,8 @@ class Server(RecordingClient):
             kube=configure(kube, [feature_gates], [runtime_config], warnings.warn),
             controllers=controllers,
             simulate=simulate,
+            services=ServiceResolver(skip_unresolved=skip_unresolved_webhooks),
+            cluster=cluster,
             namespace_grace=0,
             fault_injection=True,
         )

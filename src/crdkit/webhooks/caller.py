@@ -14,6 +14,14 @@ class CallFailed(Exception):
     """A webhook call produced no usable response. The message matches kube-apiserver's."""
 
 
+class UnresolvedService(CallFailed):
+    """A webhook's Service exists, but has no address because there is no cluster network."""
+
+
+class CallSkipped(CallFailed):
+    """A webhook's Service has no address, and the user has chosen to do without such admission webhooks."""
+
+
 @record
 class WebhookResponse:
     """An HTTP response with any status code. Headers that were not sent are empty strings."""

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Callable
 from importlib import import_module
 from typing import TYPE_CHECKING, Final
 from urllib.parse import quote, urldefrag, urljoin
 
 from crdkit.gocompat import fmt
-from crdkit.webhooks.caller import WebhookResponse
-from crdkit.webhooks.client_config import ClientConfig
+from crdkit.webhooks.caller import CallSkipped, UnresolvedService, WebhookResponse
+from crdkit.webhooks.client_config import ClientConfig, Service
 from crdkit.webhooks.network_errors import post_failed
 from crdkit.webhooks.services import ServiceResolver
 
@@ -25,16 +26,27 @@ class HttpCaller:
     """Calls webhooks over HTTPS with pooled connections. Call `close` on the event loop that made the calls.
 
     ``services`` gives the addresses of webhooks that are configured with a Service instead of a URL.
+    ``exists`` says whether a Service is in the cluster, which decides the error for one without an address.
     """
 
-    def __init__(self, services: ServiceResolver | None = None) -> None:
-        self._services = services or ServiceResolver()
+    def __init__(
+        self, services: ServiceResolver | None = None, exists: Callable[[Service], bool] = lambda _: True
+    ) -> None:
+        self._services, self._exists = services or ServiceResolver(), exists
         self._transport: Transport | None = None
 
     async def post(self, config: ClientConfig, body: bytes, *, timeout_seconds: float) -> WebhookResponse:
         """Post JSON to a webhook. The timeout covers all redirects and retries. Raises `CallFailed`."""
-        transport = self._transport or await self._load_transport()
         url = config.url(timeout_seconds)
+        if (service := config.service) and not self._services.find(service):
+            name = f"{service.name}.{service.namespace}"
+            advice = f'service "{service.name}" has no address: give one with --service-resolver {name}=HOST:PORT'
+            if self._services.skip_unresolved:
+                raise CallSkipped(advice)
+            if not self._exists(service):
+                raise post_failed(url, f'service "{service.name}" not found')
+            raise UnresolvedService(str(post_failed(url, advice)))
+        transport = self._transport or await self._load_transport()
         try:
             async with asyncio.timeout(timeout_seconds):
                 response = await _follow_redirects(transport, config, url, body)

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import field
 
 from crdkit.meta.records import record
-from crdkit.webhooks.client_config import Service
+from crdkit.webhooks.client_config import ClientConfig, Service
 
 
 @record
@@ -14,11 +14,20 @@ class ServiceResolver:
     """Maps the Services that webhooks refer to, written as ``name.namespace``, to a reachable ``host:port``."""
 
     addresses: Mapping[str, str] = field(default_factory=dict)
+    skip_unresolved: bool = False
+    """Whether to skip, with a warning, the admission webhooks of the other Services."""
+    trust_loopback: bool = False
+    """Whether to accept any certificate from a Service on a loopback address if the webhook has no caBundle."""
 
     @classmethod
     def parse(cls, mappings: Iterable[str]) -> ServiceResolver:
         """Parse mappings such as ``hooks.default=127.0.0.1:9443``. Raises `ValueError`."""
         return cls(dict(_parse_mapping(mapping) for mapping in mappings))
+
+    def is_trusted(self, config: ClientConfig) -> bool:
+        """Return whether ``trust_loopback`` applies to a webhook."""
+        host = ((config.service and self.find(config.service)) or "").rpartition(":")[0]
+        return self.trust_loopback and not config.ca_bundle and host in ("localhost", "127.0.0.1", "[::1]")
 
     def find(self, service: Service) -> str | None:
         """Return the ``host:port`` of a Service, or None if it is unknown."""

@@ -86,8 +86,9 @@ class Transport:
         if parts.scheme not in ("http", "https"):
             raise post_failed(url, f"unsupported protocol scheme {fmt.quote(parts.scheme)}")
         address = host = parts.netloc.rpartition("@")[2]
-        if config.service and host == config.host and not (address := self._services.find(config.service) or ""):
-            raise post_failed(url, f'service "{config.service.name}" not found')
+        is_service = host == config.host
+        if config.service and is_service:
+            address = self._services.find(config.service) or host
         server_name = config.service.host if config.service and parts.scheme == "https" else ""
         context = await self._tls_context(config.ca_bundle, server_name)
         if self._session.closed:
@@ -98,7 +99,7 @@ class Transport:
             parts._replace(netloc=address).geturl(),
             data=BytesIO(body) if body and len(body) > 1024 * 1024 else body,  # aiohttp wants large bodies streamed
             headers={name: value for name, value in headers.items() if value},
-            ssl=context,
+            ssl=False if is_service and self._services.is_trusted(config) else context,
             server_hostname=server_name or None,
             allow_redirects=False,
         ) as response:

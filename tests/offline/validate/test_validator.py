@@ -223,3 +223,20 @@ def test_each_document_is_counted() -> None:
 
     validate(inputs(make_crd(), crontab("a"), crontab("b")), Settings(), progress=(counter := Counter()))
     assert counter.steps == 3
+
+
+def test_policy_with_a_misspelled_field_gets_a_warning() -> None:
+    rule = {"apiGroups": ["example.com"], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["crontabs"]}
+    expressions = ("object.spec.replicas < 5", "!has(object.spec.replica) || object.spec.replica < 5")
+    policy = {
+        "apiVersion": "admissionregistration.k8s.io/v1",
+        "kind": "ValidatingAdmissionPolicy",
+        "metadata": {"name": "limit"},
+        "spec": {
+            "matchConstraints": {"resourceRules": [rule]},
+            "validations": [{"expression": it} for it in expressions],
+        },
+    }
+    assert messages(validate(inputs(policy, make_crd()), Settings())) == [
+        ("warning", "spec.validations[1].expression: type checking: undefined field 'replica'")
+    ]

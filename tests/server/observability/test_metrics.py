@@ -148,7 +148,7 @@ def test_crd_with_a_broken_conversion_webhook_is_counted(server: Server) -> None
         "strategy": "Webhook",
         "webhook": {
             "conversionReviewVersions": ["v1"],
-            "clientConfig": {"url": "https://localhost/", "caBundle": "Cg=="},
+            "clientConfig": {"url": "https://localhost/", "caBundle": "bm90IFBFTQ=="},
         },
     }
     created = server.request("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", broken)

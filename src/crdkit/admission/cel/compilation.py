@@ -16,6 +16,7 @@ from crdkit.cel.errors import CompileError, ProgramError
 from crdkit.cel.interpreter.planner import Program
 from crdkit.cel.libraries import libraries
 from crdkit.cel.libraries.authorization import AUTHORIZER, RESOURCE_CHECK
+from crdkit.cel.openapi.decl_types import DeclType, DeclTypeProvider
 from crdkit.cel.types import BOOL, DYN, INT, NULL, STRING, TIMESTAMP, Kind, Type, list_of, map_of, object_type
 from crdkit.cel.values import Value
 from crdkit.meta.records import record
@@ -121,6 +122,25 @@ class Compiler:
         if has_variables:
             self._declarations["variables"] = _VARIABLES
         self.variables: dict[str, CompiledExpression] = {}
+        self._schemas: list[DeclTypeProvider] = []
+
+    def declare(self, types: Mapping[str, DeclType | None]) -> None:
+        """Give variables such as ``object`` the type of a schema instead of ``dyn``, for type checking."""
+        for name, decl_type in types.items():
+            if decl_type is not None:
+                self._declarations[name] = decl_type.type
+                self._schemas.append(DeclTypeProvider(decl_type))
+
+    def type_errors(self, source: str) -> str:
+        """Return the compiler's report about an expression of any result type, or "" if there are no errors."""
+        declarations = self._declarations | {"authorizer": AUTHORIZER}
+        try:
+            environment(self._kube, stored=True).compile(
+                source, declarations, _TypeProvider(self.variables, self._schemas)
+            )
+        except CompileError as error:
+            return str(error)
+        return ""
 
     def add_variable(self, name: str, source: str) -> CompiledExpression:
         """Compile an item of a policy's ``spec.variables``, and let later expressions use it as ``variables.<name>``.
@@ -152,7 +172,7 @@ class Compiler:
     ) -> CompiledExpression:
         stored = self._stored is None or source in self._stored
         env = _mutation_environment(self._kube, stored=stored) if mutating else environment(self._kube, stored=stored)
-        provider = _MutationTypeProvider(self.variables) if mutating else _TypeProvider(self.variables)
+        provider = _MutationTypeProvider(self.variables) if mutating else _TypeProvider(self.variables, self._schemas)
         declarations = dict(self._declarations)
         if authorizer:
             declarations |= {"authorizer": AUTHORIZER, "authorizer.requestResource": RESOURCE_CHECK}
@@ -199,16 +219,20 @@ def _variable_type(type_: Type) -> Type:
 class _TypeProvider:
     """Tells the CEL type checker which fields ``request``, ``namespaceObject`` and ``variables`` have."""
 
-    def __init__(self, variables: Mapping[str, CompiledExpression]) -> None:
-        self._variables = variables
+    def __init__(self, variables: Mapping[str, CompiledExpression], schemas: Sequence[DeclTypeProvider] = ()) -> None:
+        self._variables, self._schemas = variables, schemas
 
     def find_type(self, name: str) -> Type | None:
-        return object_type(name) if name in _FIELDS or name == _VARIABLES.name else None
+        if name in _FIELDS or name == _VARIABLES.name:
+            return object_type(name)
+        return next(filter(None, (schema.find_type(name) for schema in self._schemas)), None)
 
     def find_field(self, type_name: str, field: str) -> Type | None:
         if type_name == _VARIABLES.name:
             return _variable_type(self._variables[field].type) if field in self._variables else None
-        return _FIELDS.get(type_name, {}).get(field)
+        if type_name in _FIELDS:
+            return _FIELDS[type_name].get(field)
+        return next(filter(None, (schema.find_field(type_name, field) for schema in self._schemas)), None)
 
 
 class _MutationTypeProvider(_TypeProvider):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 from functools import cached_property
 
 from crdkit.admission.attributes import Attributes, EquivalentResource
@@ -17,10 +18,12 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.uids import new_uid
 from crdkit.meta.version import KubeVersion
 from crdkit.scheme.decode_errors import DecodeError
-from crdkit.webhooks.caller import Caller, CallFailed
+from crdkit.webhooks.caller import Caller, CallFailed, CallSkipped, UnresolvedService
 from crdkit.webhooks.client_config import ClientConfig
 from crdkit.webhooks.documents import DocumentError, is_large_document, select_review_version
 from crdkit.webhooks.responses import call_webhook
+
+logger = logging.getLogger(__name__)
 
 
 class WebhookError(Exception):
@@ -37,7 +40,7 @@ class Webhook:
         self.spec = spec
         self.name: str = spec["name"]
         self.ignores_failures: bool = spec["failurePolicy"] == "Ignore"
-        self._kube = kube
+        self._kube, self._was_skipped = kube, False
         self._conditions: MatchConditions | None = None
 
     @cached_property
@@ -89,6 +92,15 @@ class Webhook:
             return await run_in_thread_if(
                 is_large_document(data), decode_response, data, version, uid, self._kube, mutating=mutating
             )
+        except CallSkipped as error:
+            warning = f"skipped the admission webhook {quote(self.name)}, whose {error}"
+            if not self._was_skipped:  # Many clients ignore warnings.
+                logger.warning("%s", warning)
+                self._was_skipped = True
+            return AdmissionResponse(True, {}, b"", "", [warning], {})
+        except UnresolvedService as error:
+            advice = "or start crdkit with --skip-unresolved-webhooks"
+            raise WebhookError(self.name, f"failed to call webhook: {error}, {advice}") from error
         except (CallFailed, DocumentError, DecodeError) as error:
             raise WebhookError(self.name, f"failed to call webhook: {error}") from error
         except InvalidResponse as error:

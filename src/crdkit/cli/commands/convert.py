@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import importlib
 import sys
+from dataclasses import replace
 from typing import NoReturn
 
 import click
@@ -64,7 +65,7 @@ def convert(
     """
     if version is None and not round_trip:
         raise click.UsageError("Missing option '--to' or '--round-trip'.")
-    resolver = options.parsed("--service-resolver", ServiceResolver.parse, services)
+    resolver = replace(options.parsed("--service-resolver", ServiceResolver.parse, services), trust_loopback=True)
     with reporting.progress() as progress:
         manifests = inputs.load(paths, reading, progress)
     reporting.warn_about(manifests)

@@ -32,6 +32,7 @@ from crdkit.registry.encoding.codec import ObjectDecodeError
 from crdkit.registry.encoding.patch_types import APPLY_PATCH
 from crdkit.registry.request import Query, Request, Response
 from crdkit.registry.resource import Resource
+from crdkit.resources.admissionregistration.type_checking import TypeChecker
 from crdkit.resources.bootstrap.objects import new_namespace
 from crdkit.resources.bootstrap.seeding import seed
 from crdkit.resources.builtin.resource import BuiltinResource
@@ -117,6 +118,11 @@ class Cluster:
         crd = self._registry.crds.get(name)
         conditions = crd.raw["status"].get("conditions") or () if crd and not crd.established else ()
         return [condition["message"] for condition in conditions if condition["status"] == "False"]
+
+    def policy_mistakes(self, policy: JsonObject) -> list[tuple[str, str]]:
+        """Return the field path and message of each type error in an accepted ValidatingAdmissionPolicy."""
+        registry = self._registry
+        return TypeChecker(registry.kinds(), registry.crds.served(), registry.kube).mistakes(policy["spec"])
 
     def uses_conversion_webhook(self, resource: Resource) -> bool:
         """Return whether a real server would call a webhook to convert the resource's objects."""

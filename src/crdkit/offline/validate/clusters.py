@@ -13,6 +13,7 @@ from itertools import takewhile
 from pathlib import PurePath
 from typing import Final, TypeVar
 
+from crdkit.gocompat import json
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.manifests.builds import LEFT_OUT
 from crdkit.offline.manifests.identity import ObjectKey, defined_kind
@@ -146,6 +147,8 @@ def _with_context(part: list[Step], own: list[Step], old: list[Step], borrowed: 
     numbers, keys = {step.subject.number for step in part}, {step.key for step in part}
     kinds = {step.key.group_kind for step in part}
     groups = {_api_group(step) for step in part if is_crd(step.document.value)}  # The names of CRDs can conflict.
+    # Type checking needs the CRDs of the groups that a policy mentions. The policy may still be malformed here.
+    policies = b"".join(json.encode(step.document.value) for step in part if step.stage is Stage.POLICY)
     context = {step.key: step for step in own if step.stage is not Stage.DRY_RUN}
     others = [
         step._replace(role=Role.CONTEXT) if step.role is Role.CHECKED else step
@@ -159,6 +162,8 @@ def _with_context(part: list[Step], own: list[Step], old: list[Step], borrowed: 
 
     def is_needed(step: Step) -> bool:
         if step.stage is not Stage.CRD_OR_NAMESPACE or not is_crd(step.document.value):
+            return True
+        if policies and _api_group(step).encode() in policies:
             return True
         return defined_kind(step.document.value) in kinds or (
             _api_group(step) in groups and step.key not in is_replaced

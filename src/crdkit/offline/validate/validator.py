@@ -37,6 +37,7 @@ from crdkit.offline.validate.results import result_findings
 from crdkit.registry.encoding.codec import ObjectDecodeError
 
 _CATALOG_DIFFERS: Final = "If your cluster's CRDs differ from the catalog's, give them with an earlier --crds."
+_VALIDATING_POLICY: Final = GroupKind("admissionregistration.k8s.io", "ValidatingAdmissionPolicy")
 _NO_CRD: Final = "no CRD for "
 
 
@@ -174,6 +175,7 @@ class _Validator:
         self._existing = {step.key: step for step in steps if step.role in (Role.EXISTING, Role.CATALOG)}
         self._catalog = {defined_kind(it.document.value): it.document.value for it in steps if it.role is Role.CATALOG}
         self._unusable_crds: dict[GroupKind, str] = {}
+        self._policies: list[tuple[Step, JsonObject]] = []
         # An old manifest was deployed by the same field manager, but what is checked about deploying does not apply.
         is_server_side = settings.deployer.method is Method.SERVER_SIDE
         self._earlier = settings.deployer if is_server_side else DEFAULT_DEPLOYER
@@ -185,6 +187,9 @@ class _Validator:
                 await asyncio.sleep(0)  # Lets Ctrl-C cancel the run.
             if step.role is Role.CHECKED:
                 advance()
+        for step, policy in self._policies:  # last, because CRDs are created after policies
+            for path, message in self._cluster.policy_mistakes(policy):
+                self._report.findings.append(_finding(step, path, f"{path}: type checking: {message}"))
 
     async def _run_step(self, step: Step) -> None:
         if _is_skipped(step, self._settings):
@@ -212,6 +217,8 @@ class _Validator:
         report.checked.append(step.subject)
         report.findings += result_findings(step.document, step.subject, result, settings.validation)
         report.findings += [_finding(step, path, message) for path, message in outcome.warnings]
+        if result.object is not None and step.role is Role.CHECKED and step.key.group_kind == _VALIDATING_POLICY:
+            self._policies.append((step, result.object))
         if result.accepted and self._is_too_large_to_apply(step):
             message = f"too large for client-side apply: annotations may not be more than {ANNOTATIONS_LIMIT} bytes"
             report.findings.append(_finding(step, "", f"{message} (choose a method with --method)"))

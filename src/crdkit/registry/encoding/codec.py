@@ -9,6 +9,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from functools import cached_property
 
+from crdkit.gocompat import json
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
 from crdkit.meta.status import StatusError
@@ -47,6 +48,13 @@ class Codec(ABC):
     @abstractmethod
     def decode(self, request: Request, options: WriteOptions) -> JsonObject:
         """Decode, prune and default a request body, adding warnings to the request. Raises `StatusError` (400)."""
+
+    def decode_request(self, request: Request, options: WriteOptions) -> JsonObject:
+        """Call `decode`, and pass the result to the audit log if it wants it."""
+        obj = self.decode(request, options)
+        if request.audit_bodies is not None:
+            request.audit_bodies["requestObject"] = json.encode(self.to_external(obj))
+        return obj
 
     @abstractmethod
     def decode_object(self, obj: JsonObject, *, converted: bool = False) -> list[str]:

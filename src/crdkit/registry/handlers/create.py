@@ -27,7 +27,7 @@ async def decode_new_object(ctx: WriteContext, endpoint: Endpoint) -> JsonObject
 
     Metadata that only the server may set, such as the UID and creationTimestamp, is removed. Raises `StatusError`.
     """
-    obj = await ctx.run(endpoint.codec.decode, ctx.request, ctx.options)
+    obj = await ctx.run(endpoint.codec.decode_request, ctx.request, ctx.options)
     meta = metadata.metadata_of(obj)
     if not endpoint.subresource:  # In a POST to a subresource such as /binding, the UID is a precondition.
         metadata.wipe_system_fields(meta)

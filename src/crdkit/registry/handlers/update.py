@@ -41,7 +41,7 @@ async def update(store: Store, endpoint: Endpoint, request: Request) -> Response
 
 
 def _decode(endpoint: Endpoint, request: Request, options: WriteOptions) -> JsonObject:
-    view = endpoint.codec.decode(request, options)
+    view = endpoint.codec.decode_request(request, options)
     meta = metadata.metadata_of(view)
     metadata.ensure_matches_url(meta, endpoint.resource.info, request)
     metadata.check_path_segment(request.name)

@@ -30,6 +30,7 @@ PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
         "persistentvolumeclaims",
         "volumeattributesclasses.storage.k8s.io",
     ),
+    "owner_references:OwnerReferencesPermissionEnforcement": ("*",),
     "volumes:PersistentVolumeClaimResize": ("persistentvolumeclaims",),
     "runtime_class:RuntimeClass": ("pods",),
     "certificates:CertificateApproval": ("certificatesigningrequests.certificates.k8s.io/approval",),
@@ -44,8 +45,7 @@ PLUGINS: Final[Mapping[str, tuple[str, ...]]] = {
 _UNIMPLEMENTED: Final = """
     AlwaysAdmit AlwaysDeny AlwaysPullImages ClusterTrustBundleAttest DenyServiceExternalIPs EventRateLimit
     ExtendedResourceToleration ImagePolicyWebhook LimitPodHardAntiAffinityTopology NamespaceAutoProvision
-    NamespaceExists NodeRestriction OwnerReferencesPermissionEnforcement PodNodeSelector PodTolerationRestriction
-    NodeDeclaredFeatureValidator
+    NamespaceExists NodeRestriction PodNodeSelector PodTolerationRestriction NodeDeclaredFeatureValidator
 """
 """The other plugins of kube-apiserver. Disabling one is accepted and has no effect."""
 _ALWAYS_ON: Final = frozenset(
@@ -86,8 +86,10 @@ class AdmissionPlugins:
         self._by_endpoint: WeakKeyDictionary[Endpoint, list[AdmissionPlugin]] = WeakKeyDictionary()
         self._instances: dict[str, AdmissionPlugin] = {}
         disabled = set(cluster.options.disable_admission_plugins)
-        if not cluster.controllers and "ServiceAccount" not in cluster.options.enable_admission_plugins:
-            disabled.add("ServiceAccount")  # It would reject every pod, since nothing creates the default account.
+        off_by_default = {"OwnerReferencesPermissionEnforcement"}
+        if not cluster.controllers:
+            off_by_default.add("ServiceAccount")  # It would reject every pod, as nothing creates the default account.
+        disabled |= off_by_default.difference(cluster.options.enable_admission_plugins)
         enabled = {name: paths for name, paths in PLUGINS.items() if _plugin_name(name) not in disabled}
         self._by_path = {
             path: [name for name, paths in enabled.items() if path in paths or "*" in paths]

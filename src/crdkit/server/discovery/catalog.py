@@ -11,6 +11,7 @@ from typing import Final, NamedTuple, Protocol
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.crd.versions import sort_by_priority
 from crdkit.registry.info import ALL_VERBS
+from crdkit.resources.apiregistration.availability import RemoteAPI
 from crdkit.scheme.kinds import SCALE_SUBRESOURCE, BuiltinKind, Subresource, storage_version_hash
 
 _TERMINATING_VERBS: Final = ("delete", "deletecollection", "get", "list", "watch")
@@ -48,11 +49,11 @@ Catalog = dict[str, dict[str, list[APIResource]]]
 """Resources by group and version. Built-in groups come first, and versions are in order of priority."""
 
 
-def build_catalog(kinds: Iterable[BuiltinKind], crds: Iterable[CRD]) -> Catalog:
+def build_catalog(kinds: Iterable[BuiltinKind], crds: Iterable[CRD], stale: Iterable[RemoteAPI] = ()) -> Catalog:
     """Return the resources to list in API discovery, as ``{group: {version: [resource, ...]}}``.
 
     A CRD's group and versions appear immediately. Its resource is listed under them only once the CRD is
-    established.
+    established. The ``stale`` versions, whose APIServices are unavailable, have no resources.
     """
     catalog: Catalog = {}
     for kind in kinds:
@@ -66,6 +67,8 @@ def build_catalog(kinds: Iterable[BuiltinKind], crds: Iterable[CRD]) -> Catalog:
     for group, versions in custom.items():
         for name in sort_by_priority(sorted(versions)):
             catalog.setdefault(group, {}).setdefault(name, versions[name])
+    for api in stale:
+        catalog.setdefault(api.group, {})[api.version] = []
     return catalog
 
 

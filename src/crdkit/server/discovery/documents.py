@@ -5,7 +5,7 @@ See https://kubernetes.io/docs/concepts/overview/kubernetes-api/#discovery-api.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 
 from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
@@ -77,8 +77,11 @@ def _subresource_kind(resource: APIResource, subresource: Subresource) -> JsonOb
     return ({"group": group, "version": version} if version else {}) | {"kind": subresource.kind or resource.kind}
 
 
-def aggregated(catalog: Catalog, kube: KubeVersion, *, core: bool) -> JsonObject:
-    """Return the APIGroupDiscoveryList of the core group (``/api``) or of all other groups (``/apis``)."""
+def aggregated(catalog: Catalog, kube: KubeVersion, *, core: bool, stale: Container[str] = ()) -> JsonObject:
+    """Return the APIGroupDiscoveryList of the core group (``/api``) or of all other groups (``/apis``).
+
+    ``stale`` holds the API versions, such as ``metrics.k8s.io/v1beta1``, whose APIServices are unavailable.
+    """
     items = []
     for group in [""] if core else filter(None, catalog):
         metadata: JsonObject = {"name": group} if group else {}
@@ -90,8 +93,10 @@ def aggregated(catalog: Catalog, kube: KubeVersion, *, core: bool) -> JsonObject
                 "resources": [_aggregate(each, group, name) for each in resources],
                 "freshness": "Current",
             }
-            for name, resources in catalog[group].items()
             if resources
+            else {"version": name, "freshness": "Stale"}
+            for name, resources in catalog[group].items()
+            if resources or f"{group}/{name}" in stale
         ]
         if versions:
             items.append({"metadata": metadata, "versions": versions})

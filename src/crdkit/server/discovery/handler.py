@@ -9,6 +9,7 @@ from typing import Final
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.resources.apiregistration.availability import RemoteAPIs
 from crdkit.scheme.kinds import BuiltinKind
 from crdkit.server.discovery import documents
 from crdkit.server.discovery.catalog import Catalog, CRDLister, build_catalog
@@ -25,8 +26,16 @@ _AGGREGATED: Final = {"g": "apidiscovery.k8s.io", "v": "v2", "as": "APIGroupDisc
 class DiscoveryHandler:
     """Serves the discovery documents under ``/api`` and ``/apis``, and keeps them current as CRDs change."""
 
-    def __init__(self, crds: CRDLister, kinds: Sequence[BuiltinKind], kube: KubeVersion, *, address: str = "") -> None:
-        self._crds = crds
+    def __init__(
+        self,
+        crds: CRDLister,
+        kinds: Sequence[BuiltinKind],
+        kube: KubeVersion,
+        *,
+        address: str = "",
+        remote: RemoteAPIs | None = None,
+    ) -> None:
+        self._crds, self._remote = crds, remote or RemoteAPIs()
         self._kinds = kinds
         self._kube = kube
         self._address = address
@@ -43,9 +52,9 @@ class DiscoveryHandler:
         root, *rest = request.path.rstrip("/").removeprefix("/").split("/")
         if root not in ("api", "apis"):
             return None
-        if self._generation != self._crds.generation:
-            self._generation, self._aggregated = self._crds.generation, {}
-            self._catalog = build_catalog(self._kinds, self._crds.all())
+        if self._generation != (generation := self._crds.generation + self._remote.generation):
+            self._generation, self._aggregated = generation, {}
+            self._catalog = build_catalog(self._kinds, self._crds.all(), self._remote.failing())
         accept = request.headers.get(b"accept")
         if not rest and (media_type := _negotiate(accept, _AGGREGATED)):
             return await self._serve_aggregated(request, root, media_type)
@@ -78,7 +87,10 @@ class DiscoveryHandler:
         if root == "api" and request.method != "GET":
             raise method_not_allowed()
         if root not in self._aggregated:
-            self._aggregated[root] = json.encode(documents.aggregated(self._catalog, self._kube, core=root == "api"))
+            stale = {f"{api.group}/{api.version}" for api in self._remote.failing()}
+            self._aggregated[root] = json.encode(
+                documents.aggregated(self._catalog, self._kube, core=root == "api", stale=stale)
+            )
         document = self._aggregated[root]
         etag = f'"{sha512(document).hexdigest().upper()}"'
         headers = (("ETag", etag), ("Vary", "Accept"))

@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
-from crdkit.meta.status import StatusError
+from crdkit.meta.status import PlainTextError, StatusError
+from crdkit.registry.chunked_body import ChunkedBody
 from crdkit.registry.request import Request, WatchResponse
+from crdkit.resources.apiregistration.availability import NOT_PROXIED
 from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import STREAMING_SUBRESOURCES
 from crdkit.server.endpoints import negotiation, rendering
-from crdkit.server.endpoints.messages import JSON, PROTOBUF, HttpRequest, HttpResponse, PathHandler
+from crdkit.server.endpoints.messages import JSON, MAX_BODY_BYTES, PROTOBUF, HttpRequest, HttpResponse, PathHandler
 from crdkit.server.endpoints.negotiation import Media, Payload
 from crdkit.server.endpoints.responses import render_body
 from crdkit.server.endpoints.routing import Router
@@ -39,6 +41,8 @@ class Dispatcher:
 
     async def dispatch(self, request: HttpRequest) -> HttpResponse:
         """Return the response to an authorized request. Raises `StatusError` or `PlainTextError`."""
+        if self._registry.remote_apis.by_name:
+            self._reject_remote_api(request.path)
         if not request.info.is_resource:
             return await self._serve_path(request)
         api_request = _api_request(request)
@@ -57,9 +61,20 @@ class Dispatcher:
             return self._start_watch(result, media)
         if is_write:
             await self._registry.cache.flush_watches()  # Operators expect their informers to have their own writes.
+        if request.audit_bodies is not None:
+            if isinstance(result.body, ChunkedBody) and len(result.body) <= MAX_BODY_BYTES:
+                result.body = result.body.joined()
+            request.audit_bodies["responseObject"] = result.body
         if not result.body:
             return HttpResponse(b"", result.code)
         return HttpResponse(await render_body(request, result.body, media), result.code, media.type)
+
+    def _reject_remote_api(self, path: str) -> None:
+        match path.split("/", 4):
+            case ["", "apis", group, version, *_] if api := self._registry.remote_apis.by_name.get(
+                f"{version}.{group}"
+            ):
+                raise PlainTextError(503, "service unavailable\n" if api.is_failing else f"{NOT_PROXIED.message}\n")
 
     async def _serve_path(self, request: HttpRequest) -> HttpResponse:
         for handler in self._path_handlers:
@@ -118,4 +133,5 @@ def _api_request(request: HttpRequest) -> Request:
         request.headers.get(b"user-agent"),
         request.warnings,
         request.audit_annotations,
+        audit_bodies=request.audit_bodies,
     )

@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from dataclasses import field
 from typing import Any, Final, Protocol
 
+from crdkit.auth.authorization import Decision
 from crdkit.auth.user import ANONYMOUS, User
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError, bad_request, failure
@@ -76,7 +77,11 @@ class HttpRequest:
     routed: bool = False
     """Whether ``info`` names a resource, subresource and verb that are served."""
     warnings: list[str] = field(default_factory=list)
+    decision: Decision | None = None
+    """The result of authorization, if the request got that far."""
     audit_annotations: dict[str, str] = field(default_factory=dict)
+    audit_bodies: dict[str, bytes | ChunkedBody] | None = None
+    """Collects ``requestObject`` and ``responseObject`` as JSON, if the audit log wants them."""
 
     @property
     def in_process(self) -> bool:

@@ -25,6 +25,7 @@ class WatchStream:
         self._open_streams = open_streams
         self._reader: asyncio.Task[object] | None = None
         self.ended = False
+        self.on_close: list[Callable[[], None]] = []
         self._last_event = b""
         self._loop = asyncio.get_running_loop()
         self._timer = self._loop.call_later(timeout, self.end)
@@ -68,5 +69,7 @@ class WatchStream:
         self.ended = True
         self._timer.cancel()
         self._open_streams.discard(self)
+        while self.on_close:
+            self.on_close.pop()()
         if isinstance(self._events, AsyncGenerator):
             await self._events.aclose()

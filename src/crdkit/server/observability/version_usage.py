@@ -51,6 +51,7 @@ def summarize_usage(lines: Iterable[bytes], group: str, plural: str) -> UsageRep
     """
     clients: dict[tuple[str, str, str], VersionUsage] = {}
     events = invalid_lines = 0
+    open_watches: set[str] = set()
     for line in filter(bytes.strip, lines):
         if (event := _parse_event(line)) is None:
             invalid_lines += 1
@@ -58,6 +59,12 @@ def summarize_usage(lines: Iterable[bytes], group: str, plural: str) -> UsageRep
         events += 1
         object_ref = event.get("objectRef") or {}
         if object_ref.get("apiGroup") != group or object_ref.get("resource") != plural:
+            continue
+        stage, audit_id = event.get("stage"), str(event.get("auditID"))
+        if stage == "ResponseStarted":
+            open_watches.add(audit_id)
+        elif stage == "RequestReceived" or audit_id in open_watches:  # Each request counts once.
+            open_watches.discard(audit_id)
             continue
         user = event.get("impersonatedUser") or event.get("user") or {}
         key = (str(object_ref.get("apiVersion", "")), str(user.get("username", "")), str(event.get("userAgent", "")))
