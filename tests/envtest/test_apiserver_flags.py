@@ -54,3 +54,10 @@ def test_the_supported_items_of_a_list_still_apply() -> None:
     options, unsupported = translate("--authorization-mode=Node,RBAC --disable-admission-plugins=Foo,ServiceAccount")
     assert {"--authorization-mode=RBAC", "--disable-admission-plugins=ServiceAccount"} <= set(options)
     assert unsupported == ["--authorization-mode=Node", "--disable-admission-plugins=Foo"]
+
+
+def test_audit_flags_and_optional_plugins_apply() -> None:
+    flags = ["--audit-policy-file=a.yaml", "--enable-admission-plugins=OwnerReferencesPermissionEnforcement"]
+    options, unsupported = translate(" ".join([*flags, "--audit-log-format=json", "--audit-log-maxage=0"]))
+    assert set(flags) <= set(options)
+    assert unsupported == []

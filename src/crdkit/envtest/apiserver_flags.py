@@ -31,7 +31,12 @@ _IGNORED: Final = """
     shutdown-watch-termination-grace-period storage-backend storage-media-type v vmodule watch-cache watch-cache-sizes
 """
 """Flags for logging, performance and deployment, which are dropped without a warning."""
-_BUILT_IN: Final = {"anonymous-auth": "true", "enable-garbage-collector": "true", "insecure-port": "0"}
+_BUILT_IN: Final = {
+    "audit-log-format": "json",
+    "anonymous-auth": "true",
+    "enable-garbage-collector": "true",
+    "insecure-port": "0",
+}
 """Flags that are dropped without a warning if they have these values, which match what crdkit always does."""
 _LIST_VALIDATORS: Final[Mapping[str, Callable[[tuple[str]], object]]] = {
     "enable-admission-plugins": lambda names: check_plugin_names(ClusterOptions(enable_admission_plugins=names)),
