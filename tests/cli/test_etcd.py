@@ -41,25 +41,27 @@ def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
         server_process(tmp_path / "two", "--http", "--etcd-shared", *etcd_flags) as two,
     ):
         assert namespaces(one) == namespaces(two) != []
-        code, message = crdkit("backup", str(tmp_path / "backup"), *etcd_flags)
+        code, message = crdkit("storage", "backup", str(tmp_path / "backup"), *etcd_flags)
         assert code == 0
         assert message.endswith(f" objects written to {tmp_path / 'backup'}.\n")
-        code, message = crdkit("restore", str(tmp_path / "backup"), *etcd_flags)
+        code, message = crdkit("storage", "restore", str(tmp_path / "backup"), *etcd_flags)
         assert code == 1
         assert message.startswith("Error: the store already contains ")
         assert message.endswith(" objects: use --replace to delete them\n")
-        assert crdkit("restore", str(tmp_path / "backup"), "--replace", *etcd_flags)[0] == 0
+        assert crdkit("storage", "restore", str(tmp_path / "backup"), "--replace", *etcd_flags)[0] == 0
         assert namespaces(one) == namespaces(two)
     # Restore the etcd backup to a data directory.
-    assert crdkit("restore", str(tmp_path / "backup"), "--data-dir", str(tmp_path / "three"))[0] == 0
+    assert crdkit("storage", "restore", str(tmp_path / "backup"), "--data-dir", str(tmp_path / "three"))[0] == 0
     with server_process(tmp_path / "three", "--http") as three:
         assert "kube-system" in namespaces(three)
-        code, message = crdkit("restore", str(tmp_path / "backup"), "--data-dir", str(tmp_path / "three"), "--replace")
+        code, message = crdkit(
+            "storage", "restore", str(tmp_path / "backup"), "--data-dir", str(tmp_path / "three"), "--replace"
+        )
         assert code == 1
         assert message.startswith(
             f"Error: the data directory {tmp_path / 'three' / 'store'} is in use by another process (pid "
         )
-        assert crdkit("backup", str(tmp_path / "again"), "--data-dir", str(tmp_path / "three"))[0] == 0
+        assert crdkit("storage", "backup", str(tmp_path / "again"), "--data-dir", str(tmp_path / "three"))[0] == 0
 
 
 def test_conflicting_options() -> None:
@@ -83,7 +85,7 @@ def test_endpoint_without_a_scheme_uses_the_tls_options(etcd: Etcd, tmp_path: Pa
     write_certificates(tmp_path)
     address = etcd.endpoint.removeprefix("http://")
     options = ("--etcd-endpoints", address, "--etcd-cafile", str(tmp_path / "ca.crt"))
-    code, output = crdkit("backup", str(tmp_path / "backup"), *options)
+    code, output = crdkit("storage", "backup", str(tmp_path / "backup"), *options)
     assert code != 0
     (line,) = output.splitlines()
     assert f"the TLS handshake with etcd at {address} failed: it may not be serving TLS" in line
@@ -98,7 +100,7 @@ def test_missing_grpc_library_gives_an_install_hint(monkeypatch: pytest.MonkeyPa
 
 @pytest.mark.parametrize("endpoints", ["", " ,"])
 def test_empty_endpoints_do_not_select_the_data_directory(endpoints: str, tmp_path: Path) -> None:
-    code, message = crdkit("restore", __file__, "--data-dir", str(tmp_path), "--etcd-endpoints", endpoints)
+    code, message = crdkit("storage", "restore", __file__, "--data-dir", str(tmp_path), "--etcd-endpoints", endpoints)
     assert code == 2
     assert "expected at least one URL" in message
 
@@ -106,6 +108,6 @@ def test_empty_endpoints_do_not_select_the_data_directory(endpoints: str, tmp_pa
 def test_a_binary_password_file_is_a_usage_error(tmp_path: Path) -> None:
     (tmp_path / "password").write_bytes(b"\xff")
     flags = ["--etcd-endpoints=http://127.0.0.1:1", f"--etcd-password-file={tmp_path / 'password'}"]
-    result = CliRunner().invoke(main, ["backup", str(tmp_path / "backup.db"), *flags])
+    result = CliRunner().invoke(main, ["storage", "backup", str(tmp_path / "backup.db"), *flags])
     assert result.exit_code == 2
     assert "not UTF-8 text" in result.stderr

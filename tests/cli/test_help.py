@@ -12,25 +12,42 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from crdkit.cli.main import COMMANDS, main
+from crdkit.cli.main import COMMANDS, SUBCOMMANDS, main
 from crdkit.server.directories import default_data_directory
 
+LEAVES = [f"{name} {subcommand}".strip() for name in COMMANDS for subcommand in SUBCOMMANDS.get(name, [""])]
 
-@pytest.mark.parametrize("name", ["", *COMMANDS])
+
+@pytest.mark.parametrize("name", ["", *LEAVES])
 def test_help_has_examples_with_valid_arguments(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(click.Path, "convert", lambda _self, value, *_: Path(value))  # The files are imaginary.
     output = CliRunner().invoke(main, [*name.split(), "--help"]).output
     examples = re.findall(rf"^ +crdkit ({name}.*)$", output.partition("Examples:")[2], re.MULTILINE)
     assert examples
-    for command, *arguments in map(shlex.split, examples):
-        root = click.Context(main)
-        main.get_command(root, command).make_context(command, arguments, root).close()
+    for arguments in map(shlex.split, examples):
+        root, command = click.Context(main), main
+        while isinstance(command, click.Group):
+            command = command.get_command(root, arguments.pop(0))
+        command.make_context(command.name, arguments, root).close()
 
 
-def test_misspelled_command_gets_a_suggestion() -> None:
-    result = CliRunner().invoke(main, ["valdate"])
+@pytest.mark.parametrize(
+    ("word", "suggestion"),
+    [("valdate", "validate"), ("version", "--version"), ("migrate", "versions migrate-storage")],
+)
+def test_unknown_command_gets_a_suggestion(word: str, suggestion: str) -> None:
+    result = CliRunner().invoke(main, [word])
     assert result.exit_code == 2
-    assert "Did you mean 'validate'?" in result.output
+    assert f"Did you mean 'crdkit {suggestion}'?" in result.output
+
+
+def test_the_commands_that_start_a_server_share_their_options() -> None:
+    serve, ui, run, envtest = (
+        CliRunner().invoke(main, [name, "--help"]).output for name in ("serve", "ui", "run", "envtest")
+    )
+    admission = re.search(r"Admission and webhooks:\n.*?\n\n", serve, re.DOTALL)[0]
+    assert all(admission in output for output in (ui, run, envtest))
+    assert ("Network:" in run, "Network:" in envtest) == (True, False)
 
 
 def test_top_level_help_groups_the_commands() -> None:
@@ -42,7 +59,7 @@ def test_top_level_help_groups_the_commands() -> None:
 @pytest.mark.parametrize(
     ("line", "expected"),
     [
-        ("re", ["plain,restore", "plain,repair"]),
+        ("storage re", ["plain,restore", "plain,repair"]),
         ("--v", ["plain,--version"]),
         ("serve --mem", ["plain,--memory"]),
         ("serve --kube-version 1.34", ["plain,1.34"]),
@@ -59,7 +76,10 @@ def test_completion(line: str, expected: list[str]) -> None:
 
 
 def test_help_shows_the_default_data_directory() -> None:
-    assert str(default_data_directory()) in CliRunner().invoke(main, ["backup", "--help"], terminal_width=500).output
+    assert (
+        str(default_data_directory())
+        in CliRunner().invoke(main, ["storage", "backup", "--help"], terminal_width=500).output
+    )
 
 
 def test_top_level_help_imports_no_command() -> None:

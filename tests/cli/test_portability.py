@@ -59,8 +59,8 @@ def test_serve_backup_and_restore_need_no_unix_calls_or_default_encoding(tmp_pat
             server.kill()
     assert server.returncode == 0, output
     assert re.search(r"\$env:KUBECONFIG = '.*ann''s/kubeconfig'", output)
-    output += subprocess.check_output([*command, "backup", "backup.db", "--data-dir=ann's"], **options)
-    output += subprocess.check_output([*command, "restore", "backup.db", "--data-dir=copy"], **options)
+    output += subprocess.check_output([*command, "storage", "backup", "backup.db", "--data-dir=ann's"], **options)
+    output += subprocess.check_output([*command, "storage", "restore", "backup.db", "--data-dir=copy"], **options)
     assert "EncodingWarning" not in output
 
 

@@ -48,7 +48,7 @@ async def test_a_token_survives_backup_and_restore(tmp_path: Path) -> None:
     with server_process(tmp_path / "old", "--http") as server:
         token = await new_token(server)
     for command, directory in (("backup", "old"), ("restore", "new")):
-        arguments = (command, f"--data-dir={tmp_path / directory}", tmp_path / "backup")
+        arguments = ("storage", command, f"--data-dir={tmp_path / directory}", tmp_path / "backup")
         process = await asyncio.create_subprocess_exec(sys.executable, "-m", "crdkit", *arguments)
         assert await process.wait() == 0
     with server_process(tmp_path / "new", "--http") as server:

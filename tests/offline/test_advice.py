@@ -58,7 +58,7 @@ def test_cost_names_the_unbounded_string():
     ],
 )
 def test_sample_exceeds_a_constant(rule, value):
-    assert f"steps: {value}" in run("sample crd.json --full", string(maxLength=20), {"rule": rule}).stdout
+    assert f"steps: {value}" in run("generate sample crd.json --full", string(maxLength=20), {"rule": rule}).stdout
 
 
 def test_round_trip_shows_both_values(monkeypatch):
@@ -69,5 +69,7 @@ def test_round_trip_shows_both_values(monkeypatch):
         "    return obj | {'apiVersion': api_version, 'spec': {'broker': obj['spec']['broker'].upper()}}\n"
     )
     monkeypatch.syspath_prepend(Path.cwd())
-    result = CliRunner().invoke(main, "convert crd.json --round-trip --using shouting:convert", catch_exceptions=False)
+    result = CliRunner().invoke(
+        main, "versions convert crd.json --round-trip --using shouting:convert", catch_exceptions=False
+    )
     assert 'spec.broker: changed from "example" to "EXAMPLE"' in result.output

@@ -96,7 +96,7 @@ def test_rejects_an_unknown_version_or_kind(obj, to, message):
 
 
 def run(*arguments: str) -> tuple[int, str, str]:
-    result = CliRunner().invoke(main, ["convert", *arguments])
+    result = CliRunner().invoke(main, ["versions", "convert", *arguments])
     return result.exit_code, result.stdout, result.stderr
 
 

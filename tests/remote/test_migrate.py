@@ -1,4 +1,4 @@
-"""`crdkit migrate` against a running server, and the kubeconfigs it accepts."""
+"""`crdkit versions migrate-storage` against a running server, and the kubeconfigs it accepts."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def api(server: Server) -> Iterator[client.Client]:
 
 
 def run(server: Server, *arguments: str) -> tuple[int, str, str]:
-    result = CliRunner().invoke(main, ["migrate", "--kubeconfig", server.kubeconfig, *arguments])
+    result = CliRunner().invoke(main, ["versions", "migrate-storage", "--kubeconfig", server.kubeconfig, *arguments])
     return result.exit_code, result.stdout, result.stderr
 
 
@@ -180,18 +180,18 @@ def test_usage_errors(server, arguments, message):
 
 def test_unreachable_server(tmp_path):
     path = kubeconfig(tmp_path, {"server": "https://127.0.0.1:1"})
-    result = CliRunner().invoke(main, ["migrate", "--kubeconfig", str(path)])
+    result = CliRunner().invoke(main, ["versions", "migrate-storage", "--kubeconfig", str(path)])
     assert result.exit_code == 2
     assert result.stderr.startswith("crdkit: cannot reach https://127.0.0.1:1: ")
 
 
 def test_untrusted_server(tmp_path, server):
     path = kubeconfig(tmp_path, {"server": server.url})
-    result = CliRunner().invoke(main, ["migrate", "--kubeconfig", str(path)])
+    result = CliRunner().invoke(main, ["versions", "migrate-storage", "--kubeconfig", str(path)])
     assert result.exit_code == 2
     assert "certificate verify failed" in result.stderr
     path = kubeconfig(tmp_path, {"server": server.url.replace("https:", "http:")})
-    result = CliRunner().invoke(main, ["migrate", "--kubeconfig", str(path)])
+    result = CliRunner().invoke(main, ["versions", "migrate-storage", "--kubeconfig", str(path)])
     assert result.stderr.startswith(f"crdkit: cannot reach http{server.url[5:]}: ")
 
 
@@ -272,7 +272,7 @@ print(json.dumps(json.loads(info) | {"status": {"token": os.environ["TOKEN"]}}))
 )
 def test_failing_exec_credential_plugin(tmp_path, script, settings, message):
     path = kubeconfig(tmp_path, {"server": "http://127.0.0.1:1"}, exec_user(tmp_path, script, **settings))
-    result = CliRunner().invoke(main, ["migrate", "--kubeconfig", str(path)])
+    result = CliRunner().invoke(main, ["versions", "migrate-storage", "--kubeconfig", str(path)])
     assert result.exit_code == 2
     assert message in result.stderr
 

@@ -129,8 +129,8 @@ def test_serve_back_up_and_restore() -> None:
         assert "io.k8s.api.core.v1.Pod" in request(server, "/openapi/v3/api/v1")[1]["components"]["schemas"]
         assert "in use by another process" in crdkit("serve --port=0 --data-dir=first", 1)
         assert "address is in use" in crdkit(f"serve --port={server['url'].split(':')[-1]} --data-dir=other", 1)
-        crdkit("backup backup.db --data-dir=first")
-    crdkit("restore backup.db --data-dir=second")
+        crdkit("storage backup backup.db --data-dir=first")
+    crdkit("storage restore backup.db --data-dir=second")
     with running("--data-dir=second") as server:
         assert request(server, f"{KITES}/red")[1]["spec"] == {"lines": 1}
 
@@ -144,9 +144,9 @@ def test_serve_back_up_and_restore() -> None:
         ("cost crd.yaml --all", 0, "self.lines <= 4"),
         ("diff crd.yaml new.yaml", 1, "spec.color"),
         ("test kites.test.yaml", 0, "1 passed"),
-        ("sample crd.yaml --full", 0, "color:"),
-        ("convert crd.yaml kite.yaml --to v1", 0, "kind: Kite"),
-        ("upgrade crd.yaml", 0, MESSAGE),
+        ("generate sample crd.yaml --full", 0, "color:"),
+        ("versions convert crd.yaml kite.yaml --to v1", 0, "kind: Kite"),
+        ("versions upgrade-v1beta1 crd.yaml", 0, MESSAGE),
         ("cel timestamp('1960-01-01T03:00:00Z').getHours('Asia/Tokyo')", 0, "12"),
     ],
 )

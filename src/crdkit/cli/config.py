@@ -17,6 +17,8 @@ _COMMAND_LINE_ONLY: Final = ("using", "write-baseline", "output-dir")
 """The options that run code or write files, which a file in a pull request must not be able to do."""
 _HEADINGS: Final = (options.GENERAL, options.READING, options.CLUSTER)
 """The sections that a file can set. The other server options write files, or open the server to others."""
+_SUBCOMMANDS: Final = ("convert", "sample", "schema")
+"""The subcommands that read the file. Their sections are named without the group."""
 _DISABLED: Final = "crdkit.no_config"
 
 
@@ -54,7 +56,8 @@ def _set_defaults(ctx: click.Context, _param: click.Parameter, path: Path | None
 
 def _defaults(ctx: click.Context, config: dict[str, Any]) -> dict[str, Any]:
     command, root = ctx.command, ctx.find_root().command
-    if isinstance(root, click.Group) and (unknown := config.keys() - {*root.list_commands(ctx), *SHARED_KEYS}):
+    known = {*SHARED_KEYS, *_SUBCOMMANDS}
+    if isinstance(root, click.Group) and (unknown := config.keys() - known - set(root.list_commands(ctx))):
         raise ValueError(f"unknown command {min(unknown)!r}; the top level can also have {', '.join(SHARED_KEYS)}")
     if not isinstance(section := config.get(str(command.name)) or {}, dict):
         raise ValueError(f"expected a mapping of options for {command.name}")  # noqa: TRY004 (a fault of the file)

@@ -5,10 +5,10 @@ from __future__ import annotations
 import importlib
 import io
 import sys
+from collections.abc import Mapping
 from typing import Any, Final
 
 import click
-from click.exceptions import NoSuchCommand
 from click.shell_completion import CompletionItem
 
 from crdkit.cli import options
@@ -27,25 +27,35 @@ SECTIONS: Final = {
         "test": "Run YAML test cases against CRDs.",
     },
     "Write CRDs": {
-        "sample": "Generate a valid custom resource from a CRD.",
-        "schema": "Export JSON Schemas for editors.",
         "cel": "Evaluate a CEL expression.",
         "cost": "Estimate the cost of the CEL rules in CRDs.",
-        "upgrade": "Upgrade v1beta1 CRDs to v1.",
+        "generate": "Generate sample objects, or JSON Schemas for editors.",
     },
-    "Manage CRD versions": {
+    "Maintain": {
+        "versions": "Move objects and CRDs from one API version to another.",
+        "storage": "Back up, restore or repair a server's objects.",
+    },
+}
+COMMANDS: Final = {name: summary for section in SECTIONS.values() for name, summary in section.items()}
+"""The summary of each command. Command NAME is the function NAME in ``crdkit.cli.commands.NAME``."""
+SUBCOMMANDS: Final = {
+    "generate": {
+        "sample": "Generate a valid custom resource from a CRD.",
+        "schema": "Export JSON Schemas for editors.",
+    },
+    "versions": {
         "convert": "Convert custom resources in files to another version.",
-        "migrate": "Migrate custom resources to their storage version.",
-        "versions": "Show which clients use each version of a CRD.",
+        "migrate-storage": "Rewrite a cluster's objects in their storage version.",
+        "clients": "Show which clients use each version of a CRD.",
+        "upgrade-v1beta1": "Rewrite v1beta1 CRDs in files as v1.",
     },
-    "Manage stored data": {
+    "storage": {
         "backup": "Write a snapshot of all objects to a file.",
         "restore": "Restore objects from a backup.",
         "repair": "Remove corrupt objects from the data directory.",
     },
 }
-COMMANDS: Final = {name: summary for section in SECTIONS.values() for name, summary in section.items()}
-"""The summary of each command. Command NAME is the function NAME in ``crdkit.cli.commands.NAME``."""
+"""The commands of each group, whose modules are in a package of the group's name."""
 
 
 def _configure_output() -> None:
@@ -58,6 +68,11 @@ def _configure_output() -> None:
 class _LazyGroup(click.Group):
     """A command group that lists its commands without importing them."""
 
+    def __init__(self, *args: Any, sections: Mapping[str, Mapping[str, str]], package: str, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self._sections, self._package = sections, package
+        self._summaries = {name: summary for section in sections.values() for name, summary in section.items()}
+
     def main(self, *args: Any, **kwargs: Any) -> Any:
         _configure_output()
         # On Windows, click would expand the wildcards in --exclude patterns and CEL expressions too.
@@ -65,38 +80,50 @@ class _LazyGroup(click.Group):
         return super().main(*args, **kwargs)
 
     def list_commands(self, ctx: click.Context) -> list[str]:
-        return sorted(COMMANDS)
+        return sorted(self._summaries)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        width = max(map(len, COMMANDS))
-        for title, commands in SECTIONS.items():
+        width = max(map(len, self._summaries))
+        for title, commands in self._sections.items():
             with formatter.section(title):
                 formatter.write_dl([(name.ljust(width), summary) for name, summary in commands.items()])
 
     def shell_complete(self, ctx: click.Context, incomplete: str) -> list[CompletionItem]:
-        names = [
-            CompletionItem(name, help=summary) for name, summary in COMMANDS.items() if name.startswith(incomplete)
-        ]
+        names = [CompletionItem(name, help=it) for name, it in self._summaries.items() if name.startswith(incomplete)]
         return names + click.Command.shell_complete(self, ctx, incomplete)
 
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        try:
-            return super().resolve_command(ctx, args)
-        except NoSuchCommand as error:
-            # click suggests only registered commands, and this group registers none.
-            raise NoSuchCommand(error.command_name, possibilities=COMMANDS, ctx=ctx) from None
+        if args[0] not in self._summaries and not args[0].startswith("-") and not ctx.resilient_parsing:
+            ctx.fail(f"No such command {args[0]!r}.{_suggestion(args[0])}")
+        return super().resolve_command(ctx, args)
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
-        if cmd_name not in COMMANDS:
+        if cmd_name not in self._summaries:
             return None
-        command: click.Command = getattr(importlib.import_module(f"crdkit.cli.commands.{cmd_name}"), cmd_name)
+        name = cmd_name.replace("-", "_")
+        module = f"{self._package}.{name}"
+        if cmd_name in SUBCOMMANDS:
+            sections = {"Commands": SUBCOMMANDS[cmd_name]}
+            return _LazyGroup(cmd_name, help=COMMANDS[cmd_name], sections=sections, package=module)
+        command: click.Command = getattr(importlib.import_module(module), name)
         return command
+
+
+def _suggestion(unknown: str) -> str:
+    """Return a sentence that names the command closest to an unknown one, or "" if none is close."""
+    from difflib import get_close_matches  # noqa: PLC0415 (keeps start-up short)
+
+    known = {"version": "--version", **{name: name for name in COMMANDS}}
+    known |= {name.partition("-")[0]: f"{group} {name}" for group, names in SUBCOMMANDS.items() for name in names}
+    return "".join(f" Did you mean 'crdkit {known[name]}'?" for name in get_close_matches(unknown, known, n=1))
 
 
 @click.group(
     cls=_LazyGroup,
+    sections=SECTIONS,
+    package="crdkit.cli.commands",
     epilog=options.examples("serve --memory", "validate config/crd config/samples"),
     context_settings={"help_option_names": ["-h", "--help"]},
 )

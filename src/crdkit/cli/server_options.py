@@ -172,7 +172,7 @@ _SECTIONS: Final = (
         "Logs and faults",
         click.option("--access-log", is_flag=True, help="Log each request to standard error."),
         click.option(
-            "--audit-log-path", type=options.FILE, help="Write an audit log, which `crdkit versions` can read."
+            "--audit-log-path", type=options.FILE, help="Write an audit log, which `crdkit versions clients` can read."
         ),
         click.option(
             "--audit-policy-file",

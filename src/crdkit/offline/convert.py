@@ -1,4 +1,4 @@
-"""``crdkit convert``: converts custom resources in files to another API version, using CRDs from the same input."""
+"""``crdkit versions convert``: converts custom resources in files to another version, with CRDs from the input."""
 
 from __future__ import annotations
 

@@ -62,16 +62,20 @@ def test_json_and_markdown():
         ("diff old.json invalid.json", 2, "is invalid"),
         ("diff . new.json", 2, "differently"),
         ("diff old.json new.json --objects old.json", 2, "no custom resources"),
-        ("sample two.json --kind gadget -o json", 0, '"kind": "Gadget"'),
-        ("sample old.json --version v9", 1, "serves v1, not 'v9'"),
-        ("sample invalid.json", 1, "is invalid"),
-        ("sample object.json", 2, "no CRDs found"),
-        ("convert renamed.json --round-trip", 1, "v2 -> v1 -> v2:\n  spec.count: lost"),
-        ("convert renamed.json object.json --round-trip", 1, "object.json:1 v1 -> v2 -> v1:\n  spec.size: lost"),
-        (f"convert renamed.json --round-trip --using {__name__}:rename", 0, "v1 -> v2 -> v1: ok"),
-        (f"convert renamed.json object.json --round-trip --using {__name__}:rename", 1, "spec.size: changed"),
-        ("convert renamed.json --round-trip --to v9", 2, "not 'v9'"),
-        ("convert old.json --round-trip", 2, "two versions"),
+        ("generate sample two.json --kind gadget -o json", 0, '"kind": "Gadget"'),
+        ("generate sample old.json --version v9", 1, "serves v1, not 'v9'"),
+        ("generate sample invalid.json", 1, "is invalid"),
+        ("generate sample object.json", 2, "no CRDs found"),
+        ("versions convert renamed.json --round-trip", 1, "v2 -> v1 -> v2:\n  spec.count: lost"),
+        (
+            "versions convert renamed.json object.json --round-trip",
+            1,
+            "object.json:1 v1 -> v2 -> v1:\n  spec.size: lost",
+        ),
+        (f"versions convert renamed.json --round-trip --using {__name__}:rename", 0, "v1 -> v2 -> v1: ok"),
+        (f"versions convert renamed.json object.json --round-trip --using {__name__}:rename", 1, "spec.size: changed"),
+        ("versions convert renamed.json --round-trip --to v9", 2, "not 'v9'"),
+        ("versions convert old.json --round-trip", 2, "two versions"),
     ],
 )
 def test_exit_codes(command, code, message):
@@ -151,11 +155,11 @@ def test_full_sample_names_the_fields_that_it_omits():
         "subresources": {"status": {}},
     }
     write("crd.json", crd)
-    result = run("sample crd.json --full -o json")
+    result = run("generate sample crd.json --full -o json")
     assert (result.exit_code, json.loads(result.stdout)["spec"]) == (0, {"size": 1})
     (warning,) = result.stderr.splitlines()
     assert "omitted spec.limits: " in warning
-    assert not run("sample crd.json").stderr
+    assert not run("generate sample crd.json").stderr
 
 
 def labels(old, new):

@@ -131,7 +131,8 @@ def test_manifests_that_a_kustomization_leaves_out_are_checked() -> None:
 
 @needs_kustomize
 @pytest.mark.parametrize(
-    "command", ["validate config", "lint config", "diff config config/crd", "cost config", "sample config", "test"]
+    "command",
+    ["validate config", "lint config", "diff config config/crd", "cost config", "generate sample config", "test"],
 )
 def test_commands_read_the_kubebuilder_layout(command: str) -> None:
     write(KUBEBUILDER | {"a.test.yaml": {"crd": "config/crd", "cases": [{"name": "a", "object": crontab()}]}})
@@ -326,12 +327,12 @@ def test_manifest_cannot_forge_a_workflow_command(api_version: str, output: str)
         ("validate", "helm-option: --post-renderer=./run"),
         ("validate", "validate: {kustomize-option: [--enable-exec]}"),
         ("validate", "helm-option: {--set-file: a=/etc/passwd}"),
-        ("convert", "convert: {using: 'run:main'}"),
+        ("versions convert", "convert: {using: 'run:main'}"),
     ],
 )
 def test_configuration_file_cannot_run_programs(command: str, content: str) -> None:
     write({".crdkit.yaml": content, "a.yaml": make_crd()})
-    result = crdkit(command, "a.yaml")
+    result = crdkit(*command.split(), "a.yaml")
     assert (result.exit_code, "Error: .crdkit.yaml: " in result.stderr) == (2, True)
 
 

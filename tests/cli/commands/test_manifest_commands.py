@@ -142,21 +142,21 @@ def old(tmp_path: Path) -> Path:
 
 
 def test_upgrade_prints_the_result(old: Path) -> None:
-    result = crdkit("upgrade", old)
+    result = crdkit("versions", "upgrade-v1beta1", old)
     assert (result.exit_code, result.stdout, result.stderr) == (0, NEW, "")
     assert old.read_text() == OLD
-    assert crdkit("upgrade", "-", stdin=OLD).stdout == NEW
+    assert crdkit("versions", "upgrade-v1beta1", "-", stdin=OLD).stdout == NEW
 
 
 def test_upgrade_writes_files_in_place(old: Path) -> None:
-    result = crdkit("upgrade", "--in-place", old)
+    result = crdkit("versions", "upgrade-v1beta1", "--in-place", old)
     assert (result.exit_code, result.stdout) == (0, "")
     assert old.read_text() == NEW
-    assert crdkit("upgrade", "--check", old).exit_code == 0
+    assert crdkit("versions", "upgrade-v1beta1", "--check", old).exit_code == 0
 
 
 def test_upgrade_check_changes_nothing(old: Path) -> None:
-    result = crdkit("upgrade", "--check", old)
+    result = crdkit("versions", "upgrade-v1beta1", "--check", old)
     assert (result.exit_code, result.stdout) == (
         1,
         f"{old}:7: crontabs.example.com uses apiextensions.k8s.io/v1beta1\n",
@@ -166,7 +166,7 @@ def test_upgrade_check_changes_nothing(old: Path) -> None:
 
 def test_upgrade_reports_required_actions(old: Path) -> None:
     old.write_text(OLD.replace("              type: string\n              pattern", "              pattern"))
-    result = crdkit("upgrade", old)
+    result = crdkit("versions", "upgrade-v1beta1", old)
     assert result.exit_code == 1
     path = "spec.validation.openAPIV3Schema.properties[spec].properties[schedule].type"
     assert (
@@ -177,7 +177,7 @@ def test_upgrade_reports_required_actions(old: Path) -> None:
 
 def test_upgrade_exits_with_2_if_it_cannot_rewrite(old: Path) -> None:
     old.write_text("apiVersion: apiextensions.k8s.io/v1beta1\nkind: A\nkind: B\n")
-    result = crdkit("upgrade", old)
+    result = crdkit("versions", "upgrade-v1beta1", old)
     assert result.exit_code == 2
     assert result.stderr.startswith(f"crdkit: {old}: the document at line 1 cannot be read: ")
 
@@ -187,11 +187,11 @@ def test_upgrade_reports_malformed_yaml_and_continues(old: Path, options: Sequen
     broken = "---\na: 1\nb: [1\n"
     old.write_text(OLD + broken)
     line = OLD.count("\n") + 2
-    result = crdkit("upgrade", *options, old)
+    result = crdkit("versions", "upgrade-v1beta1", *options, old)
     assert (result.exit_code, result.stderr) == (1, f"{old}:{line}: error: yaml: did not find expected ',' or ']'\n")
     written = {(): result.stdout, ("--in-place",): old.read_text()}
     assert written.get(options, NEW + broken) == NEW + broken
-    piped = crdkit("upgrade", "-", stdin=broken)
+    piped = crdkit("versions", "upgrade-v1beta1", "-", stdin=broken)
     assert (piped.exit_code, piped.stderr) == (1, "-:2: error: yaml: did not find expected ',' or ']'\n")
 
 

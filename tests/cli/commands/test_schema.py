@@ -1,4 +1,4 @@
-"""The JSON Schemas that ``crdkit schema`` exports."""
+"""The JSON Schemas that ``crdkit generate schema`` exports."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def directory(tmp_path, monkeypatch):
 
 
 def export(pattern):
-    assert CliRunner().invoke(main, "schema crd.json", catch_exceptions=False).exit_code == 0
+    assert CliRunner().invoke(main, "generate schema crd.json", catch_exceptions=False).exit_code == 0
     (path,) = Path(".schemas").glob(pattern)
     return json.loads(path.read_text())
 
@@ -88,5 +88,5 @@ def test_language_server_agrees_with_crdkit():
 def test_does_not_write_through_links():
     Path(".schemas").mkdir()
     Path(".schemas/all.json").symlink_to("../crd.json")
-    assert CliRunner().invoke(main, "schema crd.json").exit_code == 2
+    assert CliRunner().invoke(main, "generate schema crd.json").exit_code == 2
     assert json.loads(Path("crd.json").read_text()) == CRD

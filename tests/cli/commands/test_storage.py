@@ -68,8 +68,8 @@ def test_recovery_from_a_corrupt_crd_keeps_its_custom_resources(tmp_path):
     failed = run(tmp_path, "serve", "--http", "--port", "0")
     assert failed.returncode == 1
     assert failed.stderr.startswith(f"Error: the stored value of {key} is corrupt")
-    assert run(tmp_path, "repair", "--dry-run").returncode == 1
-    assert run(tmp_path, "repair").stdout.startswith(f"Removed {key};")
+    assert run(tmp_path, "storage", "repair", "--dry-run").returncode == 1
+    assert run(tmp_path, "storage", "repair").stdout.startswith(f"Removed {key};")
 
     with server_process(tmp_path, "--http") as server:
         call(server, CRDS, kite_crd())

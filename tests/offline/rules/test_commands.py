@@ -210,4 +210,4 @@ def test_cost_does_not_skip_a_v1beta1_crd(tmp_path: Path) -> None:
     write(tmp_path / "old.json", make_crd() | {"apiVersion": "apiextensions.k8s.io/v1beta1", "spec": {"version": "v1"}})
     result = crdkit("cost", tmp_path)
     assert result.exit_code == 1
-    assert "crdkit upgrade" in result.output
+    assert "crdkit versions upgrade-v1beta1" in result.output

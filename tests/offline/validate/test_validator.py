@@ -173,7 +173,7 @@ def test_crd_errors_point_to_their_line() -> None:
 
 def test_v1beta1_crd_is_an_error() -> None:
     report = validate(inputs({**make_crd(), "apiVersion": "apiextensions.k8s.io/v1beta1"}, crontab()), Settings())
-    message = 'no matches for kind "CustomResourceDefinition" in version "apiextensions.k8s.io/v1beta1" (run crdkit upgrade to convert it to v1)'
+    message = 'no matches for kind "CustomResourceDefinition" in version "apiextensions.k8s.io/v1beta1" (run crdkit versions upgrade-v1beta1 to convert it to v1)'
     assert messages(report) == [("error", f"apiVersion: {message}")]
     assert report.skipped == {"the CRD for CronTab.example.com has an unsupported apiVersion": 1}
 

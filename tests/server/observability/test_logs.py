@@ -166,7 +166,7 @@ def test_usage_is_grouped_by_version_and_client(tmp_path: Path) -> None:
 
 def test_versions_command_prints_usage(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = write_audit_log(tmp_path / "audit.log")
-    main(["versions", "kites.example.com", "--audit-log-path", str(path)], standalone_mode=False)
+    main(["versions", "clients", "kites.example.com", "--audit-log-path", str(path)], standalone_mode=False)
     output = re.sub(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d", "<time>             ", capsys.readouterr().out)
     assert output.splitlines() == [
         "VERSION  REQUESTS  LAST                 USER   AGENT",
@@ -174,7 +174,9 @@ def test_versions_command_prints_usage(tmp_path: Path, capsys: pytest.CaptureFix
         "v1beta1  2         <time>               alice  old/0.1",
         "v1beta1  1         <time>               alice  kubectl/1.30",
     ]
-    main(["versions", "boats.example.com", "--audit-log-path", str(path), "--json"], standalone_mode=False)
+    main(
+        ["versions", "clients", "boats.example.com", "--audit-log-path", str(path), "-o", "json"], standalone_mode=False
+    )
     (one,) = json.loads(capsys.readouterr().out)
     assert (one["version"], one["requests"]) == ("v1", 1)
 
@@ -183,7 +185,7 @@ def test_versions_command_reports_invalid_lines(tmp_path: Path, capsys: pytest.C
     path = write_audit_log(tmp_path / "audit.log")
     with path.open("ab") as file:
         file.write(b'{"kind":"Eve')
-    main(["versions", "ferries.example.com", "--audit-log-path", str(path)], standalone_mode=False)
+    main(["versions", "clients", "ferries.example.com", "--audit-log-path", str(path)], standalone_mode=False)
     assert capsys.readouterr().err.splitlines() == [
         f"{path}: 1 line could not be read.",
         f"{path} contains no requests for ferries.example.com.",
@@ -196,5 +198,8 @@ def test_versions_command_fails_without_audit_events(
 ) -> None:
     (tmp_path / "page").write_bytes(content)
     with pytest.raises(SystemExit) as ended:
-        main(["versions", "ferries.example.com", "--audit-log-path", str(tmp_path / "page")], standalone_mode=False)
+        main(
+            ["versions", "clients", "ferries.example.com", "--audit-log-path", str(tmp_path / "page")],
+            standalone_mode=False,
+        )
     assert (ended.value.code, capsys.readouterr().err) == (2, f"crdkit: {tmp_path}/page contains no audit events\n")

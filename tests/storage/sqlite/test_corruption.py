@@ -38,7 +38,7 @@ def execute(store, script):
 async def test_corrupt_value_is_reported_and_repaired(store, tmp_path, script, value):
     execute(store, f"{script} UPDATE entries SET value = '{value.decode()}' WHERE key = '/victim'")
     assert list(repair_directory(store, dry_run=True)) == ["/victim"]
-    with pytest.raises(Corrupted, match=r"stored value of /victim is corrupt.*crdkit repair"):
+    with pytest.raises(Corrupted, match=r"stored value of /victim is corrupt.*crdkit storage repair"):
         await SqliteDriver.open(store)
     with pytest.raises(Corrupted, match="/victim"):
         back_up_directory(store, tmp_path / "backup")

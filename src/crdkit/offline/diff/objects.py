@@ -43,7 +43,8 @@ class AffectedObject:
         yield from self.errors
         yield from (f"{path}: pruned" for path in self.pruned)
         for version in self.stale_versions:
-            yield f"metadata.managedFields: names the removed version {version}; run crdkit migrate first"
+            remedy = "run crdkit versions migrate-storage first"
+            yield f"metadata.managedFields: names the removed version {version}; {remedy}"
 
 
 @dataclass

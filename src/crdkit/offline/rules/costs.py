@@ -83,7 +83,7 @@ def estimate_costs(inputs: Iterable[Input], kube: KubeVersion, *, advance: Calla
 def _estimate_crd(file: str, document: Document, kube: KubeVersion) -> Iterator[VersionCosts]:
     name = string_at(document.value, "metadata", "name")
     if document.value["apiVersion"] != CUSTOM_RESOURCE_DEFINITION.api_version:
-        yield VersionCosts(file, name, "", error="not a v1 CRD; crdkit upgrade converts v1beta1 to v1")
+        yield VersionCosts(file, name, "", error="not a v1 CRD; crdkit versions upgrade-v1beta1 converts v1beta1 to v1")
         return
     try:
         crd: JsonObject = decoding.decode(deep_copy(document.value), kube=kube).value

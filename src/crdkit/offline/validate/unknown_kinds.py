@@ -87,7 +87,7 @@ def _suggest(obj: JsonObject, known: KnownKinds) -> tuple[str, str]:
     Returns the name of that field and a hint such as ``did you mean apps/v1?``, which may be empty.
     """
     if is_crd(obj) and obj["apiVersion"].endswith("/v1beta1"):
-        return "apiVersion", "run crdkit upgrade to convert it to v1"
+        return "apiVersion", "run crdkit versions upgrade-v1beta1 to convert it to v1"
     wanted = group_kind(obj)
     elsewhere = [version for other, versions in known.items() if other.kind == wanted.kind for version in versions]
     if versions := known.get(wanted, elsewhere):

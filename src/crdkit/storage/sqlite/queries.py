@@ -111,7 +111,7 @@ def _verified(key: bytes, value: bytes, checksum: int | None, revision: Revision
     if not _is_intact(key, value, checksum):
         raise Corrupted(
             f"the stored value of {key.decode(errors='replace')} is corrupt (checksum mismatch);"
-            ' restore a backup, or run "crdkit repair" to remove the object'
+            ' restore a backup, or run "crdkit storage repair" to remove the object'
         )
     return Entry(key.decode(), value, revision)
 

@@ -1,4 +1,4 @@
-"""``crdkit sample``: generate valid custom resources from CRDs."""
+"""``crdkit generate sample``: generate valid custom resources from CRDs."""
 
 from __future__ import annotations
 
@@ -20,7 +20,9 @@ from crdkit.offline.samples import sampler
 
 @click.command(
     cls=options.Command,
-    epilog=options.examples("sample crd.yaml", "sample config/crd --kind CronTab --version v1 --full"),
+    epilog=options.examples(
+        "generate sample crd.yaml", "generate sample config/crd --kind CronTab --version v1 --full"
+    ),
 )
 @options.inputs
 @click.option("--full", is_flag=True, help="Set every field that the rules allow together, not only required ones.")

@@ -1,4 +1,4 @@
-"""``crdkit schema``: export JSON Schemas for editors."""
+"""``crdkit generate schema``: export JSON Schemas for editors."""
 
 from __future__ import annotations
 
@@ -20,7 +20,8 @@ from crdkit.offline.report.formats import counted
 
 
 @click.command(
-    cls=options.Command, epilog=options.examples("schema config/crd", "schema cluster: --output-dir ~/.cache/schemas")
+    cls=options.Command,
+    epilog=options.examples("generate schema config/crd", "generate schema cluster: --output-dir ~/.cache/schemas"),
 )
 @options.inputs
 @click.option(

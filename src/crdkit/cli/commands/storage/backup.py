@@ -1,4 +1,4 @@
-"""``crdkit backup``: write a snapshot of all objects to a file."""
+"""``crdkit storage backup``: write a snapshot of all objects to a file."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from crdkit.storage.errors import StorageError
 from crdkit.storage.etcd.settings import EtcdSettings
 
 
-@click.command(epilog=options.examples("backup backup.db"))
+@click.command(epilog=options.examples("storage backup backup.db"))
 @click.argument("file", type=options.FILE)
 @options.data_dir
 @etcd_options

@@ -1,4 +1,4 @@
-"""``crdkit repair``: remove corrupt objects from a SQLite store."""
+"""``crdkit storage repair``: remove corrupt objects from a SQLite store."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from crdkit.storage.backup import repair_directory
 from crdkit.storage.errors import StorageError
 
 
-@click.command(epilog=options.examples("repair --data-dir ./data --dry-run"))
+@click.command(epilog=options.examples("storage repair --data-dir ./data --dry-run"))
 @options.data_dir
 @click.option("--dry-run", is_flag=True, help="Only list the corrupt objects, and exit with 1 if there are any.")
 def repair(*, data_dir: Path | None, dry_run: bool) -> None:

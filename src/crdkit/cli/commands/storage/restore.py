@@ -1,4 +1,4 @@
-"""``crdkit restore``: load a backup into a data directory or etcd."""
+"""``crdkit storage restore``: load a backup into a data directory or etcd."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from crdkit.storage.errors import StorageError
 from crdkit.storage.etcd.settings import EtcdSettings
 
 
-@click.command(epilog=options.examples("restore backup.db --data-dir ./data"))
+@click.command(epilog=options.examples("storage restore backup.db --data-dir ./data"))
 @click.argument("file", type=options.INPUT_FILE)
 @options.data_dir
 @etcd_options
@@ -26,7 +26,7 @@ from crdkit.storage.etcd.settings import EtcdSettings
 def restore(
     *, file: Path, data_dir: Path | None, etcd: EtcdSettings | None, kube_version: KubeVersion, replace: bool
 ) -> None:
-    """Restore the objects in FILE, written by `crdkit backup`, to a data directory or etcd.
+    """Restore the objects in FILE, written by `crdkit storage backup`, to a data directory or etcd.
 
     Stop the server before restoring to its data directory. Servers that use etcd can keep running, and send watch
     events for the changes. Clients with an expired resourceVersion must list again.

@@ -1,4 +1,4 @@
-"""``crdkit versions``: show which clients use each version of a CRD."""
+"""``crdkit versions clients``: show which clients use each version of a CRD."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from crdkit.server.observability.version_usage import VersionUsage, read_audit_l
 _HEADER: Final = ("VERSION", "REQUESTS", "LAST", "USER", "AGENT")
 
 
-@click.command(epilog=options.examples("versions crontabs.example.com --audit-log-path audit.log"))
+@click.command(epilog=options.examples("versions clients crontabs.example.com --audit-log-path audit.log"))
 @click.argument("name", metavar="NAME")
 @click.option(
     "--audit-log-path",
@@ -25,8 +25,8 @@ _HEADER: Final = ("VERSION", "REQUESTS", "LAST", "USER", "AGENT")
     type=options.INPUT_FILE,
     help="Audit log written by `crdkit serve --audit-log-path`.",
 )
-@click.option("--json", "as_json", is_flag=True, help="Print a list of JSON objects.")
-def versions(*, name: str, log: Path, as_json: bool) -> None:
+@options.output("json")
+def clients(*, name: str, log: Path, output: str) -> None:
     """Show which clients requested each version of the CRD NAME (PLURAL.GROUP), based on an audit log.
 
     Exits with 2 if the file contains no audit events.
@@ -40,7 +40,7 @@ def versions(*, name: str, log: Path, as_json: bool) -> None:
         reporting.fail(f"{log} contains no audit events")
     if unreadable:
         click.echo(f"{log}: {counted(unreadable, 'line')} could not be read.", err=True)
-    if as_json:
+    if output == "json":
         click.echo(json.encode([asdict(usage) for usage in usages]).decode())
     elif usages:
         click.echo(_table(usages))

@@ -1,4 +1,4 @@
-"""``crdkit convert``: convert custom resources to another version."""
+"""``crdkit versions convert``: convert custom resources to another version."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ from crdkit.webhooks.services import ServiceResolver
 @click.command(
     cls=options.Command,
     epilog=options.examples(
-        "convert crd.yaml objects.yaml --to v2",
-        "convert crd.yaml objects.yaml --to v2 --using hooks:convert",
-        "convert crd.yaml --round-trip",
+        "versions convert crd.yaml objects.yaml --to v2",
+        "versions convert crd.yaml objects.yaml --to v2 --using hooks:convert",
+        "versions convert crd.yaml --round-trip",
     ),
 )
 @options.inputs

@@ -1,4 +1,4 @@
-"""``crdkit migrate``: rewrite the custom resources of a cluster in their storage version."""
+"""``crdkit versions migrate-storage``: rewrite the custom resources of a cluster in their storage version."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from crdkit.remote.client import ApiError, Client, Unreachable
 from crdkit.remote.kubeconfig import default_paths, load_context
 
 
-@click.command(epilog=options.examples("migrate crontabs.example.com --dry-run"))
+@click.command(epilog=options.examples("versions migrate-storage crontabs.example.com --dry-run"))
 @click.argument("names", nargs=-1, metavar="[CRD...]")
 @click.option(
     "--kubeconfig",
@@ -27,7 +27,7 @@ from crdkit.remote.kubeconfig import default_paths, load_context
 @click.option("--context", help="The kubeconfig context to use.")
 @click.option("--dry-run", is_flag=True, help="Only report which CRDs have objects to migrate, and what would be lost.")
 @click.option("--force", is_flag=True, help="Migrate even if fields would be lost.")
-def migrate(
+def migrate_storage(
     *, names: tuple[str, ...], kubeconfig: Path | None, context: str | None, dry_run: bool, force: bool
 ) -> None:
     """Rewrite custom resources so that all are stored in their CRD's storage version.

@@ -1,4 +1,4 @@
-"""``crdkit upgrade``: upgrade v1beta1 CRDs to v1."""
+"""``crdkit versions upgrade-v1beta1``: upgrade v1beta1 CRDs to v1."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from crdkit.offline.upgrade import manifests
 from crdkit.offline.upgrade.manifests import Upgraded
 
 
-@click.command(epilog=options.examples("upgrade --in-place config/crd"))
+@click.command(epilog=options.examples("versions upgrade-v1beta1 --in-place config/crd"))
 @options.inputs
 @click.option("--in-place", is_flag=True, help="Modify the files instead of printing the result.")
 @click.option(
@@ -23,7 +23,7 @@ from crdkit.offline.upgrade.manifests import Upgraded
 @click.option("--prune", is_flag=True, help="Prune the unknown fields that v1beta1 preserved.")
 @options.kube_version
 @reporting.input_errors()
-def upgrade(
+def upgrade_v1beta1(
     *,
     paths: tuple[str, ...],
     in_place: bool,
