@@ -55,12 +55,12 @@ coverage: $(STAMP) ## Run the tests and write a coverage report to htmlcov/
 
 test-lowest: $(STAMP) ## Run the unit tests on the oldest dependency versions that pyproject.toml allows
 	$(BIN)/uv venv --quiet --clear --python 3.11 .venv-lowest
-	$(BIN)/uv pip install --quiet --python .venv-lowest --resolution lowest-direct --editable '.[etcd]' --group test
+	$(BIN)/uv pip install --quiet --python .venv-lowest --resolution lowest-direct --editable '.[cluster,etcd]' --group test
 	.venv-lowest/bin/$(PYTEST) -q $(addprefix --ignore=,$(INTEGRATION))
 
 test-newest: $(STAMP) ## Run the unit tests on the newest dependency versions; the HTTP code relies on uvicorn's and aiohttp's internals
 	$(BIN)/uv venv --quiet --clear --python $(BIN)/python .venv-newest
-	$(BIN)/uv pip install --quiet --python .venv-newest --upgrade --editable '.[etcd]' --group test
+	$(BIN)/uv pip install --quiet --python .venv-newest --upgrade --editable '.[cluster,etcd]' --group test
 	.venv-newest/bin/$(PYTEST) -q $(addprefix --ignore=,$(INTEGRATION))
 
 fuzz: $(STAMP) ## Send mutated requests for five minutes; pass options as FUZZ="--seconds 60 --seed 1"
@@ -128,5 +128,5 @@ $(VENV)/.docs: $(BIN)/python pyproject.toml $(LOCK)
 
 $(STAMP): $(BIN)/python pyproject.toml $(LOCK)
 	$(PIP) --upgrade 'pip>=25.1'
-	$(PIP) --constraint $(LOCK) --editable '.[etcd]' --group dev --group clients
+	$(PIP) --constraint $(LOCK) --editable '.[cluster,etcd]' --group dev --group clients
 	touch $@ $(VENV)/.served

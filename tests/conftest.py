@@ -19,7 +19,9 @@ sys.dont_write_bytecode = False
 os.environ.setdefault("GOGC", "400")
 gc.set_threshold(20_000)
 
-collect_ignore = [] if os.name == "posix" else ["envtest", "cli/test_envtest.py"]
+collect_ignore = (
+    [] if os.name == "posix" else ["envtest", "supervision", "cli/commands/test_envtest.py", "cli/commands/test_run.py"]
+)
 
 settings.register_profile("default", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.register_profile("ci", parent=settings.get_profile("default"), derandomize=True)

@@ -72,19 +72,22 @@ CHUNK = b"4000\r\n" + b"x" * 0x4000 + b"\r\n"
             "the response is larger than 200000 bytes",
         ),
         (endless(HEAD + b"Transfer-Encoding: chunked\r\n\r\n", CHUNK), "the response is larger than 200000 bytes"),
-        (endless(HEAD, b"X-More: " + b"y" * 8_000 + b"\r\n"), "malformed HTTP response"),
+        (endless(HEAD, b"X-More: " + b"y" * 8_000 + b"\r\n"), "malformed HTTP response|EOF"),  # by aiohttp's version
+        (
+            endless(HEAD + b"Transfer-Encoding: chunked\r\n\r\n0\r\n", b"X-More: y\r\n" * 1_000),
+            "malformed HTTP response|EOF",
+        ),
         (endless(HEAD + b"X-Long: ", b"y" * 8_000), "malformed HTTP response"),
         (endless(b"", b"HTTP/1.1 100 Continue\r\n\r\n" * 100), "EOF"),
         (endless(b"", b"HTTP/1.1 200 " + b"O" * 8_000), "malformed HTTP response"),
     ],
-    ids=["body", "announced", "chunks", "fields", "field", "interim", "reason"],
+    ids=["body", "announced", "chunks", "fields", "trailers", "field", "interim", "reason"],
 )
 @pytest.mark.usefixtures("low_limits")
 async def test_floods_are_cut_off(caller, authority, context, send, message):
     async with raw_server(send, context) as host:
-        with pytest.raises(CallFailed) as failed:
+        with pytest.raises(CallFailed, match=message):
             await caller.post(ClientConfig(host, ca_bundle=authority.bundle), b"{}", timeout_seconds=20)
-    assert message in str(failed.value)
 
 
 @pytest.mark.parametrize(

@@ -87,7 +87,7 @@ SOURCE: Final = _Source()
 """The type of a value that may name a file. Shells complete it as a path, but any string, such as a URL, is valid."""
 
 
-class _Version(click.ParamType[KubeVersion]):
+class _Version(click.ParamType):  # type: ignore[type-arg]  # generic only since click 8.4
     name = "version"
 
     def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> KubeVersion:

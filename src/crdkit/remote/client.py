@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+# ruff: noqa: PLC0415 (lightkube is optional)
 import base64
 import copy
 import ssl
@@ -9,15 +10,16 @@ import tempfile
 from collections.abc import Iterator
 from http import HTTPStatus
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 from urllib.parse import urlencode
 
 import httpx2
-from lightkube import ConfigError, SingleConfig
-from lightkube.config import client_adapter
 
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
+
+if TYPE_CHECKING:
+    from lightkube import SingleConfig
 
 PAGE_SIZE: Final = 500
 _TIMEOUT_SECONDS: Final = 60.0
@@ -38,6 +40,8 @@ class Unreachable(Exception):
 def _http_client(config: SingleConfig) -> httpx2.Client:
     """Return an HTTP client with the server address, certificates and credentials of a kubeconfig context."""
     cluster, user = copy.copy(config.cluster), copy.copy(config.user)
+    from lightkube.config import client_adapter
+
     params = client_adapter.ConnectionParams(timeout=httpx2.Timeout(_TIMEOUT_SECONDS))
     # lightkube would put embedded certificates in temporary files that it keeps open, which Windows cannot read.
     with tempfile.TemporaryDirectory() as directory:
@@ -61,6 +65,8 @@ class Client:
         try:
             self._http = _http_client(config)
         except (OSError, TypeError, ValueError, httpx2.InvalidURL) as error:
+            from lightkube import ConfigError
+
             raise ConfigError(f"cannot use context {config.context_name!r}: {error}") from error
 
     def close(self) -> None:
@@ -108,6 +114,10 @@ class Client:
             raise Unreachable(f"cannot reach {self._config.cluster.server}: {error}") from error
         # lightkube runs credential plugins during the request and does not wrap their errors.
         except OSError as error:
+            from lightkube import ConfigError
+
             raise ConfigError(f"cannot get credentials: {error}") from error
         except (KeyError, TypeError, ValueError) as error:
+            from lightkube import ConfigError
+
             raise ConfigError("cannot get credentials: the plugin did not return a bearer token") from error

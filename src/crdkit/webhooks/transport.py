@@ -7,7 +7,7 @@ import ssl
 from contextlib import suppress
 from functools import partial
 from io import BytesIO
-from typing import Final
+from typing import Any, Final
 from urllib.parse import urlsplit
 
 import aiohttp
@@ -25,17 +25,31 @@ from crdkit.webhooks.services import ServiceResolver
 
 MAX_RESPONSE_BYTES: Final = 64 * 1024 * 1024
 MAX_CONNECTIONS_PER_WEBHOOK: Final = 256
+_MAX_HEADER_BYTES: Final = 1024 * 1024
 _MAX_UNREAD_RESPONSES: Final = 8
 _TLS_CACHE_BYTES: Final = 16 * 1024 * 1024
 
 
 class _BoundedResponseHandler(ResponseHandler):
-    """Drops a connection that floods us with unsolicited responses, which aiohttp would queue without limit."""
+    """Drops a connection that floods us with headers or unsolicited responses.
+
+    aiohttp would keep any number of responses, and before 3.13.4 any number of headers and trailers.
+    """
+
+    _received = 0
+    _earlier_body: object = None
+
+    @override
+    def set_response_params(self, **params: Any) -> None:
+        self._received, self._earlier_body = 0, self._payload
+        super().set_response_params(**params)
 
     @override
     def data_received(self, data: bytes) -> None:
         super().data_received(data)
-        if len(self) > _MAX_UNREAD_RESPONSES and self.transport is not None:
+        self._received += len(data)
+        body = self._payload.total_bytes if self._payload and self._payload is not self._earlier_body else 0
+        if (len(self) > _MAX_UNREAD_RESPONSES or self._received - body > _MAX_HEADER_BYTES) and self.transport:
             self.transport.abort()
 
 

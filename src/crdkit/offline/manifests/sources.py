@@ -6,6 +6,7 @@ import contextlib
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from crdkit import remote
 from crdkit.gocompat import json
 from crdkit.offline.manifests import documents, files
 from crdkit.offline.manifests.documents import Input, NoInput
@@ -85,6 +86,8 @@ def fetch_objects(source: str, api_version: str, kind: str, plural: str) -> Iter
 @contextlib.contextmanager
 def connect(source: str, wanted: str) -> Iterator[Client]:
     """Provide a client for ``cluster:[CONTEXT]``, and turn its errors into a `NoInput` about listing ``wanted``."""
+    if hint := remote.missing_requirement():
+        raise NoInput(hint)
     from lightkube import ConfigError  # noqa: PLC0415 (most runs read only files)
 
     from crdkit.remote import client, kubeconfig  # noqa: PLC0415

@@ -7,14 +7,12 @@ import sys
 from pathlib import Path
 
 import click
-from lightkube import ConfigError
 
 from crdkit.cli import options, reporting
 from crdkit.meta.types import JsonObject
 from crdkit.offline.report.formats import counted
-from crdkit.remote import migration
+from crdkit.remote import migration, missing_requirement
 from crdkit.remote.client import ApiError, Client, Unreachable
-from crdkit.remote.kubeconfig import default_paths, load_context
 
 
 @click.command(epilog=options.examples("versions migrate-storage crontabs.example.com --dry-run"))
@@ -42,6 +40,12 @@ def migrate_storage(
 
     Exits with 0 on success, 1 if objects remain to be migrated, and 2 if the cluster could not be accessed.
     """
+    if hint := missing_requirement():
+        reporting.fail(hint)
+    from lightkube import ConfigError  # noqa: PLC0415 (optional)
+
+    from crdkit.remote.kubeconfig import default_paths, load_context  # noqa: PLC0415
+
     try:
         config = load_context([kubeconfig] if kubeconfig else default_paths(), context)
         with contextlib.closing(Client(config)) as client:
