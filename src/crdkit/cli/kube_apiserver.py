@@ -12,7 +12,7 @@ import click
 
 from crdkit.cli.commands.serve import serve
 from crdkit.envtest import apiserver_flags, etcd, go_flags
-from crdkit.envtest.stand_in import StandIn
+from crdkit.envtest.stand_in import OLDER_SUITE, StandIn
 
 SHUTDOWN_TIMEOUT_SECONDS: Final = 2
 """A pending request must not delay shutdown: envtest fails a suite whose server takes 20 seconds to stop."""
@@ -36,12 +36,18 @@ def _serve(user_options: Sequence[str], suite_arguments: Sequence[str], stand_in
     flags, positional = go_flags.parse(suite_arguments)
     if any(positional):
         raise click.UsageError(f"unexpected arguments: {' '.join(positional)}")
+
+    def ignore(flag: str) -> None:
+        stand_in.report(f"ignoring unsupported flag {flag}")
+
+    if OLDER_SUITE in user_options:
+        apiserver_flags.drop_removed(flags, ignore)
     with ExitStack() as cleanup:
         options = [
             f"--shutdown-timeout={SHUTDOWN_TIMEOUT_SECONDS}",
             *_storage_options(go_flags.split_lists(flags.pop("etcd-servers", [])), cleanup),
-            *apiserver_flags.translate(flags, lambda flag: stand_in.report(f"ignoring unsupported flag {flag}")),
-            *user_options,
+            *apiserver_flags.translate(flags, ignore),
+            *(option for option in user_options if option != OLDER_SUITE),
         ]
         serve.main(options, prog_name="kube-apiserver", standalone_mode=False, obj=stand_in.report)
 

@@ -7,8 +7,10 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.envtest.go_flags import Flags, split_lists
+from crdkit.meta.version import SUPPORTED
 from crdkit.registry.cluster_options import ClusterOptions
 from crdkit.resources.admission_plugins.plugins import check_plugin_names
+from crdkit.scheme.runtime_config import configure
 
 _DEFAULTS: Final[Flags] = {
     "allow-privileged": ["false"],
@@ -61,6 +63,19 @@ def translate(flags: Flags, on_unsupported: Callable[[str], object]) -> Iterator
                 yield f"--{_RENAMED.get(name, name)}={value}"
             elif value and name not in _IGNORED.split() and value != _BUILT_IN.get(name):
                 on_unsupported(f"--{name}={value}")
+
+
+def drop_removed(flags: Flags, on_unsupported: Callable[[str], object]) -> None:
+    """Remove the feature gates and APIs that the oldest supported release rejects, for a suite that pins an older."""
+    for name in ("feature-gates", "runtime-config"):
+        for item in split_lists(flags.pop(name, [])):
+            gates, apis = ([item], []) if name == "feature-gates" else ([], [item])
+            try:
+                configure(min(SUPPORTED), gates, apis, lambda _: None)
+            except ValueError:
+                on_unsupported(f"--{name}={item}")
+            else:
+                flags.setdefault(name, []).append(item)
 
 
 def _is_supported(name: str, value: str) -> bool:

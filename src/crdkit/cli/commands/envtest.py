@@ -73,7 +73,7 @@ def envtest(
     if print_path == bool(command):
         raise click.UsageError("expected either --path or a command after --, as in: crdkit envtest -- go test ./...")
     given = [argument for argument in click.get_current_context().meta["arguments"] if argument not in _OWN_FLAGS]
-    arguments = [*_with_absolute_paths(given, values), f"--kube-version={_emulated(kube_version)}"]
+    arguments = [*_with_absolute_paths(given, values), *_version_options(kube_version)]
     if controllers is None:
         arguments.append("--controllers" if values["simulate"] else "--no-controllers")
     stand_ins = assets.Assets(kube_version, arguments)
@@ -91,15 +91,17 @@ def envtest(
 envtest.params += _SERVER_OPTIONS
 
 
-def _emulated(pinned: str) -> KubeVersion:
-    """Return the version to serve for a suite that pins ``pinned``, with a warning if that is too old."""
+def _version_options(pinned: str) -> list[str]:
+    """Return the server options for a suite that pins ``pinned``, with a warning if that is too old."""
     if (match := re.match(r"v?1\.([0-9]{1,3})(?![0-9])", pinned)) and int(match[1]) < _OLDEST.minor:
         click.echo(
             f"crdkit envtest: warning: serving Kubernetes {_OLDEST}, the oldest supported, for {pinned}", err=True
         )
-        return _OLDEST
+        from crdkit.envtest.stand_in import OLDER_SUITE  # noqa: PLC0415 (needs fcntl)
+
+        return [OLDER_SUITE, f"--kube-version={_OLDEST}"]
     try:
-        return KubeVersion.parse(pinned)
+        return [f"--kube-version={KubeVersion.parse(pinned)}"]
     except ValueError as error:
         raise click.BadParameter(str(error), param_hint="--kube-version") from error
 
