@@ -48,6 +48,13 @@ def heading_of(param: click.Parameter) -> str:
 class Command(click.Command):
     """A command whose help lists the options under the headings given to `section`."""
 
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        """Parse the arguments. click 8.1 ignores the configuration file for a list of positional arguments."""
+        remaining = super().parse_args(ctx, args)
+        if ctx.default_map and ctx.params.get("paths") == ():
+            ctx.params["paths"] = tuple(ctx.default_map.get("paths", ()))
+        return remaining
+
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the command's own options, and then each section."""
         sections: dict[str, list[tuple[str, str]]] = {GENERAL: []}
