@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 
@@ -26,8 +27,15 @@ from crdkit.simulation.objects import (
     controller_of,
     is_true,
 )
+from crdkit.simulation.placement import PROVISIONER
 from crdkit.simulation.reconciler import Environment, Reconciler
 from crdkit.simulation.recorder import NOT_SIMULATED
+
+_SAFE_SYSCTL: Final = re.compile(
+    r"kernel\.shm_rmid_forced|net\.ipv4\.(ip_local_(port_range|reserved_ports)|ip_unprivileged_port_start"
+    r"|ping_group_range|tcp_(syncookies|fin_timeout|keepalive_(time|intvl|probes)|[rw]mem))"
+)
+"""See https://kubernetes.io/docs/tasks/administer-cluster/sysctl-cluster/#safe-and-unsafe-sysctls."""
 
 
 class Gap(NamedTuple):
@@ -37,6 +45,12 @@ class Gap(NamedTuple):
     consequence: str
     kinds: tuple[BuiltinKind, ...]
     applies: Callable[[JsonObject], object]
+
+    def report(self, reporter: Reconciler, obj: JsonObject) -> None:
+        """Create the Event for an object that relies on the feature. For a pod, the Event is about its workload."""
+        for _ in range(2 if reporter.kind is POD else 0):
+            obj = reporter.informers.controller(obj, WORKLOADS) or obj
+        reporter.warn(obj, NOT_SIMULATED, f"{self.feature} is not simulated: {self.consequence}")
 
 
 def _has_hard_spread(pod: JsonObject) -> bool:
@@ -57,6 +71,28 @@ def _has_restart_rules(pod: JsonObject) -> bool:
     return any("restartPolicy" in container for container in pod["spec"]["containers"])
 
 
+def _needs_node_setup(pod: JsonObject) -> bool:
+    spec = pod["spec"]
+    contexts = [
+        each.get("securityContext", {}) for each in (spec, *spec.get("initContainers", ()), *spec["containers"])
+    ]
+    profiles = (each.get(name, {}) for each in contexts for name in ("seccompProfile", "appArmorProfile"))
+    return (
+        any("localhostProfile" in profile for profile in profiles)
+        or any(not _SAFE_SYSCTL.fullmatch(each["name"].replace("/", ".")) for each in contexts[0].get("sysctls", ()))
+        or any("csi" in volume for volume in spec.get("volumes", ()))
+    )
+
+
+def _admits_connections(configuration: JsonObject) -> bool:
+    rules = [rule for webhook in configuration.get("webhooks", ()) for rule in webhook.get("rules", ())]
+    rules += configuration.get("spec", {}).get("matchConstraints", {}).get("resourceRules", ())
+    return any(
+        {"CONNECT", "*"} & {*rule["operations"]} and {"pods/exec", "pods/portforward", "pods/*"} & {*rule["resources"]}
+        for rule in rules
+    )
+
+
 def _has_too_many_pods(workload: JsonObject) -> bool:
     wanted = max(workload["spec"].get(name, 0) for name in ("replicas", "completions", "parallelism"))
     return wanted > MAX_PODS and controller_of(workload).get("kind") != DEPLOYMENT.kind
@@ -74,6 +110,11 @@ def _is_for_cluster_signer(request: JsonObject) -> bool:
     return request["spec"]["signerName"].startswith("kubernetes.io/") and is_true(request["status"], "Approved")
 
 
+# The kubelet reports these two, which depend on other objects.
+KUBELET_REJECTION: Final = Gap(
+    "Rejection by the kubelet", "the pod starts or is resized although its Node does not suit it", (), bool
+)
+ATTACHMENT: Final = Gap("Attaching a volume", "pods on several Nodes share a ReadWriteOnce volume", (), bool)
 GAPS: Final = (
     Gap("Autoscaling", "the target is never scaled", (find_kind("autoscaling/v2", "HorizontalPodAutoscaler"),), bool),
     Gap("A hard topology spread constraint", "the scheduler ignores it", (POD,), _has_hard_spread),
@@ -83,6 +124,22 @@ GAPS: Final = (
         "the pod starts without its resource claims",
         (POD,),
         lambda pod: "resourceClaims" in pod["spec"],
+    ),
+    KUBELET_REJECTION,
+    Gap(
+        "The setup of a Node",
+        "the pod starts without its inline CSI volumes, unsafe sysctls or local security profiles",
+        (POD,),
+        _needs_node_setup,
+    ),
+    Gap(
+        "Admission of exec and port-forward",
+        "policies and webhooks do not see those requests",
+        tuple(
+            find_kind("admissionregistration.k8s.io/v1", kind)
+            for kind in ("ValidatingAdmissionPolicy", "ValidatingWebhookConfiguration")
+        ),
+        _admits_connections,
     ),
     Gap("A container's own restart policy", "that of the pod applies", (POD,), _has_restart_rules),
     Gap(
@@ -100,6 +157,13 @@ GAPS: Final = (
     ),
     Gap("Topology-aware routing", "endpoints get no hints", (SERVICE,), _has_hints),
     Gap("An ingress controller", "the Ingress gets no address", (find_kind("networking.k8s.io/v1", "Ingress"),), bool),
+    ATTACHMENT,
+    Gap(
+        "Provisioning by a selector",
+        "the claim gets a volume, which a CSI driver would not create",
+        (CLAIM,),
+        lambda each: "selector" in each["spec"] and PROVISIONER in annotations_of(each),
+    ),
     Gap(
         "Populating a volume",
         "the claim is bound whether or not its source exists",
@@ -128,7 +192,7 @@ GAPS: Final = (
 
 
 class GapReporter(Reconciler):
-    """Reports the gaps that the objects of one kind rely on. For a pod, the Event is about its workload."""
+    """Reports the gaps that the objects of one kind rely on."""
 
     component = "crdkit-simulation"
 
@@ -143,12 +207,9 @@ class GapReporter(Reconciler):
 
     @override
     async def sync_object(self, obj: JsonObject) -> None:
-        subject = obj
-        for _ in range(2 if self.kind is POD else 0):
-            subject = self.informers.controller(subject, WORKLOADS) or subject
         for gap in self._gaps:
             if gap.applies(obj):
-                self.warn(subject, NOT_SIMULATED, f"{gap.feature} is not simulated: {gap.consequence}")
+                gap.report(self, obj)
 
 
 def gap_reporters(environment: Environment) -> Iterator[GapReporter]:

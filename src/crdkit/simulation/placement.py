@@ -1,16 +1,19 @@
-"""Decides whether a Node suits a pod or a volume by its labels and taints, and whether a volume suits a claim.
+"""Decides whether a Node suits a pod or a volume by its labels, taints and room, and a volume a claim.
 
 See https://kubernetes.io/docs/concepts/scheduling-eviction/assign-pod-node/.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.resources.builtin.field_types.resource_lists import milli_value
+from crdkit.resources.core.pod.compute import is_sidecar, pod_requests
+from crdkit.resources.core.pod.conditions import is_finished
 from crdkit.resources.core.volumes.common import storage_class_name
 from crdkit.simulation.objects import integer, is_deleted, labels_of, name_of, namespace_of, selects, uid_of
 
@@ -71,6 +74,49 @@ def untolerated(spec: JsonObject, taints: Iterable[JsonObject], *effects: str) -
     return None
 
 
+def demands(pod: JsonObject) -> Counter[str]:
+    """Return a pod's requests in thousandths, including its place among the ``pods`` of its Node."""
+    return Counter({name: milli_value(value) for name, value in pod_requests(pod["spec"]).items()} | {"pods": 1000})
+
+
+def shortages(wanted: Counter[str], used: Counter[str], node: JsonObject) -> list[str]:
+    """Return what a Node lacks for the `demands` of a pod, beside those that are ``used`` already."""
+    allocatable = node["status"].get("allocatable", {})
+    return [
+        "Too many pods" if name == "pods" else f"Insufficient {name}"
+        for name, amount in wanted.items()
+        if amount and amount + used[name] > milli_value(allocatable.get(name, "0"))
+    ]
+
+
+def occupies_node(pod: JsonObject) -> bool:
+    """Return whether a pod has a Node and has not finished."""
+    return "nodeName" in pod["spec"] and not is_finished(pod)
+
+
+def host_ports(pod: JsonObject) -> Iterator[JsonObject]:
+    """Yield the ports that the containers and sidecars of a pod take on its Node."""
+    containers = (*filter(is_sidecar, pod["spec"].get("initContainers", ())), *pod["spec"]["containers"])
+    return (port for each in containers for port in each.get("ports", ()) if port.get("hostPort"))
+
+
+def ports_collide(first: JsonObject, second: JsonObject) -> bool:
+    """Return whether two host ports cannot be on the same Node."""
+    addresses = {port.get("hostIP", "0.0.0.0") for port in (first, second)}  # noqa: S104 (the default of hostIP)
+    is_same_port = all(first[name] == second[name] for name in ("hostPort", "protocol"))
+    return is_same_port and (len(addresses) == 1 or "0.0.0.0" in addresses)  # noqa: S104
+
+
+def allowed_nodes(storage_class: JsonObject) -> JsonObject | None:
+    """Return the allowedTopologies of a StorageClass as a NodeSelector, or None if it allows every Node."""
+    topologies = [each.get("matchLabelExpressions") for each in storage_class.get("allowedTopologies", [{}])]
+    if not all(topologies):
+        return None
+    return {
+        "nodeSelectorTerms": [{"matchExpressions": [it | {"operator": "In"} for it in each]} for each in topologies]
+    }
+
+
 def is_reserved_for(volume: JsonObject, claim: JsonObject) -> bool:
     """Return whether the claimRef of a PersistentVolume names a claim."""
     link = volume["spec"].get("claimRef", {})
@@ -78,13 +124,14 @@ def is_reserved_for(volume: JsonObject, claim: JsonObject) -> bool:
     return is_named and link.get("uid") in (None, uid_of(claim))
 
 
-def volume_mismatch(volume: JsonObject, claim: JsonObject) -> str:
+def volume_mismatch(volume: JsonObject, claim: JsonObject, *, any_class: bool = False) -> str:
     """Return why a PersistentVolume cannot satisfy a claim, or an empty string if it can."""
     offered, wanted = volume["spec"], claim["spec"]
+    has_class = any_class or (storage_class_name(volume) or "") == (storage_class_name(claim) or "")
     problems = {
         "the volume is marked for deletion": is_deleted(volume),
         "requested PV is too small": _capacity(volume) < milli_value(wanted["resources"]["requests"]["storage"]),
-        "storageClassName does not match": (storage_class_name(volume) or "") != (storage_class_name(claim) or ""),
+        "storageClassName does not match": not has_class,
         "incompatible volumeMode": offered.get("volumeMode") != wanted.get("volumeMode"),
         "incompatible accessMode": not set(wanted["accessModes"]) <= set(offered["accessModes"]),
     }

@@ -112,8 +112,9 @@ class ClaimController(Reconciler):
         volumes, name = self.informers[VOLUME], storage_class_name(claim)
         storage_class = self.informers[STORAGE_CLASS].get("", name or "")
         is_delayed = storage_class is not None and storage_class["volumeBindingMode"] == "WaitForFirstConsumer"
-        reserved = volumes.indexed("claim", namespace_of(claim), name_of(claim))
-        volume = next((each for each in reserved if is_reserved_for(each, claim) and not is_deleted(each)), None)
+        named = volumes.indexed("claim", namespace_of(claim), name_of(claim))
+        reserved = (each for each in named if is_reserved_for(each, claim))
+        volume = next((each for each in reserved if not volume_mismatch(each, claim, any_class=True)), None)
         defaults = filter(is_default_storage_class, self.informers[STORAGE_CLASS].all())
         if volume := volume or (None if is_delayed else best_volume(claim, volumes.indexed("claim", "", ""))):
             await self._bind(claim, volume)

@@ -15,6 +15,7 @@ from crdkit.meta import time
 from crdkit.meta.types import JsonObject
 from crdkit.resources.core.pod.conditions import is_finished
 from crdkit.scheme.kinds import CONFIG_MAP, LEASE, NAMESPACE, SECRET
+from crdkit.simulation.kubelet import checks
 from crdkit.simulation.kubelet.behavior import ANNOTATION, Behavior, parse_behavior
 from crdkit.simulation.kubelet.pod_status import State, deadline, next_state, references, status_of
 from crdkit.simulation.kubelet.script import Script
@@ -219,6 +220,8 @@ class PodKubelet(Machine):
         behavior, now = self.behavior(obj), self.clock.now()
         if behavior.outcome == "manual" and not is_deleted(obj):
             return
+        for gap in checks.node_gaps(obj, self.informers):
+            gap.report(self, obj)
         state = next_state(obj, behavior, self._obstacle(obj), self._start_time(obj, now), now)
         status = status_of(obj, state, behavior, now)
         if not is_deleted(obj):
@@ -234,29 +237,33 @@ class PodKubelet(Machine):
         return started if uid == uid_of(pod) else seconds_of(pod["status"].get("startTime"))
 
     def _obstacle(self, pod: JsonObject) -> State | None:
-        """Return the state of a pending pod that lacks a claim, ConfigMap or Secret, and note which one it needs."""
+        """Return the state of a pending pod that cannot start, and note which claim, ConfigMap or Secret it needs."""
         key, namespace = self.key_of(pod), namespace_of(pod)
         self._waiting.pop(key, None)
         if pod["status"].get("phase") != "Pending":
             return None
-        for name in claims_of(pod):
-            claim = self.informers[CLAIM].get(namespace, name)
-            if claim is None or claim["status"].get("phase") != "Bound":
+        for name, volume in claims_of(pod).items():
+            claim, message = self.informers[CLAIM].get(namespace, name), f"PVC {namespace}/{name} is not bound"
+            if claim and claim["status"].get("phase") == "Bound":
+                message = checks.mount_fault(pod["spec"], volume["name"], claim)
+            if message:
                 self._waiting[key] = f"{CLAIM.prefix}{namespace}/{name}"
-                return State("Pending", "waiting", "ContainerCreating", message=f"PVC {namespace}/{name} is not bound")
+                return State("Pending", "waiting", "ContainerCreating", message=message)
         for kind, name, keys, reason in references(pod["spec"]):
-            if name == "kube-root-ca.crt":  # Every pod mounts it, even if the server is told not to publish it.
+            if name == "kube-root-ca.crt" and keys == ["ca.crt"]:  # Every pod mounts it, even if it is not published.
                 continue
             needed = f"{(SECRET if kind == SECRET.kind else CONFIG_MAP).prefix}{namespace}/{name}"
             message = f"{kind.lower()} {fmt.quote(name)} not found"
             if entry := self.cache.get(needed):
                 source = json.decode(entry.value) if keys else {}
-                missing = set(keys).difference(source.get("data", ()), source.get("binaryData", ()))
+                binary = source.get("binaryData", ()) if reason == "ContainerCreating" else ()  # only in volumes
+                missing = set(keys).difference(source.get("data", ()), binary)
                 message = f"couldn't find key {min(missing)} in {kind} {namespace}/{name}" if missing else ""
             if message:
                 self._waiting[key] = needed
                 return State("Pending", "waiting", reason, message=message)
-        return None
+        faults = checks.container_faults(pod["spec"])
+        return next((State("Pending", "waiting", reason, message=message) for reason, message in faults), None)
 
     def _addresses_of(self, pod: JsonObject, state: State) -> JsonObject:
         node = self.informers[NODE].get("", pod["spec"]["nodeName"]) or {"status": {}}

@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 from crdkit.meta.types import JsonObject
 from crdkit.resources.core.pod.compute import is_sidecar
 from crdkit.simulation.kubelet.behavior import Behavior
+from crdkit.simulation.kubelet.checks import probes_missing_port
 from crdkit.simulation.objects import (
     condition_of,
     is_deleted,
@@ -117,6 +118,7 @@ def status_of(pod: JsonObject, state: State, behavior: Behavior, now: float) -> 
             )
             is_done = field == "initContainer" and own.reason == "Completed"
             is_unready = field == "ephemeralContainer" or (field == "container" and behavior.outcome == "unready")
+            is_unready |= probes_missing_port(container)
             statuses[-1]["ready"] = is_done or (own.containers == "running" and not is_unready)
     return _with_conditions(pod, status, now)
 
@@ -156,7 +158,7 @@ def _container_status(
 def _with_conditions(pod: JsonObject, status: JsonObject, now: float) -> JsonObject:
     phase, spec = status["phase"], pod["spec"]
     stopped = {"Succeeded": "PodCompleted", "Failed": "PodFailed"}.get(phase, "ContainersNotReady")
-    containers_ready = all(each["ready"] for each in status["containerStatuses"])
+    containers_ready = all(each["ready"] for each in (*status["initContainerStatuses"], *status["containerStatuses"]))
     gates_open = all(is_true(status, gate["conditionType"]) for gate in spec.get("readinessGates", ()))
     reasons = {
         "PodReadyToStartContainers": None if phase == "Running" else "",

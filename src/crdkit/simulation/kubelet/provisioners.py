@@ -25,7 +25,7 @@ from crdkit.simulation.objects import (
     uid_of,
     with_spec,
 )
-from crdkit.simulation.placement import PROVISIONED_BY, PROVISIONER, SELECTED_NODE
+from crdkit.simulation.placement import PROVISIONED_BY, PROVISIONER, SELECTED_NODE, allowed_nodes
 from crdkit.simulation.reconciler import Reconciler
 
 _DRIVER: Final = "disk.crdkit.io"
@@ -49,6 +49,8 @@ def build_volume(claim: JsonObject, storage_class: JsonObject) -> JsonObject:
     if node := annotations_of(claim).get(SELECTED_NODE):
         term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
         spec["nodeAffinity"] = {"required": {"nodeSelectorTerms": [term]}}
+    elif selector := allowed_nodes(storage_class):
+        spec["nodeAffinity"] = {"required": selector}
     return {"metadata": {"name": name, "annotations": {PROVISIONED_BY: storage_class["provisioner"]}}, "spec": spec}
 
 

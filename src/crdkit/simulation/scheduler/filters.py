@@ -6,15 +6,11 @@ See https://kubernetes.io/docs/concepts/scheduling-eviction/kube-scheduler/#kube
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
 from crdkit.gocompat import fmt
-from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.field_types.resource_lists import milli_value
-from crdkit.resources.core.pod.compute import pod_requests
-from crdkit.resources.core.pod.conditions import is_finished
 from crdkit.resources.core.volumes.common import storage_class_name
 from crdkit.scheme.kinds import NAMESPACE
 from crdkit.simulation.informers import Informers
@@ -38,9 +34,15 @@ from crdkit.simulation.placement import (
     NO_PROVISIONER,
     REQUIRED,
     SELECTED_NODE,
+    allowed_nodes,
     best_volume,
+    demands,
+    host_ports,
     matches_node,
     node_selector_matches,
+    occupies_node,
+    ports_collide,
+    shortages,
     untolerated,
 )
 
@@ -49,26 +51,6 @@ _CORDON: Final = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedu
 
 class Unschedulable(Exception):
     """A pod cannot run on any Node, for a reason that does not depend on the Node."""
-
-
-def demands(pod: JsonObject) -> Counter[str]:
-    """Return a pod's requests in thousandths, including its place among the ``pods`` of its Node."""
-    return Counter({name: milli_value(value) for name, value in pod_requests(pod["spec"]).items()} | {"pods": 1000})
-
-
-def occupies_node(pod: JsonObject) -> bool:
-    """Return whether a pod has a Node and has not finished."""
-    return "nodeName" in pod["spec"] and not is_finished(pod)
-
-
-def _host_ports(pod: JsonObject) -> Iterator[JsonObject]:
-    return (port for each in pod["spec"]["containers"] for port in each.get("ports", ()) if port.get("hostPort"))
-
-
-def _ports_collide(first: JsonObject, second: JsonObject) -> bool:
-    addresses = {port.get("hostIP", "0.0.0.0") for port in (first, second)}  # noqa: S104 (the default of hostIP)
-    is_same_port = all(first[name] == second[name] for name in ("hostPort", "protocol"))
-    return is_same_port and (len(addresses) == 1 or "0.0.0.0" in addresses)  # noqa: S104
 
 
 def _terms(pod: JsonObject, affinity: str) -> Sequence[JsonObject]:
@@ -107,8 +89,8 @@ class Filters:
             return [f"node(s) had untolerated taint {{{taint['key']}: {taint.get('value', '')}}}"]
         if not matches_node(spec, node):
             return ["node(s) didn't match Pod's node affinity/selector"]
-        if shortages := self._shortages(node):
-            return shortages
+        if lacking := shortages(self._demands, self._used.get(name_of(node), Counter()), node):
+            return lacking
         problems = {
             "node(s) didn't have free ports for the requested pod ports": self._lacks_ports(node),
             "node(s) didn't match PersistentVolume's node affinity": not all(
@@ -121,20 +103,12 @@ class Filters:
         }
         return [message for message, applies in problems.items() if applies][:1]
 
-    def _shortages(self, node: JsonObject) -> list[str]:
-        allocatable, used = node["status"].get("allocatable", {}), self._used.get(name_of(node), Counter())
-        return [
-            "Too many pods" if name == "pods" else f"Insufficient {name}"
-            for name, amount in self._demands.items()
-            if amount and amount + used[name] > milli_value(allocatable.get(name, "0"))
-        ]
-
     def _lacks_ports(self, node: JsonObject) -> bool:
         return any(
-            _ports_collide(port, taken)
-            for port in _host_ports(self._pod)
+            ports_collide(port, taken)
+            for port in host_ports(self._pod)
             for other in filter(occupies_node, self._informers[POD].indexed("node", name_of(node)))
-            for taken in _host_ports(other)
+            for taken in host_ports(other)
         )
 
     # Affinity between pods
@@ -230,10 +204,4 @@ def _is_accessible(volume: JsonObject, node: JsonObject) -> bool:
 
 
 def _can_provision(storage_class: JsonObject, node: JsonObject) -> bool:
-    def allows(topology: JsonObject) -> bool:
-        requirements = [each | {"operator": "In"} for each in topology.get("matchLabelExpressions", ())]
-        return structured_selectors.matches({"matchExpressions": requirements}, labels_of(node))
-
-    return storage_class["provisioner"] != NO_PROVISIONER and any(
-        map(allows, storage_class.get("allowedTopologies", [{}]))
-    )
+    return storage_class["provisioner"] != NO_PROVISIONER and node_selector_matches(allowed_nodes(storage_class), node)

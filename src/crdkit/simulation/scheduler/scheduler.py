@@ -28,9 +28,9 @@ from crdkit.simulation.objects import (
     with_condition,
     with_spec,
 )
-from crdkit.simulation.placement import BOUND_BY_CONTROLLER, SELECTED_NODE
+from crdkit.simulation.placement import BOUND_BY_CONTROLLER, SELECTED_NODE, demands, occupies_node
 from crdkit.simulation.reconciler import Reconciler
-from crdkit.simulation.scheduler.filters import Filters, Unschedulable, demands, occupies_node
+from crdkit.simulation.scheduler.filters import Filters, Unschedulable
 
 
 class Scheduler(Reconciler):

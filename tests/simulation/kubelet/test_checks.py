@@ -1,0 +1,135 @@
+"""A pod that could not run on a real Node does not become ready, or else is reported."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from crdkit.simulation.kubelet.checks import container_faults
+from crdkit.testing import Server
+from tests.simulation.conftest import conditions, start, status
+
+CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "2Gi"}}}
+MOUNTED = {
+    "container": {"volumeMounts": [{"name": "data", "mountPath": "/data"}]},
+    "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}],
+}
+HOST_PORT = {"ports": [{"containerPort": 80, "hostPort": 80}]}
+SIDECAR = {"name": "proxy", "image": "proxy", "restartPolicy": "Always"}
+HUGE = {"resources": {"requests": {"cpu": "100"}}}
+
+
+def create(cluster: Server, api_version: str, kind: str, name: str, **fields: Any) -> None:
+    cluster.apply({"apiVersion": api_version, "kind": kind, "metadata": {"name": name}} | fields)
+    cluster.simulation.advance(0)
+
+
+def features(cluster: Server) -> list[str]:
+    return [gap.split(": ")[1].removesuffix(" is not simulated") for gap in cluster.simulation.gaps()]
+
+
+def test_image_names() -> None:
+    valid = ["a", "a__b/c--d.e:V_1.0", "Host.io:5000/a/b", "[::1]:5000/a", f"a:1@sha256:{'0' * 64}"]
+    invalid = ["a:", ":1", "/a", "a/", "a//b", "App", "a:1:2", "a:1+b", "a@sha256:0", "https://a.io/b", "${IMAGE}"]
+    assert [name for name in valid + invalid if any(container_faults({"containers": [{"image": name}]}))] == invalid
+
+
+@pytest.mark.parametrize(
+    ("pod", "reason"),
+    [
+        ({"image": "web:"}, "InvalidImageName"),
+        (
+            {"securityContext": {"runAsNonRoot": True}, "container": {"securityContext": {"runAsUser": 0}}},
+            "CreateContainerConfigError",
+        ),
+        (
+            {"container": {"env": [{"name": "A", "valueFrom": {"configMapKeyRef": {"name": "binary", "key": "a"}}}]}},
+            "CreateContainerConfigError",
+        ),
+        (MOUNTED, "ContainerCreating"),
+    ],
+)
+def test_pod_that_cannot_start(cluster: Server, pod: dict[str, Any], reason: str) -> None:
+    create(cluster, "v1", "ConfigMap", "binary", binaryData={"a": "YQ=="})
+    create(cluster, "v1", "PersistentVolumeClaim", "data", spec=CLAIM | {"volumeMode": "Block"})
+    start(cluster, "Pod/web", pod)
+    assert status(cluster, "Pod/web")["containerStatuses"][0]["state"]["waiting"]["reason"] == reason
+
+
+@pytest.mark.parametrize(("port", "ready"), [("http", "True/"), (81, "True/"), ("htp", "False/ContainersNotReady")])
+def test_probe_needs_its_named_port(cluster: Server, port: str | int, ready: str) -> None:
+    probed = {"ports": [{"name": "http", "containerPort": 80}], "readinessProbe": {"httpGet": {"port": port}}}
+    start(cluster, "Pod/web", {"container": probed})
+    start(cluster, "Pod/meshed", {"initContainers": [SIDECAR | probed]})
+    assert conditions(cluster, "Pod/web")["Ready"] == conditions(cluster, "Pod/meshed")["Ready"] == ready
+
+
+def test_sidecar_takes_its_host_port(cluster: Server) -> None:
+    start(cluster, "Deployment/web", {"initContainers": [SIDECAR | HOST_PORT]}, spec={"replicas": 2})
+    assert status(cluster, "Deployment/web")["readyReplicas"] == 1
+
+
+@pytest.mark.parametrize(
+    ("pod", "expected"),
+    [
+        ({"nodeName": "crdkit", "container": {"resources": {"requests": {"cpu": "64"}}}}, []),
+        ({"nodeName": "crdkit", "container": HUGE}, ["Rejection by the kubelet"]),
+        ({"nodeName": "crdkit", "container": HOST_PORT}, ["Rejection by the kubelet"]),
+        ({"nodeName": "crdkit", "nodeSelector": {"disk": "ssd"}}, ["Rejection by the kubelet"]),
+        ({"os": {"name": "windows"}}, ["Rejection by the kubelet"]),
+        ({"securityContext": {"sysctls": [{"name": "net.ipv4.tcp_syncookies", "value": "1"}]}}, []),
+        ({"securityContext": {"sysctls": [{"name": "net.core.somaxconn", "value": "1"}]}}, ["The setup of a Node"]),
+        ({"volumes": [{"name": "keys", "csi": {"driver": "keys.example.com"}}]}, ["The setup of a Node"]),
+    ],
+)
+def test_pod_that_its_node_may_reject(cluster: Server, pod: dict[str, Any], expected: list[str]) -> None:
+    start(cluster, "Pod/first", {"container": HOST_PORT})
+    start(cluster, "Pod/web", pod)
+    assert features(cluster) == expected
+
+
+def test_resize_beyond_the_node(cluster: Server) -> None:
+    start(cluster, "Pod/web", {"container": {"resources": {"requests": {"cpu": "1"}}}})
+    name = cluster.get("Pod", "web")["spec"]["containers"][0]["name"]
+    cluster.patch("Pod", "web", {"spec": {"containers": [{"name": name} | HUGE]}}, subresource="resize")
+    cluster.simulation.advance(0)
+    assert features(cluster) == ["Rejection by the kubelet"]
+
+
+def test_volume_on_two_nodes(cluster: Server) -> None:
+    create(cluster, "v1", "PersistentVolumeClaim", "data", spec=CLAIM)
+    start(cluster, "Deployment/web", MOUNTED, spec={"replicas": 2})
+    assert features(cluster) == []
+    create(cluster, "v1", "Node", "second")
+    start(cluster, "Pod/other", MOUNTED)
+    assert features(cluster) == ["Attaching a volume"]
+
+
+def test_provisioning_by_a_selector(cluster: Server) -> None:
+    create(cluster, "v1", "PersistentVolumeClaim", "data", spec=CLAIM | {"selector": {"matchLabels": {"a": "b"}}})
+    assert features(cluster) == ["Provisioning by a selector"]
+
+
+@pytest.mark.parametrize(("size", "phase"), [("1Gi", "Pending"), ("2Gi", "Bound")])
+def test_reserved_volume_must_be_large_enough(cluster: Server, size: str, phase: str) -> None:
+    volume = {"capacity": {"storage": size}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/data"}}
+    reserved = {"storageClassName": "other", "claimRef": {"namespace": "default", "name": "data"}}
+    create(cluster, "v1", "PersistentVolume", "disk", spec=volume | reserved)
+    create(cluster, "v1", "PersistentVolumeClaim", "data", spec=CLAIM | {"storageClassName": ""})
+    assert status(cluster, "PersistentVolumeClaim/data")["phase"] == phase
+
+
+def test_volume_stays_in_the_topologies_of_its_class(cluster: Server) -> None:
+    zones = [{"matchLabelExpressions": [{"key": "zone", "values": ["a"]}]}]
+    create(cluster, "storage.k8s.io/v1", "StorageClass", "zonal", provisioner="example.com", allowedTopologies=zones)
+    create(cluster, "v1", "PersistentVolumeClaim", "data", spec=CLAIM | {"storageClassName": "zonal"})
+    start(cluster, "Pod/web", MOUNTED)
+    assert conditions(cluster, "Pod/web") == {"PodScheduled": "False/Unschedulable"}
+
+
+def test_policy_for_exec(cluster: Server) -> None:
+    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CONNECT"], "resources": ["pods/exec"]}
+    spec = {"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": "false"}]}
+    create(cluster, "admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy", "no-exec", spec=spec)
+    assert features(cluster) == ["Admission of exec and port-forward"]
