@@ -19,7 +19,7 @@ from crdkit.offline import parallel
 from crdkit.offline.manifests import builds, documents, files
 from crdkit.offline.manifests.loading import Manifests
 from crdkit.offline.report import baseline, formats
-from crdkit.offline.report.findings import Finding, Report
+from crdkit.offline.report.findings import Finding, Report, Severity
 
 if TYPE_CHECKING:
     from rich.progress import Progress as Bar
@@ -131,7 +131,12 @@ class BaselineFiles:
     def apply(self, report: Report, *, eligible: Callable[[Finding], object] = lambda _: True) -> None:
         """Remove the accepted findings from a report. Only those that are ``eligible`` can be accepted."""
         accepted = iter(self.accepted(filter(eligible, report.findings)))
-        report.findings = [finding for finding in report.findings if not (eligible(finding) and next(accepted))]
+        findings, report.findings, checked = report.findings, [], set(report.checked)
+        for finding in findings:
+            if not (eligible(finding) and next(accepted)):
+                report.findings.append(finding)
+            elif finding.severity is Severity.ERROR and not finding.rule and finding.subject in checked:
+                report.partial.setdefault(finding.subject, "an accepted error can hide others")
 
 
 def report_options(command: Callable[..., Any]) -> Callable[..., Any]:

@@ -120,7 +120,8 @@ def test_only_the_encrypted_parts_are_left_unchecked(content: dict[str, Any]) ->
 
 def test_variables_get_defaults_and_given_values() -> None:
     write({"a.yaml": block("${N:=2}"), "b.yaml": block("${N:=-1}")})
-    assert (validate("a.yaml")["findings"], validate("a.yaml")["unchecked"]) == ([], [])
+    report = validate("a.yaml")
+    assert (report["findings"], report["reasons"]) == ([], {"a.yaml": "variable substitution assumed"})
     assert fields("b.yaml") == fields("a.yaml", "--substitute", "N=-1") == ["spec.replicas"]
 
 
@@ -170,6 +171,44 @@ def test_flux_kustomization_that_does_not_substitute_gets_a_warning() -> None:
 def test_flux_kustomization_with_an_unknown_directory_supplies_variables_to_all() -> None:
     write({"a.yaml": block("${N}"), "flux.yaml": flux("elsewhere", postBuild={"substitute": {"N": "-1"}})})
     assert fields(".") == ["spec.replicas"]
+
+
+def test_flux_path_that_is_not_built_is_listed() -> None:
+    write({"apps/a.yaml": deployment(), "flux.yaml": flux("aps")})
+    assert validate(".")["reasons"]["aps"] == "Flux path that is not built"
+
+
+@needs_kustomize
+def test_flux_kustomization_adds_common_metadata() -> None:
+    write({"apps/a.yaml": deployment(), "flux.yaml": flux("apps", commonMetadata={"labels": {"team": "a b"}})})
+    assert fields(".") == ["metadata.labels"]
+
+
+def test_skipped_kinds_still_affect_other_objects() -> None:
+    pod = HOST_POD | {"metadata": {"name": "a", "namespace": "shop"}}
+    write({"crd.yaml": make_crd(), "valid.yaml": crontab(), "shop.yaml": namespace("baseline"), "pod.yaml": pod})
+    assert validate(".", "--skip-kind=CustomResourceDefinition", "--skip-kind=Namespace")["errors"] == ["pod.yaml"]
+
+
+@needs_kustomize
+def test_object_whose_crd_is_ambiguous_is_checked_in_part() -> None:
+    for name in "ab":
+        write({f"{name}/kustomization.yaml": {"resources": ["crd.yaml"]}, f"{name}/crd.yaml": make_crd()})
+    write({"job.yaml": crontab()})
+    assert validate(".")["reasons"] == {}
+    write({"a/crd.yaml": json.dumps(make_crd()).replace('"minimum": 1', '"minimum": 9')})
+    assert validate(".")["reasons"] == {"job.yaml": "one of several different CRDs: b/crd.yaml"}
+
+
+def test_object_with_an_accepted_error_is_checked_in_part() -> None:
+    write({"a.yaml": deployment("many", imagePullPolicy="Sometimes")})
+    report = validate("a.yaml", "--write-baseline", "baseline.json")
+    assert (report["findings"], report["reasons"]) == ([], {"a.yaml": "an accepted error can hide others"})
+
+
+def test_method_overrides_server_side_in_the_configuration_file() -> None:
+    write({"a.yaml": obj("ConfigMap", "a"), ".crdkit.yaml": "validate: {server-side: true}"})
+    assert validate("a.yaml", "--against", "a.yaml", "--method", "create")["errors"] == ["a.yaml"]
 
 
 @needs_kustomize

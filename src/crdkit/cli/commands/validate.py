@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 import click
+from click.core import ParameterSource
 
 from crdkit.cli import inputs, options, reporting
 from crdkit.meta.records import record
@@ -106,6 +107,9 @@ def validate(*, fail_on: str, output: str, verbose: bool, baseline: reporting.Ba
 
     Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if nothing could be checked.
     """
+    source = click.get_current_context().get_parameter_source
+    if source("method") is ParameterSource.COMMANDLINE and source("server_side") is ParameterSource.DEFAULT_MAP:
+        values["server_side"] = False
     with reporting.progress() as progress:
         report = _run(_Options(**values), progress)
     baseline.apply(report)

@@ -12,6 +12,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
+from crdkit.gocompat import json
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import string_at
 from crdkit.offline.manifests import files
@@ -54,6 +55,10 @@ def transformations(value: JsonObject, directory: Path) -> JsonObject:
         for patch in _items(spec, "patches")
         if isinstance(patch, dict)
     ]
+    if isinstance(common := spec.get("commonMetadata"), dict):
+        metadata = {name: values for name in ("labels", "annotations") if (values := _strings(common.get(name)))}
+        patch = {"apiVersion": "v1", "kind": "Any", "metadata": {"name": "any"} | metadata}
+        fields["patches"].append({"patch": json.encode(patch).decode(), "target": {"kind": ".*"}})
     return {name: field for name, field in fields.items() if field}
 
 

@@ -193,12 +193,15 @@ class _Loader:
                 continue
             file = files.locate(document.file)
             directory = self._target(document.value, file)
+            entries = self._layout.flux_entries(directory) if directory else []
+            if not entries:
+                self._result.skipped[string_at(document.value, "spec", "path") or "./"] = "Flux path that is not built"
             if directory is None or directory in parent.ancestors or directory in file.parents:
                 self._variables.append(self._flux_variables(document.value, document.cluster) or {})
                 continue
             cluster = document.cluster or self._tree.name(file.parent)
             request = cluster, directory, document.value["spec"]
-            if request not in self._requested and (entries := self._layout.flux_entries(directory)):
+            if request not in self._requested and entries:
                 self._requested.append(request)
                 build = self._layout.flux_build(document.value, directory, entries)
                 yield replace(build, cluster=cluster, ancestors=(*parent.ancestors, directory))

@@ -120,7 +120,17 @@ def _borrowed(
             found[key] = (deployed or steps)[-1]
         elif is_plain and (chosen := new or deployed) and _agree(chosen) and (new or key not in has_old):
             found[key] = chosen[-1]
-    return found | {step.key: step for step in sorted(shared, key=lambda step: not step.document.cluster)}
+    found |= {step.key: step for step in sorted(shared, key=lambda step: not step.document.cluster)}
+    return {key: step._replace(is_disputed=_is_disputed(step, candidates[key])) for key, step in found.items()}
+
+
+def _is_disputed(step: Step, others: Sequence[Step]) -> bool:
+    def versions(crd: Step) -> object:
+        return spec.get("versions") if isinstance(spec := crd.document.value.get("spec"), dict) else None
+
+    rivals = (it for it in others if it.role is Role.CHECKED and not it.document.cluster.endswith(LEFT_OUT))
+    is_borrowed_crd = is_crd(step.document.value) and bool(step.document.cluster)
+    return is_borrowed_crd and any(versions(rival) != versions(step) for rival in rivals)
 
 
 def _divide(steps: list[Step], size: int | None) -> Iterator[list[Step]]:

@@ -22,6 +22,7 @@ from crdkit.offline.validate.results import RULES_NOT_CHECKED
 ENCRYPTED: Final = "encrypted with SOPS"
 _WORD: Final = re.compile(r"\w+")
 _UNRESOLVED: Final = "variable without a value"
+_ASSUMED: Final = "variable substitution assumed"
 _Path: TypeAlias = tuple[str | int, ...]
 _CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
 _TEXTS: Final = ("a", "1", "1s", "10.0.0.1", "e30=", "{}")
@@ -92,7 +93,8 @@ async def check(document: Document, send: Send, *, store: bool) -> Outcome:
     if literal and not names and lacks_post_build and result.errors != literal.errors:
         return Outcome(result, "", [("", "needs variable substitution, but its Flux Kustomization has no postBuild")])
     if not (literal and names):
-        return Outcome(result, "" if literal else reason)
+        has_changed = literal and result.errors != literal.errors
+        return Outcome(result, _ASSUMED if has_changed else "" if literal else reason)
     settings = " ".join(f"--substitute {name}=VALUE" for name in sorted(names))
     warning = str(unknowns[0]) if unknowns else "", f"not checked: {reason} (use {settings})"
     return Outcome(result, reason, [warning] if result.errors != literal.errors else [])

@@ -79,6 +79,8 @@ class Step(NamedTuple):
     key: ObjectKey
     subject: Subject
     document: Document
+    is_disputed: bool = False
+    """Whether this is a CRD from another overlay, and a third one has different schemas for it."""
 
 
 class Plan:

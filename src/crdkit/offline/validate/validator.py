@@ -174,6 +174,7 @@ class _Validator:
         self._inputs = {step.key: step for step in steps if step.role in (Role.CHECKED, Role.CONTEXT)}
         self._existing = {step.key: step for step in steps if step.role in (Role.EXISTING, Role.CATALOG)}
         self._catalog = {defined_kind(it.document.value): it.document.value for it in steps if it.role is Role.CATALOG}
+        self._disputed = {defined_kind(it.document.value): it.subject for it in steps if it.is_disputed}
         self._unusable_crds: dict[GroupKind, str] = {}
         self._policies: list[tuple[Step, JsonObject]] = []
         # An old manifest was deployed by the same field manager, but what is checked about deploying does not apply.
@@ -192,13 +193,13 @@ class _Validator:
                 self._report.findings.append(_finding(step, path, f"{path}: type checking: {message}"))
 
     async def _run_step(self, step: Step) -> None:
-        if _is_skipped(step, self._settings):
-            if step.role is Role.CHECKED:
-                self._report.skip(step.subject, f"--skip-kind {step.key.group_kind}")
-        elif step.role is Role.CHECKED:
-            await self._check(step, self._report)
-        elif step.role is Role.CONTEXT:
-            await self._check(step, Report())
+        is_skipped = _is_skipped(step, self._settings)
+        if is_skipped and step.role is Role.CHECKED:
+            self._report.skip(step.subject, f"--skip-kind {step.key.group_kind}")
+        if is_skipped and step.stage is Stage.DRY_RUN:  # A skipped CRD, Namespace or policy still affects others.
+            return
+        if step.role in (Role.CHECKED, Role.CONTEXT):
+            await self._check(step, Report() if is_skipped or step.role is Role.CONTEXT else self._report)
         elif self._existing[step.key] is step and not _missing_identity_field(step.document.value):
             await self._add_existing(step)
 
@@ -243,6 +244,8 @@ class _Validator:
     def _partial_reason(self, step: Step) -> str:
         if json_schemas.is_converted(self._catalog.get(step.key.group_kind, {})):
             return "JSON Schema instead of a CRD"
+        if crd := self._disputed.get(step.key.group_kind):
+            return f"one of several different CRDs: {crd.file}"
         resource = self._cluster.find(step.document.value)
         return (
             "" if resource is None or validates_spec(resource) else f"only types and metadata of {resource.info.kind}"
