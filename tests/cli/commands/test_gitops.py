@@ -184,6 +184,25 @@ def test_flux_kustomization_adds_common_metadata() -> None:
     assert fields(".") == ["metadata.labels"]
 
 
+@needs_kustomize
+def test_flux_directory_without_a_kustomization_is_read_by_kustomize() -> None:
+    write(
+        {"apps/a.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {a: yes}", "f.yaml": flux("apps")}
+    )
+    assert fields(".") == []
+    write({"apps/b.yaml": obj("ConfigMap", "a")})
+    assert "already registered" in fields(".")[0]
+
+
+@needs_kustomize
+def test_pod_security_level_that_another_overlay_lacks_is_named() -> None:
+    write({"infra/all.yaml": obj("List", "", items=[namespace("baseline"), obj("ConfigMap", "a")])})
+    write({"app/all.yaml": HOST_POD | {"metadata": {"name": "a", "namespace": "shop"}}})
+    write({f"{name}/kustomization.yaml": {"resources": ["all.yaml"]} for name in ("infra", "app")})
+    assert "were not checked against infra/all.yaml" in validate(".")["hints"][0]
+    assert validate(".", "--against", "infra/all.yaml")["errors"] == ["app/all.yaml"]
+
+
 def test_skipped_kinds_still_affect_other_objects() -> None:
     pod = HOST_POD | {"metadata": {"name": "a", "namespace": "shop"}}
     write({"crd.yaml": make_crd(), "valid.yaml": crontab(), "shop.yaml": namespace("baseline"), "pod.yaml": pod})

@@ -107,8 +107,8 @@ def test_faulty_manifest_is_not_taken_for_another_file(content: object) -> None:
 
 
 def test_kind_without_full_validation_is_reported() -> None:
-    write({"a.yaml": obj("DeviceClass", "a", "resource.k8s.io/v1", spec={}), "b.yaml": obj("ServiceAccount", "b")})
-    assert validate(".")["reasons"] == {"a.yaml": "only types and metadata of DeviceClass"}
+    write({"a.yaml": obj("FlowSchema", "a", "flowcontrol.apiserver.k8s.io/v1"), "b.yaml": obj("ServiceAccount", "b")})
+    assert validate(".")["reasons"] == {"a.yaml": "only types and metadata of FlowSchema"}
 
 
 @needs_kustomize

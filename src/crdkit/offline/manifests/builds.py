@@ -181,7 +181,7 @@ class Layout:
             return Build(file=file, sources=[], trace=lambda _: [], warnings=[warning])
         if sources.problems:
             return _failure(file, sources.files, sources.problems[0])
-        if sources.is_plain and not (sources.kustomizations and shutil.which(kustomize.command()[0])):
+        if sources.is_plain and not shutil.which(kustomize.command()[0]):
             return Build(
                 file=file,
                 sources=sources.files,

@@ -159,7 +159,8 @@ def _json(report: Report) -> str:
     findings = [finding_json(finding) for finding in report.ordered()]
     counts = {"checked": len(report.checked), "skipped": dict(report.skipped)}
     used = [file for file, reason in report.files.items() if not reason]
-    return json.encode({"findings": findings, **counts, "files": used, "unchecked": unchecked(report)}).decode()
+    coverage = {"files": used, "unchecked": unchecked(report)} | ({"hints": report.hints} if report.hints else {})
+    return json.encode({"findings": findings, **counts, **coverage}).decode()
 
 
 def _github(report: Report) -> str:

@@ -14,6 +14,7 @@ from pathlib import PurePath
 from typing import Final, TypeVar
 
 from crdkit.gocompat import json
+from crdkit.meta.values import string_at
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.manifests.builds import LEFT_OUT
 from crdkit.offline.manifests.identity import ObjectKey, defined_kind
@@ -102,6 +103,25 @@ def batches(steps: Sequence[Step], jobs: int) -> list[list[Step]]:
         borrowed = _borrowed(candidates, shared, old, is_plain=is_plain)
         result += [_with_context(part, own, old, borrowed) for part in _divide(own, size)]
     return sorted(result, key=lambda batch: -sum(map(_weight, batch)))
+
+
+def unapplied(checked: Sequence[Sequence[Step]]) -> list[str]:
+    """Return the files whose policies or Pod Security levels some objects in the `batches` are not checked against."""
+    files = set()
+    rules = {it.subject: it for batch in checked for it in batch if it.role is Role.CHECKED and _is_restriction(it)}
+    for batch in checked if rules else ():
+        ordinary = [step.key for step in batch if step.role is Role.CHECKED and step.stage is Stage.DRY_RUN]
+        present, with_pods = {it.key for it in batch}, {it.namespace for it in ordinary if it.group_kind.kind == "Pod"}
+        for rule in rules.values() if ordinary else ():
+            if rule.key not in present and (rule.stage is Stage.BINDING or rule.key.name in with_pods):
+                files.add(rule.subject.file)
+    return sorted(files)
+
+
+def _is_restriction(step: Step) -> bool:
+    level = string_at(step.document.value, "metadata", "labels", "pod-security.kubernetes.io/enforce")
+    is_enforcing = step.key.group_kind.kind == "Namespace" and level not in ("", "privileged")
+    return (step.stage is Stage.BINDING or is_enforcing) and not step.document.cluster.endswith(LEFT_OUT)
 
 
 def _is_plain(cluster: str) -> bool:

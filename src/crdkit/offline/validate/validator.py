@@ -98,6 +98,9 @@ def validate(
     report.skip_reasons = dict(sorted(report.skip_reasons.items(), key=lambda item: position[item[0]]))
     if any(reason.startswith(_NO_CRD) for reason in report.skipped) and not (library and library.has_catalog):
         report.hints.append(CATALOG_HINT)
+    if files := clusters.unapplied(batches):
+        names = files[0] + (f" and {len(files) - 1} more" if files[1:] else "")
+        report.hints.append(f"Other overlays were not checked against {names}. If they share a cluster, use --against.")
     return report
 
 
