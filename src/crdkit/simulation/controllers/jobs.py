@@ -41,6 +41,7 @@ from crdkit.simulation.objects import (
     with_spec,
 )
 from crdkit.simulation.reconciler import Reconciler
+from crdkit.simulation.recorder import NOT_SIMULATED
 
 _MANAGER: Final = "kubernetes.io/job-controller"
 _INDEX_VARIABLE: Final = {
@@ -122,6 +123,8 @@ class JobController(Reconciler):
         elif "backoffLimitPerIndex" in obj["spec"] or self._retry_time(obj) <= self.clock.now():
             for due in map(progress.retry_time, progress.retried):
                 self.wake_at(obj, due if due > self.clock.now() else float("inf"))
+            if len(pods) >= MAX_PODS and next(progress.missing(), None) is not None:
+                self.warn(obj, NOT_SIMULATED, f"the Job has {MAX_PODS:,} pods, and gets no more")
             indexes = islice(progress.missing(), max(MAX_PODS - len(pods), 0))
             await self.create_pods(obj, (build_pod(obj, index, progress.retried.get(index)) for index in indexes))
         else:

@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from typing_extensions import override
 
+from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
 from crdkit.resources.core.pod.conditions import is_finished
 from crdkit.simulation.controllers.revisions import REVISION_LABEL, RevisionController, template_of
@@ -210,7 +211,7 @@ class StatefulSetController(RevisionController):
         return not missing
 
     async def _apply_retention_policy(self, obj: JsonObject, pods: Sequence[JsonObject]) -> None:
-        for pod in pods:
+        async for pod in time_sliced(pods):
             for claim in filter(None, map(self._stored, build_claims(obj, ordinal_of(obj, pod)))):
                 if (owners := claim_owners(obj, pod, claim)) != claim["metadata"].get("ownerReferences", []):
                     await self.update(CLAIM, with_metadata(claim, ownerReferences=owners))

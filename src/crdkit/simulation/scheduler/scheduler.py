@@ -75,8 +75,11 @@ class Scheduler(Reconciler):
                     del self._replicas[node, owner]
                 if not self._used[node]["pods"]:
                     del self._used[node]
-        if old or new:
+        if old:
             self._retry_unschedulable()
+        elif new:  # Another pod on a Node helps only those that want to be near one.
+            waiting = filter(None, map(self.objects.at, self._unschedulable))
+            self.queue.add(*(self.key_of(pod) for pod in waiting if "podAffinity" in pod["spec"].get("affinity", ())))
 
     def _retry_unschedulable(self) -> None:
         waiting, self._unschedulable = self._unschedulable, {}
