@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import time
 
 import httpx2
 import pytest
@@ -30,6 +31,7 @@ def test_fails_the_next_requests(
 @pytest.mark.parametrize(
     "other", [{"verb": "write"}, {"kind": "Pod"}, {"subresource": ""}, {"namespace": "x"}, {"name": "x"}, {"user": "x"}]
 )
+@pytest.mark.filterwarnings("ignore::crdkit.testing.UnusedFaultWarning")
 def test_every_criterion_must_match(server: Server, http: httpx2.Client, other: dict) -> None:
     match = {
         "verb": "get",
@@ -71,3 +73,32 @@ def test_closes_and_expires_matching_watches(server: Server, http: httpx2.Client
         event = json.loads(kites.read())
         assert (event["type"], event["object"]["code"], event["object"]["reason"]) == ("ERROR", 410, "Expired")
         assert pods.read() == b""
+
+
+def test_selects_the_nth_create_by_name(server: Server, http: httpx2.Client) -> None:
+    server.faults.fail(500, nth=2, verb="create", kind="Kite", name="b")
+    assert [http.post(KITES, json=kite(name)).status_code for name in "ababb"] == [201, 201, 409, 500, 409]
+    assert [request.changed for request in server.requests(name="b")] == [True, False, False]
+
+
+def test_selects_a_create_by_its_generate_name(server: Server, http: httpx2.Client) -> None:
+    server.faults.fail(500, verb="create", name="a-")
+    assert http.post(KITES, content=b"{", headers={"Content-Type": "application/json"}).status_code == 400
+    assert http.post(KITES, json=kite() | {"metadata": {"generateName": "a-"}}).status_code == 500
+
+
+def test_delays_the_events_of_an_open_watch(server: Server, http: httpx2.Client) -> None:
+    with http.stream("GET", f"{KITES}?watch=1") as watch:
+        fault, start = server.faults.delay_events(0.3, kind="Kite"), time.monotonic()
+        server.apply(kite())
+        assert json.loads(next(watch.iter_lines()))["type"] == "ADDED"
+    assert time.monotonic() - start >= 0.3
+    assert fault.hits == 1
+
+
+def test_only_a_list_that_accepts_any_version_is_stale(server: Server, http: httpx2.Client) -> None:
+    version = server.apply(kite())[0]["metadata"]["resourceVersion"]
+    server.delete("Kite", "a")
+    server.faults.stale_list(version, kind="Kite")
+    queries = ["", "resourceVersion=0&limit=500", "resourceVersion=0"]
+    assert [len(http.get(f"{KITES}?{query}").json()["items"]) for query in queries] == [0, 1, 0]

@@ -99,3 +99,10 @@ def test_what_is_not_simulated_appears_in_the_report(tmp_path: Path) -> None:
     output = run_pytest(tmp_path).stdout
     assert "SimulationWarning: Ingress web: An ingress controller is not simulated" in output
     assert "1 passed, 1 warning" in output
+
+
+def test_a_fault_that_no_request_met_appears_in_the_report(tmp_path: Path) -> None:
+    (tmp_path / "test_fault.py").write_text("def test_fault(apiserver):\n    apiserver.faults.fail(500, kind='Pod')\n")
+    output = run_pytest(tmp_path).stdout
+    assert "UnusedFaultWarning: no request met the injected error for resource=pods" in output
+    assert "1 passed, 1 warning" in output

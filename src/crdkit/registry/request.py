@@ -75,6 +75,8 @@ class Request:
     content_type: str = ""
     body: bytes = b""
     response_format: ResponseFormat = OBJECT_FORMAT
+    changed: bool = False
+    """Whether the request has created, modified or deleted its object."""
     charged_quotas: frozenset[str] = frozenset()
     """The storage keys of the ResourceQuotas that already count this write, in case it has to start again."""
 

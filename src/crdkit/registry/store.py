@@ -142,6 +142,7 @@ class Store:
         if resource.main.strategy.should_delete_during_update(new, old):
             if not ctx.options.dry_run:
                 await self.remove(resource, entry, old)
+                ctx.request.changed = True
             return await _render_finalized(ctx, endpoint, stored, entry.revision)
         encoded = await _encode(ctx, endpoint, stored)
         may_be_unchanged = stored is new and len(encoded.data) == len(entry.value)
@@ -156,7 +157,7 @@ class Store:
     ) -> bytes:
         canonical = await _is_canonical(ctx, endpoint, obj, encoded)
         entry = await self.put(endpoint.resource, key, encoded, expected, ctx.guards, canonical=canonical)
-        ctx.committed = True
+        ctx.committed = ctx.request.changed = True
         return await response_formats.render_entry(endpoint, ctx.request, entry)
 
 

@@ -9,7 +9,15 @@ from __future__ import annotations
 import importlib
 from typing import TYPE_CHECKING, Any, Final
 
-from crdkit.testing.errors import Cause, Denied, ManifestError, Rejected, SimulationWarning, WaitTimeout
+from crdkit.testing.errors import (
+    Cause,
+    Denied,
+    ManifestError,
+    Rejected,
+    SimulationWarning,
+    UnusedFaultWarning,
+    WaitTimeout,
+)
 
 if TYPE_CHECKING:
     from crdkit.auth.user import User
@@ -26,6 +34,7 @@ __all__ = [
     "Rejected",
     "Server",
     "SimulationWarning",
+    "UnusedFaultWarning",
     "User",
     "WaitTimeout",
 ]

@@ -53,7 +53,7 @@ class Backend:
         self.webhook_routes: dict[str, Route] = {}
         self.last_applied: dict[str, JsonObject] = {}
         """The last applied configuration by UID. kubectl uses an annotation, which is too small for large CRDs."""
-        self._in_flight: set[asyncio.Timeout] = set()
+        self.in_flight: set[asyncio.Timeout] = set()
         self.server = Server(settings, filters=[self._track], wrap_caller=partial(WebhookRouter, self.webhook_routes))
         assert self.server.hooks is not None
         self.injector, self.recorder = self.server.hooks.injector, self.server.hooks.recorder
@@ -109,10 +109,10 @@ class Backend:
         This also cancels unfinished requests, and clears injected faults and recorded requests.
         """
         self.injector.clear()
-        unfinished = set(self._in_flight)
+        unfinished = set(self.in_flight)
         for timeout in unfinished:
             timeout.reschedule(0)
-        while unfinished & self._in_flight:  # noqa: ASYNC110 (cancellation takes a few turns of the event loop)
+        while unfinished & self.in_flight:  # noqa: ASYNC110 (cancellation takes a few turns of the event loop)
             await asyncio.sleep(0.001)
         await self.server.roll_back(self._checkpoint.snapshot)
         self.webhook_routes.clear()
@@ -126,7 +126,7 @@ class Backend:
         Otherwise a slow write from one test could be committed during the next.
         """
         timeout = asyncio.timeout(None)
-        self._in_flight.add(timeout)
+        self.in_flight.add(timeout)
         try:
             async with timeout:
                 return await call_next(request)
@@ -135,7 +135,7 @@ class Backend:
                 raise
             raise StatusError(failure(503, "ServiceUnavailable", "the test server was reset")) from None
         finally:
-            self._in_flight.remove(timeout)
+            self.in_flight.remove(timeout)
 
     def _main(self, started: Future[Address]) -> None:
         with asyncio.Runner(loop_factory=new_event_loop) as runner:

@@ -52,3 +52,7 @@ class Denied(Exception):
 
 class SimulationWarning(UserWarning):
     """A test has relied on something that a real cluster does and the simulation does not."""
+
+
+class UnusedFaultWarning(UserWarning):
+    """A test has injected a fault that no request met, so it has not tested what it meant to."""

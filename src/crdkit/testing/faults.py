@@ -15,36 +15,58 @@ class Faults:
     """Injects errors, delays and broken connections, to test how an operator recovers. Use it as ``server.faults``.
 
     Keyword arguments select the requests, as in ``faults.fail(409, verb="update", kind="Widget")``; see `Match`. If
-    several faults match, the oldest applies. The test server's own methods and the built-in controllers are never
-    affected. A reset removes all faults.
+    ``nth`` is given, a fault begins with that matching request. If several faults match, the oldest applies. The test
+    server's own methods and the built-in controllers are never affected. A reset removes all faults.
     """
 
     def __init__(self, backend: Backend, matcher: Callable[[Match], RequestMatcher]) -> None:
         self._call, self._injector, self._matcher = backend.call, backend.injector, matcher
 
-    def fail(self, code: int, *, times: int | None = 1, **match: Unpack[Match]) -> Fault:
+    def fail(self, code: int, *, times: int | None = 1, nth: int = 1, **match: Unpack[Match]) -> Fault:
         """Fail the next ``times`` matching requests (None for all) with an HTTP error, without handling them.
 
         ``code`` is 401, 403, 404, 409, 410, 429, 500, 503 or 504; any other raises `ValueError`. The ``hits`` of the
         returned fault counts the requests affected.
         """
-        return self._call(self._injector.add, Fault(self._matcher(match), times, code=code))
+        return self._call(self._injector.add, Fault(self._matcher(match), times, code=code, nth=nth))
 
-    def delay(self, seconds: float, *, times: int | None = 1, **match: Unpack[Match]) -> Fault:
+    def delay(self, seconds: float, *, times: int | None = 1, nth: int = 1, **match: Unpack[Match]) -> Fault:
         """Hold the next ``times`` matching requests (None for all) for ``seconds`` before handling them.
 
         The ``hits`` of the returned fault counts the requests affected. Raises `ValueError` unless the delay is
         positive and at most an hour.
         """
-        return self._call(self._injector.add, Fault(self._matcher(match), times, delay=seconds))
+        return self._call(self._injector.add, Fault(self._matcher(match), times, delay=seconds, nth=nth))
 
-    def drop_response(self, *, times: int | None = 1, **match: Unpack[Match]) -> Fault:
+    def drop_response(self, *, times: int | None = 1, nth: int = 1, **match: Unpack[Match]) -> Fault:
         """Let the next ``times`` matching requests (None for all) succeed, but disconnect instead of responding.
 
         The client then cannot know whether its change was stored. ``verb`` defaults to ``write``, and rejected
         requests are not affected. The ``hits`` of the returned fault counts the responses dropped.
         """
-        return self._call(self._injector.add, Fault(self._matcher({"verb": "write", **match}), times, drop=True))
+        return self._call(
+            self._injector.add, Fault(self._matcher({"verb": "write", **match}), times, drop=True, nth=nth)
+        )
+
+    def delay_events(self, seconds: float, **match: Unpack[Match]) -> Fault:
+        """Deliver the events of the matching watches, open or future, at least ``seconds`` late.
+
+        An informer's cache then lags behind the operator's own writes, as it can on a real cluster.
+        """
+        return self._call(self._injector.add, Fault(self._matcher({**match, "verb": "watch"}), None, lag=seconds))
+
+    def stale_list(self, resource_version: str, *, times: int | None = 1, **match: Unpack[Match]) -> Fault:
+        """Serve the next ``times`` matching lists (None for all) as they were at an earlier ``resource_version``.
+
+        Only lists with ``resourceVersion=0`` are affected, such as the first list of a Go informer, because a real
+        cluster serves no others from an outdated cache.
+        """
+        matcher = self._matcher({**match, "verb": "list"})
+        return self._call(self._injector.add, Fault(matcher, times, stale=resource_version))
+
+    def unused(self) -> list[Fault]:
+        """Return the faults that have not affected any request. The ``apiserver`` fixture warns about them."""
+        return [fault for fault in self._injector.faults if not fault.hits]
 
     def close_watches(self, **match: Unpack[Match]) -> int:
         """Close the matching open watches, as a server-side timeout would, and return how many there were.

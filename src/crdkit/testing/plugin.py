@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Final
 import pytest
 
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.testing.errors import SimulationWarning
+from crdkit.testing.errors import SimulationWarning, UnusedFaultWarning
 
 if TYPE_CHECKING:
     from crdkit.testing.server import Server
@@ -105,13 +105,15 @@ def apiserver(apiserver_session: Server, request: pytest.FixtureRequest) -> Serv
     apiserver_session.reset()
     if request.node.stash.get(_SERVER, None) is not apiserver_session:  # requested dynamically, or overridden
         _redirect(request.node, apiserver_session)
-    if request.config.stash[_OPTIONS].get("simulate") and apiserver_session is request.config.stash.get(_SERVER, None):
-        request.addfinalizer(partial(_warn_of_gaps, apiserver_session))  # noqa: PT021 (only with a simulation)
+    request.addfinalizer(partial(_warn_of_omissions, apiserver_session))  # noqa: PT021 (keeps the return type in the docs)
     return apiserver_session
 
 
-def _warn_of_gaps(server: Server) -> None:
-    for gap in server.simulation.gaps():
+def _warn_of_omissions(server: Server) -> None:
+    for fault in server.faults.unused():
+        selected = ", ".join(f"{name}={value}" for name, value in vars(fault.matcher).items() if value)
+        warnings.warn(f"no request met the injected {fault} for {selected}", UnusedFaultWarning, stacklevel=1)
+    for gap in server.simulation.gaps() if server.simulates else ():
         warnings.warn(gap, SimulationWarning, stacklevel=1)
 
 

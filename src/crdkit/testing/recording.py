@@ -64,16 +64,17 @@ class RecordingClient(Client):
                 return
         raise WaitTimeout(f"clients did not stop writing for {quiet:g}s\n{_section('writes', writes)}")
 
-    def minimal_role(self, *, user: str | None = None, name: str = "operator") -> str:
+    def minimal_role(self, *, user: str | None = None, name: str = "operator", cluster_wide: bool = False) -> str:
         """Return YAML for the smallest ClusterRole and Roles that would allow the requests that clients have sent.
 
         Requests that were denied with 403 count too. Pass ``user`` to consider only that user's requests. ``name``
-        becomes the roles' ``metadata.name``. Raises `LookupError` if no request was recorded.
+        becomes the roles' ``metadata.name``. With ``cluster_wide``, the ClusterRole covers all namespaces.
+        Raises `LookupError` if no request was recorded.
         """
         requests = self.requests() if user is None else self.requests(user=user)
         if not requests:
             raise LookupError(f"no requests were recorded for {user or 'any user'}")
-        return minimal_roles(requests, name)
+        return minimal_roles(requests, name, cluster_wide=cluster_wide)
 
     def request_log(self) -> str:
         """Return a readable list of the last 20 requests and the last 20 rejections, including the test's own writes.

@@ -77,6 +77,8 @@ class Server(RecordingClient):
     """Injects errors, delays and broken connections into clients' requests."""
     webhooks: Webhooks
     """Registers Python functions and local servers as admission and conversion webhooks."""
+    simulates: bool
+    """Whether the server simulates a cluster."""
     aio: AsyncMethods
     """Awaitable versions of the blocking methods, for ``async`` tests."""
 
@@ -98,7 +100,7 @@ class Server(RecordingClient):
         kube = KubeVersion.parse(kube_version) if isinstance(kube_version, str) else kube_version
         cluster = ClusterOptions(enable_admission_plugins=tuple(enable_admission_plugins))
         check_plugin_names(cluster)
-        self.timeout = timeout
+        self.timeout, self.simulates = timeout, simulate
         self.aio = AsyncMethods(self)
         self._tls = tls
         self._cleanup = ExitStack()

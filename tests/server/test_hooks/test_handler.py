@@ -47,6 +47,7 @@ def test_faults_requests_and_role(apiserver: Server) -> None:
             assert b"Expired" in watch.read()
         assert [item["code"] for item in http.get("/crdkit/requests?verb=list").json()["items"]] == [500, 500]
         assert yaml.safe_load(http.get("/crdkit/role?user=admin").text)["rules"][0]["verbs"] == ["list", "watch"]
+        assert yaml.safe_load(http.get("/crdkit/role?user=admin&clusterWide=true").text)["kind"] == "ClusterRole"
         http.delete("/crdkit/requests")
         assert http.get("/crdkit/requests").json() == {"items": []}
 
@@ -56,7 +57,10 @@ def test_faults_requests_and_role(apiserver: Server) -> None:
     [
         (b"{", "unexpected"),
         ([], "must be a JSON object"),
-        ({}, "one of code, delay and drop"),
+        ({}, "one of code, delay, drop, lag and stale"),
+        ({"code": 500, "nth": 0}, "at least 1"),
+        ({"lag": 1}, "lag needs the verb watch"),
+        ({"stale": "latest", "verb": "list"}, "stale must be a resourceVersion"),
         ({"code": 200}, "code must be one of"),
         ({"code": "500"}, "code must be of type int"),
         ({"code": 500, "drop": True}, "mutually exclusive"),

@@ -88,9 +88,13 @@ async def delete_entry(
     entry = store.cache.get(key)
     while entry is not None:
         try:
-            return await _attempt(store, resource, entry, options, request)
+            deletion = await _attempt(store, resource, entry, options, request)
         except Conflict as error:
             entry = error.current
+            continue
+        if request is not None:
+            request.changed |= deletion.entry.revision != entry.revision
+        return deletion
     raise not_found(resource.info.group_resource, resource.info.split_key(key)[1])
 
 

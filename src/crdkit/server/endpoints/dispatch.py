@@ -60,6 +60,7 @@ class Dispatcher:
         if isinstance(result, WatchResponse):
             return self._start_watch(result, media)
         if is_write:
+            request.changed = api_request.changed
             await self._registry.cache.flush_watches()  # Operators expect their informers to have their own writes.
         if request.audit_bodies is not None:
             if isinstance(result.body, ChunkedBody) and len(result.body) <= MAX_BODY_BYTES:

@@ -76,6 +76,8 @@ class HttpRequest:
     """The effective user: the authenticated one, or the one being impersonated."""
     routed: bool = False
     """Whether ``info`` names a resource, subresource and verb that are served."""
+    changed: bool = False
+    """Whether the request has created, modified or deleted its object."""
     warnings: list[str] = field(default_factory=list)
     decision: Decision | None = None
     """The result of authorization, if the request got that far."""

@@ -26,6 +26,8 @@ class WatchStream:
         self._reader: asyncio.Task[object] | None = None
         self.ended = False
         self.on_close: list[Callable[[], None]] = []
+        self.lag = 0.0
+        """Seconds by which to delay each batch of events, as an injected fault."""
         self._last_event = b""
         self._loop = asyncio.get_running_loop()
         self._timer = self._loop.call_later(timeout, self.end)
@@ -50,6 +52,8 @@ class WatchStream:
         self._reader = asyncio.current_task(self._loop)
         try:
             lines = await anext(self._events)
+            if self.lag:
+                await asyncio.sleep(self.lag)
             return await self._transcode(lines) if self._transcode else lines
         except asyncio.CancelledError:
             if self.ended and self._reader is not None and self._reader.uncancel() == 0:

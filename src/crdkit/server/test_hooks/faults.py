@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 from weakref import WeakKeyDictionary
 
 from crdkit.gocompat import json
+from crdkit.meta.offload import SMALL_YAML, run_in_thread_if
 from crdkit.meta.status import GroupResource, StatusError, conflict, failure
 from crdkit.registry.handlers import resource_version
+from crdkit.registry.request import Query
 from crdkit.registry.responses.watch_events import event_line
 from crdkit.server.endpoints.messages import Handler, HttpRequest, HttpResponse
 from crdkit.server.endpoints.request_info import RequestInfo
 from crdkit.server.endpoints.watch_stream import WatchStream
-from crdkit.server.test_hooks.matching import RequestMatcher
+from crdkit.server.test_hooks.matching import RequestMatcher, with_created_name
 
 AUDIT_ANNOTATION: Final = "crdkit/injected-fault"
 MAX_FAULTS: Final = 1000
@@ -48,20 +51,37 @@ class Fault:
     """The HTTP status to respond with instead of handling the request."""
     drop: bool = False
     """Whether to handle the request and, if it succeeds, close the connection without a response."""
+    lag: float = 0
+    """Seconds by which to delay the events of a watch."""
+    stale: str | None = None
+    """The resourceVersion at which to serve a list that accepts any version."""
+    nth: int = 1
+    """The number of the first matching request to affect."""
+    changes_only: bool = False
+    """Whether only requests that change an object count towards ``nth``, and can lose their response."""
+    on_drop: Callable[[], None] | None = None
+    """Called between the commit of a write and the loss of its response."""
     hits: int = 0
     """The number of requests affected so far."""
+    seen: int = 0
+    """The number of matching requests so far."""
 
     def __post_init__(self) -> None:
         if self.code not in (None, *_REASONS):
             raise ValueError(f"code must be one of {', '.join(map(str, _REASONS))}")
-        if self.times is not None and self.times < 1:
-            raise ValueError("times must be at least 1")
-        if not 0 <= self.delay <= MAX_DELAY_SECONDS:
-            raise ValueError(f"delay must be between 0 and {MAX_DELAY_SECONDS} seconds")
+        if self.nth < 1 or (self.times is not None and self.times < 1):
+            raise ValueError("nth and times must be at least 1")
+        if not all(0 <= seconds <= MAX_DELAY_SECONDS for seconds in (self.delay, self.lag)):
+            raise ValueError(f"a delay must be between 0 and {MAX_DELAY_SECONDS} seconds")
         if self.code and self.drop:
             raise ValueError("code and drop are mutually exclusive")
-        if not (self.code or self.drop or self.delay):
-            raise ValueError("one of code, delay and drop is required")
+        if not (self.code or self.drop or self.delay or self.lag or self.stale):
+            raise ValueError("one of code, delay, drop, lag and stale is required")
+        for effect, verb in (("lag", "watch"), ("stale", "list")):
+            if getattr(self, effect) and self.matcher.verb != verb:
+                raise ValueError(f"{effect} needs the verb {verb}")
+        if self.stale is not None and not (self.stale.isascii() and self.stale.isdecimal()):
+            raise ValueError("stale must be a resourceVersion")
 
     @property
     def active(self) -> bool:
@@ -70,6 +90,7 @@ class Fault:
 
     def __str__(self) -> str:
         effects = {f"{self.delay:g}s delay": self.delay, "error": self.code, "response drop": self.drop}
+        effects |= {f"{self.lag:g}s lag": self.lag, "stale list": bool(self.stale)}
         return " and ".join(effect for effect, enabled in effects.items() if enabled)
 
 
@@ -91,11 +112,16 @@ class FaultInjector:
         if len(self.faults) >= MAX_FAULTS:
             raise ValueError(f"at most {MAX_FAULTS} faults may be active")
         self.faults.append(fault)
+        for stream, watch in self._watches.items() if fault.lag else ():
+            if fault.active and not stream.ended and fault.matcher.matches(*watch):
+                stream.lag, fault.hits = fault.lag, fault.hits + 1
         return fault
 
     def clear(self) -> None:
         """Remove all faults."""
         self.faults = []
+        for stream in self._watches:
+            stream.lag = 0
 
     def end_watches(self, matcher: RequestMatcher, *, expire: bool) -> int:
         """Close the open watches that ``matcher`` selects, and return how many there were.
@@ -110,17 +136,33 @@ class FaultInjector:
 
     async def __call__(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
         """Pass a request on to ``call_next``, applying a fault if one matches. Track watches for `end_watches`."""
-        fault = self._find(request)
+        matching = await self._matching(request) if self.faults and not request.in_process else []
+        fault = next((each for each in matching if each.active and each.seen + 1 >= each.nth), None)
+        for each in matching:
+            each.seen += not each.changes_only
         response = await (call_next(request) if fault is None else _inject(fault, call_next, request))
+        for each in matching:
+            each.seen += each.changes_only and request.changed
         if isinstance(response.body, WatchStream):
+            response.body.lag = fault.lag if fault else 0
             self._watches[response.body] = request.info, request.user.name
         return response
 
-    def _find(self, request: HttpRequest) -> Fault | None:
-        if request.in_process:
-            return None
-        active = (fault for fault in self.faults if fault.active)
-        return next((fault for fault in active if fault.matcher.matches(request.info, request.user.name)), None)
+    async def _matching(self, request: HttpRequest) -> list[Fault]:
+        info, active = request.info, [fault for fault in self.faults if fault.active]
+        if info.verb == "create" and any(fault.matcher.name for fault in active):
+            body = await request.read_body()
+            content_type = request.headers.get(b"content-type")
+            info = await run_in_thread_if(
+                len(body) > SMALL_YAML, with_created_name, info, body, content_type, request.kube
+            )
+        matching = (fault for fault in active if fault.matcher.matches(info, request.user.name))
+        return [fault for fault in matching if not fault.stale or allows_stale(request)]
+
+
+def allows_stale(request: HttpRequest) -> bool:
+    """Return whether a request is a list that a real cluster may serve from an outdated cache."""
+    return request.info.verb == "list" and request.query.first("resourceVersion") == "0"
 
 
 async def _inject(fault: Fault, call_next: Handler, request: HttpRequest) -> HttpResponse:
@@ -130,16 +172,23 @@ async def _inject(fault: Fault, call_next: Handler, request: HttpRequest) -> Htt
     await asyncio.sleep(fault.delay)
     if fault.code:
         raise _status_error(fault.code, request.info)
+    if fault.stale:
+        request.query = Query(request.query, resourceVersion=[fault.stale], resourceVersionMatch=["Exact"], limit=["0"])
     if not fault.drop:
         return await call_next(request)
+    is_lost = False
     try:
         response = await call_next(request)
-    except Exception:
-        fault.hits -= 1  # Nothing was committed, so the fault waits for the next request.
-        del request.audit_annotations[AUDIT_ANNOTATION]
-        raise
-    assert request.abort_connection is not None
-    request.abort_connection()
+        is_lost = request.changed or not fault.changes_only
+    finally:
+        if not is_lost:  # Nothing was committed, so the fault waits for the next request.
+            fault.hits -= 1
+            del request.audit_annotations[AUDIT_ANNOTATION]
+    if is_lost:
+        if fault.on_drop is not None:
+            fault.on_drop()
+        assert request.abort_connection is not None
+        request.abort_connection()
     return response
 
 

@@ -26,6 +26,9 @@ _FAULT_TYPES: Final[Mapping[str, tuple[type, ...]]] = {
     "delay": (float, int),
     "code": (int,),
     "drop": (bool,),
+    "lag": (float, int),
+    "stale": (str,),
+    "nth": (int,),
 }
 
 
@@ -60,7 +63,9 @@ class HooksHandler(ControlHandler):
                 requests = self.recorder.select(_parse_matcher(parameters))
                 result["items"] = [_describe_request(request) async for request in time_sliced(requests)]
             case "GET", "role":
-                roles = await run_in_thread(minimal_roles, self.recorder.select(_parse_matcher(parameters)), "operator")
+                cluster_wide = parameters.pop("clusterWide", False) in (True, "true")
+                requests = self.recorder.select(_parse_matcher(parameters))
+                roles = await run_in_thread(minimal_roles, requests, "operator", cluster_wide=cluster_wide)
                 return HttpResponse(roles.encode(), content_type=YAML)
             case _:
                 return None
@@ -79,10 +84,11 @@ def _parse_fault(parameters: JsonObject) -> Fault:
 
 
 def _describe_fault(fault: Fault) -> JsonObject:
-    values = asdict(fault)
-    return {name: value for name, value in values.pop("matcher").items() if value is not None} | values
+    selected = {name: value for name, value in asdict(fault.matcher).items() if value is not None}
+    return selected | {name: getattr(fault, name) for name in (*_FAULT_TYPES, "hits")}
 
 
 def _describe_request(request: RecordedRequest) -> JsonObject:
-    target = {name: getattr(request.info, name) for name in _MATCHER_TYPES if name != "user"}
+    info = request.target
+    target = {name: getattr(info, name) for name in _MATCHER_TYPES if name != "user"} | {"changed": request.changed}
     return target | {"user": request.user, "code": request.code, "message": request.message, "fault": request.fault}

@@ -7,13 +7,11 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from crdkit.auth.user import ANONYMOUS
-from crdkit.gocompat import json, yaml
 from crdkit.meta.version import KubeVersion
-from crdkit.scheme.protobuf import envelope
-from crdkit.server.endpoints.messages import PROTOBUF, HttpRequest, HttpResponse
+from crdkit.server.endpoints.messages import HttpRequest, HttpResponse
 from crdkit.server.endpoints.request_info import RequestInfo
-from crdkit.server.test_hooks.faults import AUDIT_ANNOTATION
-from crdkit.server.test_hooks.matching import RequestMatcher
+from crdkit.server.test_hooks.faults import AUDIT_ANNOTATION, allows_stale
+from crdkit.server.test_hooks.matching import RequestMatcher, decode_body, with_created_name
 
 MAX_BYTES: Final = 32 * 1024 * 1024
 _RECORD_OVERHEAD: Final = 1024
@@ -39,19 +37,24 @@ class RecordedRequest:
     raw_body: bytes
     in_process: bool
     kube: KubeVersion
+    changed: bool
+    """Whether the request created, modified or deleted an object."""
+    allows_stale: bool
+    """Whether this is a list with ``resourceVersion=0``, which a real cluster may serve from an outdated cache."""
 
     @property
     def body(self) -> Any:
         """The object or patch that was sent, or None if the server read no body."""
-        if not self.raw_body:
-            return None
-        if self.content_type.startswith(PROTOBUF):
-            return envelope.decode(envelope.unwrap(self.raw_body), self.kube)
-        return yaml.read(self.raw_body).value if "yaml" in self.content_type else json.decode(self.raw_body)
+        return decode_body(self.raw_body, self.content_type, self.kube)
+
+    @property
+    def target(self) -> RequestInfo:
+        """The same as ``info``, except that a create has the name or generateName in its body."""
+        return with_created_name(self.info, self.raw_body, self.content_type, self.kube)
 
     def matches(self, matcher: RequestMatcher) -> bool:
         """Return whether ``matcher`` selects this request. The test's own in-process requests never match."""
-        return not self.in_process and matcher.matches(self.info, self.user)
+        return not self.in_process and matcher.matches(self.target if matcher.name else self.info, self.user)
 
     def __repr__(self) -> str:
         line = f"{self.code} {self.info.verb} {self.info.path} by {'the test' if self.in_process else self.user}"
@@ -88,6 +91,8 @@ class RequestRecorder:
             raw_body=request.body if isinstance(request.body, bytes) and not request.in_process else b"",
             in_process=request.in_process,
             kube=request.kube,
+            changed=request.changed,
+            allows_stale=allows_stale(request),
         )
         self.recent.append(recorded)
         self._size += _size_of(recorded)

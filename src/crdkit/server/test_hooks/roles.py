@@ -18,12 +18,15 @@ class _Permission(NamedTuple):
     verb: str
 
 
-def minimal_roles(requests: Iterable[RecordedRequest], name: str) -> str:
+def minimal_roles(requests: Iterable[RecordedRequest], name: str, *, cluster_wide: bool = False) -> str:
     """Return the YAML of the smallest RBAC roles, all called ``name``, that allow the recorded requests.
 
-    Cluster-wide requests go into a ClusterRole. Each namespace gets a Role for what the ClusterRole does not cover.
+    Cluster-wide requests go into a ClusterRole. Each namespace gets a Role for what the ClusterRole does not cover,
+    unless ``cluster_wide`` puts everything into the ClusterRole.
     """
     needed = {permission for request in requests for permission in _permissions(request)}
+    if cluster_wide:
+        needed = {permission._replace(namespace="") for permission in needed}
     by_namespace: defaultdict[str, list[_Permission]] = defaultdict(list)
     for permission in sorted(needed):
         if not permission.namespace or permission._replace(namespace="") not in needed:
