@@ -139,17 +139,22 @@ class BaselineFiles:
                 report.partial.setdefault(finding.subject, "an accepted error can hide others")
 
 
-def report_options(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Add ``--output`` and the baseline options to a command, which receives the latter as ``baseline``."""
+def baseline_options(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add ``--baseline`` and ``--write-baseline`` to a command, which receives them as ``baseline``."""
 
     @click.option("--baseline", type=options.FILE, help="Do not report the findings that this file accepts.")
     @click.option("--write-baseline", type=options.FILE, help="Accept all current findings, by writing this file.")
-    @options.output(*(output.value for output in formats.Output if output is not formats.Output.TEXT))
     @wraps(command)
     def wrapper(*, baseline: Path | None, write_baseline: Path | None, **values: Any) -> Any:
         return command(baseline=BaselineFiles(baseline, write_baseline), **values)
 
     return wrapper
+
+
+def report_options(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add ``--output`` with all formats of a `Report`, and the `baseline_options`."""
+    outputs = (output.value for output in formats.Output if output is not formats.Output.TEXT)
+    return baseline_options(options.output(*outputs)(command))
 
 
 def finish(

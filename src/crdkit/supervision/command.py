@@ -42,6 +42,11 @@ class Command:
         finally:
             os.close(reader)
 
+    @property
+    def pid(self) -> int:
+        """The process ID of the keeper, from which all of the program's processes descend."""
+        return self._keeper.pid
+
     def poll(self) -> int | None:
         """Return the exit status as `wait` does, or None if a process is still running."""
         return None if self._keeper.poll() is None else self.wait()
