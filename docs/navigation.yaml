@@ -5,6 +5,7 @@ subtrees:
   - file: docs/installation
   - file: docs/quick-starts/go
   - file: docs/quick-starts/python
+  - file: docs/quick-starts/explore
   - file: docs/quick-starts/ci
   - file: docs/quick-starts/crd
   - file: docs/comparison
@@ -16,6 +17,7 @@ subtrees:
   - file: docs/guides/run
   - file: docs/guides/simulation
   - file: docs/guides/fault-injection
+  - file: docs/guides/explore
   - file: docs/guides/service-accounts
   - file: docs/guides/admission
 - caption: Checking CRDs and manifests

@@ -64,13 +64,14 @@ class Operator:
             with suppress(psutil.NoSuchProcess):
                 process.kill()
 
-    def cpu_seconds(self) -> float:
-        """Return the CPU time that the operator and its child processes have used since its last start."""
-        total = 0.0
+    def activity(self) -> tuple[float, bool]:
+        """Return the CPU seconds that the operator's processes have used, and whether one has or waits for a CPU."""
+        total, is_runnable = 0.0, False
         for process in self._processes():
-            with suppress(psutil.NoSuchProcess):  # An exit changes the total, and so counts as work.
+            with suppress(psutil.NoSuchProcess), process.oneshot():  # An exit changes the total, so it counts as work.
                 total += sum(process.cpu_times()[:4])
-        return total
+                is_runnable |= process.status() in (psutil.STATUS_RUNNING, psutil.STATUS_DISK_SLEEP)
+        return total, is_runnable
 
     def finish(self) -> str:
         """Kill the operator, and return the last 64 KiB of its output since the previous call."""

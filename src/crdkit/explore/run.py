@@ -19,11 +19,12 @@ from crdkit.testing import Rejected
 QUIET_SECONDS: Final = 0.5
 REFERENCE_QUIET_SECONDS: Final = 2.0
 START_SECONDS: Final = 120.0
+STEP_SECONDS: Final = 60.0
 WATCH_LAG_SECONDS: Final = 1.0
 BUSY_SECONDS: Final = 6.0
 """How long the state must stay the same if the operator never rests."""
 _IDLE_CPU_SHARE: Final = 0.04
-_ENDLESS_WRITES: Final = 12
+_ENDLESS_WRITES: Final = 6
 """How many writes within `BUSY_SECONDS` make a hot loop."""
 _MAX_RESTARTS: Final = 5
 
@@ -76,6 +77,7 @@ class Run:
         cluster.begin_run()
         self._operator = cluster.operator
         self._began, self._starts, self._is_watching = time.monotonic(), 0, False
+        self._is_idle = True
         self._state: tuple[int, State] | None = None
         self.result = Result()
 
@@ -87,7 +89,7 @@ class Run:
         """Run without a fault, and keep the objects after each step. Raises `ExploreError` if anything fails."""
         for index, step in enumerate(self._context.scenario.steps):
             self._perform(index)
-            deadline = time.monotonic() + max(self._context.patience, 2 * BUSY_SECONDS)
+            deadline = time.monotonic() + max(self._context.patience, STEP_SECONDS)
             while (settled := self._settle(REFERENCE_QUIET_SECONDS, deadline)) and self._unmet():
                 pass
             if unmet := self._unmet():
@@ -211,7 +213,7 @@ class Run:
     def _settle(self, quiet: float, deadline: float, *, restart: bool = True) -> bool:
         """Wait until the operator has been idle for ``quiet`` seconds, and return False if the deadline comes first."""
         active = changed = time.monotonic()
-        cpu, state = self._operator.cpu_seconds(), self._current().objects
+        cpu, state = self._operator.activity()[0], self._current().objects
         while True:
             has_written, now = self._poll(quiet / 4), time.monotonic()
             if (status := self._operator.exit_status()) is not None:
@@ -226,17 +228,18 @@ class Run:
                 deadline = max(deadline, now + BUSY_SECONDS)
             if state != (state := self._current().objects):
                 active = changed = now
-            used = self._operator.cpu_seconds()
-            if has_written or self._cluster.is_busy or abs(used - cpu) > _IDLE_CPU_SHARE * quiet:
+            used, is_runnable = self._operator.activity()
+            if has_written or is_runnable or self._cluster.is_busy or abs(used - cpu) > _IDLE_CPU_SHARE * quiet:
                 active, cpu = now, used
-            if now - active >= quiet or now - changed >= BUSY_SECONDS:
+            self._is_idle = now - active >= quiet
+            if self._is_idle or now - changed >= BUSY_SECONDS:
                 return now <= deadline
             if now > deadline + BUSY_SECONDS:
                 return False
 
     def _compare(self, quiet: float, *, linger: bool) -> list[Difference]:
         """Wait until the state equals the reference or patience runs out, and keep and return the differences."""
-        self._settle(quiet, time.monotonic() + self._context.patience)
+        self._settle(quiet, time.monotonic() + STEP_SECONDS)
         deadline = time.monotonic() + self._context.patience
         if (found := self._differences()) or linger:
             self._on_wait(self.result.step)
@@ -264,9 +267,9 @@ class Run:
         return [Difference("wait", f"wait for {each}", detail="timed out") for each in unmet]
 
     def _endless_writes(self) -> list[Difference]:
-        """Report the operator's latest write if it has been writing steadily, up to this moment."""
+        """Report the operator's latest write if it has not come to rest, and has been writing steadily."""
         now = time.monotonic() - self._began
         writes = [each for each in self.result.requests if each.is_write and now - each.seconds <= BUSY_SECONDS]
-        if len(writes) < _ENDLESS_WRITES or now - writes[-1].seconds >= QUIET_SECONDS:
+        if self._is_idle or len(writes) < _ENDLESS_WRITES:
             return []
         return [Difference("endless-writes", "the operator", detail=f"never stops writing: {writes[-1].target}")]

@@ -129,7 +129,7 @@ class Masks:
         """Normalize the objects of a run. Objects with the same random name are numbered."""
         names = {obj["metadata"]["name"]: self._name_of(obj) for obj in snapshot.touched}
         renames = {name: names[name] for name in sorted(names, key=len, reverse=True) if names[name] != name}
-        uids = {obj["metadata"]["uid"] for obj in (*snapshot.touched, *snapshot.untouched.values())}
+        uids = {obj["metadata"].get("uid", "") for obj in (*snapshot.touched, *snapshot.untouched.values())}
         alike: defaultdict[str, list[Fields]] = defaultdict(list)
         for obj in snapshot.touched:
             if not is_derived(obj) and not self._is_ignored(name := label(obj, self._name_of(obj))):

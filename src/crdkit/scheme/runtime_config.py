@@ -16,7 +16,7 @@ _BOOLEANS: Final = {
     **dict.fromkeys(("0", "f", "F", "false", "False", "FALSE"), False),
 }
 _STAGES: Final = {"AllAlpha": "Alpha", "AllBeta": "Beta"}
-_WILDCARDS: Final = {"api/all": ".*", "api/ga": r"v\d+", "api/beta": ".*beta.*", "api/alpha": ".*alpha.*"}
+_WILDCARDS: Final = ("api/ga", "api/beta", "api/alpha", "api/all")
 """The versions that each wildcard selects. A later one overrides an earlier one."""
 _DISPENSABLE_GROUPS: Final = ("resource.k8s.io", MIGRATION.group)
 """The groups whose default versions can be turned off, because no controller or admission plugin needs them."""
@@ -89,6 +89,6 @@ def _apis(settings: dict[str, bool], kube: KubeVersion, warn: Callable[[str], ob
 
 def _setting(settings: dict[str, bool], kind: BuiltinKind) -> bool | None:
     """Return the value of the most specific setting that selects a resource, or None."""
-    wildcards = [name for name, pattern in _WILDCARDS.items() if re.fullmatch(pattern, kind.version)]
-    names = (kind.resource_path, kind.api_version, *reversed(wildcards))
+    maturity = next((level for level in ("alpha", "beta") if level in kind.version), "ga")
+    names = (kind.resource_path, kind.api_version, f"api/{maturity}", "api/all")
     return next((settings[name] for name in names if name in settings), None)

@@ -40,7 +40,7 @@ from crdkit.resources.resource.common import (
 _NUMBER: Final = "(0|[1-9][0-9]*)"
 _PRERELEASE: Final = "(?!0[0-9]++(?![-A-Za-z]))[-0-9A-Za-z]++"
 _SEMVER: Final = re.compile(
-    rf"{_NUMBER}\.{_NUMBER}\.{_NUMBER}(-{_PRERELEASE}(\.{_PRERELEASE})*+)?(\+[-0-9A-Za-z]++(\.[-0-9A-Za-z]++)*+)?"
+    rf"{_NUMBER}\.{_NUMBER}\.{_NUMBER}(-{_PRERELEASE}(?>\.{_PRERELEASE})*+)?(\+[-0-9A-Za-z]++(?>\.[-0-9A-Za-z]++)*+)?"
 )
 _NODE_FIELDS: Final = ("nodeName", "nodeSelector", "allNodes")
 _PER_DEVICE: Final = "`perDeviceNodeSelection` is set to true in the ResourceSlice spec"

@@ -1,0 +1,61 @@
+"""Reading scenarios, and performing their steps."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+
+from crdkit.explore.scenario import ExploreError, Scenario, load
+from crdkit.meta.version import DEFAULT
+from crdkit.testing import Server
+from tests.testing.kites import CRD, KITE
+
+
+def read(tmp_path: Path, text: str) -> Scenario:
+    (tmp_path / "scenario.yaml").write_text(text)
+    return load([str(tmp_path / "scenario.yaml")], DEFAULT)
+
+
+def test_manifests_are_applied_and_deleted(tmp_path: Path, apiserver: Server) -> None:
+    scenario = read(tmp_path, f"{KITE}---{CRD}")
+    apiserver.apply(scenario.setup)
+    counts = []
+    for step in scenario.steps:
+        step.action(apiserver, {})
+        counts.append(len(apiserver.list("Kite")))
+    assert counts == [0, 1, 0]
+
+
+def test_a_wait_belongs_to_the_step_before_it(tmp_path: Path, apiserver: Server) -> None:
+    (tmp_path / "kite.yaml").write_text(KITE)
+    steps = "- apply: kite.yaml\n- wait: kite/a\n  for: spec.lines=3\n- patch: kite/a\n  with: {spec: {lines: 3}}\n"
+    _, apply, patch = read(tmp_path, f"steps:\n{steps}").steps
+    apiserver.apply(CRD)
+    apply.action(apiserver, {})
+    assert not apply.conditions[0].is_met(apiserver)
+    patch.action(apiserver, {})
+    assert apply.conditions[0].is_met(apiserver)
+    assert (apply.line, patch.line) == (2, 5)
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        ("step: []", "unknown key 'step'"),
+        ("steps: []", "needs steps"),
+        ("steps: x", "steps must be of type list"),
+        ("steps: [x]", "steps[0]: expected exactly one of"),
+        ("steps: [{apply: missing.yaml}]", "missing.yaml"),
+        ("steps: [{wait: a}]", "expected KIND/NAME"),
+        ("steps: [{wait: a/b, until: c}]", "wait does not take 'until'"),
+        ("steps: [{patch: a/b}]", "patch needs"),
+        ("steps: [{advance: soon}]", "invalid duration"),
+        ("{steps: [{advance: 1s}], ignore: [1]}", "each entry of ignore"),
+        (CRD, "no custom resource"),
+    ],
+)
+def test_rejects_invalid_input(tmp_path: Path, text: str, message: str) -> None:
+    with pytest.raises(ExploreError, match=re.escape(message)):
+        read(tmp_path, text)

@@ -1,0 +1,46 @@
+"""An operator with selectable bugs, which copies each labeled ConfigMap into a Secret. It starts quickly."""
+
+import base64
+import json
+import os
+import ssl
+import sys
+import time
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+BUG = sys.argv[1]
+CONFIG = json.loads((Path.home() / ".kube/config").read_text())
+CLUSTER = CONFIG["clusters"][0]["cluster"]
+TLS = ssl.create_default_context(cadata=base64.b64decode(CLUSTER["certificate-authority-data"]).decode())
+
+
+def send(method, path, body=None, *, allow=0):
+    content_type = "application/merge-patch+json" if method == "PATCH" else "application/json"
+    headers = {"Authorization": f"Bearer {CONFIG['users'][0]['user']['token']}", "Content-Type": content_type}
+    url = f"{CLUSTER['server']}/api/v1/namespaces/default/{path}"
+    request = urllib.request.Request(url, body and json.dumps(body).encode(), headers, method=method)
+    try:
+        return urllib.request.urlopen(request, context=TLS)
+    except urllib.error.HTTPError as error:
+        if error.code != allow:
+            raise
+
+
+def reconcile(metadata):
+    name, path = metadata["name"], f"configmaps/{metadata['name']}"
+    while BUG == "hot-loop":
+        send("PATCH", path, {"data": {"done": "yes"}})
+        time.sleep(0.1)
+    if BUG == "flag-first":
+        send("PATCH", path, {"data": {"done": "yes"}})
+    secret = {"metadata": {"name": name}, "stringData": {"password": os.urandom(8).hex()}}
+    send("POST", "secrets", secret, allow=409)
+    send("PATCH", path, {"data": {"done": "yes"}})
+
+
+for line in send("GET", "configmaps?watch=1&labelSelector=copy"):
+    event = json.loads(line)
+    if BUG != "idle" and event["type"] == "ADDED" and "data" not in event["object"]:
+        reconcile(event["object"]["metadata"])
