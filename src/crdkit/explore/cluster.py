@@ -6,6 +6,7 @@ import secrets
 from collections.abc import Sequence
 from typing import Final
 
+from crdkit.auth.service_accounts.key_source import STORAGE_PREFIX
 from crdkit.auth.user import MASTERS, User
 from crdkit.explore.operator import Operator, isolated_environment
 from crdkit.explore.scenario import ExploreError, Scenario
@@ -69,6 +70,8 @@ class Cluster(Server):
         return str(path)
 
     def _on_event(self, event: Event) -> None:
+        if event.key.startswith(STORAGE_PREFIX):  # The signing key is generated on first use.
+            return
         if event.kind is EventKind.PUT:
             obj = self._written[event.key] = json.decode(event.value)
             if not is_derived(obj):

@@ -240,12 +240,14 @@ class Run:
     def _compare(self, quiet: float, *, linger: bool) -> list[Difference]:
         """Wait until the state equals the reference or patience runs out, and keep and return the differences."""
         self._settle(quiet, time.monotonic() + STEP_SECONDS)
-        deadline = time.monotonic() + self._context.patience
+        deadline, revision = time.monotonic() + self._context.patience, self._cluster.revision
         if (found := self._differences()) or linger:
             self._on_wait(self.result.step)
         while (found or linger) and time.monotonic() < deadline:
-            self._settle(REFERENCE_QUIET_SECONDS, deadline)
-            found = self._differences()
+            is_active = self._poll(QUIET_SECONDS) or not self._is_idle or self._operator.exit_status() is not None
+            if is_active or revision != self._cluster.revision:
+                self._settle(quiet, deadline)
+                revision, found = self._cluster.revision, self._differences()
         self.result.differences = found
         return found
 
