@@ -1,5 +1,7 @@
 """Runs each Website as a Deployment behind a Service."""
 
+import time
+
 import kopf
 from kubernetes import client
 
@@ -42,10 +44,15 @@ def reconcile(name, namespace, spec, **_):
 def report_status(event, name, namespace, status, **_):
     """Copy the number of ready pods to the Website."""
     ready = 0 if event["type"] == "DELETED" else status.get("readyReplicas", 0)
-    try:
-        client.CustomObjectsApi().patch_namespaced_custom_object_status(
-            "example.com", "v1", namespace, "websites", name, {"status": {"readyReplicas": ready}}
-        )
-    except client.ApiException as error:
-        if error.status != 404:  # A deleted Website needs no status.
-            raise
+    for retries_left in reversed(range(5)):  # kopf does not retry event handlers.
+        try:
+            client.CustomObjectsApi().patch_namespaced_custom_object_status(
+                "example.com", "v1", namespace, "websites", name, {"status": {"readyReplicas": ready}}
+            )
+            return
+        except client.ApiException as error:
+            if error.status == 404:  # A deleted Website needs no status.
+                return
+            if not retries_left:
+                raise
+            time.sleep(1)

@@ -91,5 +91,5 @@ class Operator:
     def _processes(self) -> list[psutil.Process]:
         with suppress(psutil.NoSuchProcess):
             if self._command and self._command.poll() is None:
-                return psutil.Process(self._command.pid).children(recursive=True)
+                return list(psutil.Process(self._command.pid).children(recursive=True))
         return []

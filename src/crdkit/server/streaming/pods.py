@@ -107,7 +107,7 @@ class PodStreams:
         rules = self._simulation.script.commands.newest_first(pod, container)
         handler = next((handler for words, handler in rules if list(command[: len(words)]) == list(words)), None)
         if handler is None:
-            message = f"no exec handler is registered for the command {fmt.quote(' '.join(command))}"
+            message = f"no exec handler is registered for the command {fmt.quote(' '.join(command)[:200])}"
             self._report(pod, message)
             raise StatusError(failure(501, "NotImplemented", message))
 
