@@ -49,10 +49,11 @@ def report_status(event, name, namespace, status, **_):
             client.CustomObjectsApi().patch_namespaced_custom_object_status(
                 "example.com", "v1", namespace, "websites", name, {"status": {"readyReplicas": ready}}
             )
-            return
         except client.ApiException as error:
             if error.status == 404:  # A deleted Website needs no status.
                 return
             if not retries_left:
                 raise
             time.sleep(1)
+        else:
+            return

@@ -64,8 +64,8 @@ def test_a_finding_can_be_replayed_and_accepted() -> None:
 def test_a_hot_loop_is_a_finding_without_a_fault() -> None:
     result = explore("hot-loop", "--budget", "0.000001")
     assert result.returncode == 1
-    assert "No fault was injected.\n  After step 1 (apply):\n    the operator: never stops writing" in result.stdout
-    assert "3 runs proved nothing: the time budget ran out" in result.stderr
+    assert "No fault was injected.\n  After step 1 (apply ConfigMap/a):\n    the operator: never stops writing" in result.stdout
+    assert "3 more runs not made: the time budget ran out" in result.stderr
 
 
 def test_an_operator_that_does_nothing_is_not_a_pass(scenario: Path) -> None:

@@ -35,7 +35,8 @@ class Target(NamedTuple):
 
     def __str__(self) -> str:
         resource = f"{self.resource}/{self.subresource}".rstrip("/")
-        return f"{self.verb} {resource} {f'{self.namespace}/{self.name}'.strip('/')}".strip()
+        name = self.name if self.resource == "namespaces" else f"{self.namespace}/{self.name}".strip("/")
+        return f"{self.verb} {resource} {name}".strip()
 
 
 class Request(NamedTuple):

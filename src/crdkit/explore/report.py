@@ -34,18 +34,18 @@ section { margin-top: 3rem }
 
 def describe_references(context: Context, reference: Result) -> str:
     """Return what changed in each step of the undisturbed runs, and what will not be compared."""
-    lines, before = ["Without faults:"], dict[str, object]()
+    lines, before = ["Without faults:"], reference.initial
     for index, (step, state) in enumerate(zip(context.scenario.steps, context.expected, strict=True)):
         writes = [each for each in reference.requests if each.step == index and each.is_write]
         lines.append(f"  {index}. {step.title}: {counted(sum(each.changed for each in writes), 'write')}")
-        created = [name for name in state.objects if name not in before and name not in state.untouched]
+        existing = {*state.objects, *state.untouched}
         changes = {
-            "created": [name for name in created if name not in context.expected[0].untouched],
-            "deleted": [name for name in before if name not in state.objects],
+            "created": list(existing - before),
+            "deleted": [name for name in before - existing if not context.masks.is_ignored(name)],
             "rejected": list(dict.fromkeys(f"{each.target} ({each.code})" for each in writes if each.code >= 400)),
         }
         lines += [f"     {verb} {abbreviate(sorted(names), 8)}" for verb, names in changes.items() if names]
-        before = dict(state.objects)
+        before = existing
     varying = sorted(f"{name}: {format_path(path)}" for name, path in context.masks.values | context.masks.subtrees)
     lines += [f"  Varies between runs, so not compared: {each}" for each in varying]
     return "\n".join([*lines, *(f"  Not simulated: {gap}" for gap in reference.gaps)])
@@ -79,11 +79,13 @@ class Report:
     def summary(self) -> str:
         """Return a line that counts the runs by outcome, and a line for each reason why runs proved nothing."""
         counts = Counter(map(self._status, self.results))
-        statuses = ("passed", "failed", "accepted", "inconclusive", "not run")
+        statuses = ("passed", "failed", "accepted", "inconclusive")
         tally = ", ".join(f"{counts[each]} {each}" for each in statuses if counts[each] or each == "passed")
         reasons = Counter(result.inconclusive for result in self.results if result.inconclusive)
-        headline = f"{counted(len(self.findings), 'finding')} in {counted(len(self.results), 'run')}: {tally}"
-        return "\n".join([headline, *(f"  {counted(n, 'run')} proved nothing: {why}" for why, n in reasons.items())])
+        skipped = reasons.pop(NOT_RUN, 0)
+        headline = f"{counted(len(self.findings), 'finding')} in {counted(len(self.results) - skipped, 'run')}: {tally}"
+        lines = [headline, *(f"  {counted(n, 'run')} proved nothing: {why}" for why, n in reasons.items())]
+        return "\n".join([*lines, f"  {counted(skipped, 'more run')} not made: {NOT_RUN}"] if skipped else lines)
 
     def _describe(self, finding: Finding) -> JsonObject:
         first, others = finding.results[0], [each.experiment for each in finding.results[1:] if each.fired]

@@ -62,6 +62,8 @@ class Result:
     output: str = ""
     snapshots: list[Snapshot] = field(default_factory=list)
     """The objects after each step of an undisturbed run."""
+    initial: set[str] = field(default_factory=set)
+    """The objects before the first step of an undisturbed run."""
     names: set[str] = field(default_factory=set)
     gaps: list[str] = field(default_factory=list)
 
@@ -87,6 +89,7 @@ class Run:
 
     def reference(self) -> None:
         """Run without a fault, and keep the objects after each step. Raises `ExploreError` if anything fails."""
+        self.result.initial = set(self._cluster.snapshot().untouched)
         for index, step in enumerate(self._context.scenario.steps):
             self._perform(index)
             deadline = time.monotonic() + max(self._context.patience, STEP_SECONDS)

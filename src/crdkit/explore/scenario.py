@@ -12,6 +12,7 @@ from typing import Any, Final, NamedTuple
 
 from crdkit.gocompat import duration, json, yaml
 from crdkit.meta.types import JsonObject
+from crdkit.meta.values import string_at
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.manifests import documents, lines
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
@@ -151,7 +152,7 @@ def _parse_step(entry: Any, directory: Path, kube: KubeVersion) -> tuple[str, Ac
     verb, value, namespace = verbs[0], entry[verbs[0]], str(entry.get("namespace", "default"))
     if unknown := entry.keys() - {verb, *_STEP_OPTIONS[verb]}:
         raise ValueError(f"{verb} does not take {min(unknown)!r}")
-    title = f"{verb} {value}" if isinstance(value, str) else verb
+    title = f"{verb} {_describe(value)}"
     match verb:
         case "apply":
             return title, partial(_apply, _read(value, directory, kube), namespace)
@@ -171,6 +172,12 @@ def _parse_step(entry: Any, directory: Path, kube: KubeVersion) -> tuple[str, Ac
             return title, lambda server, _: server.simulation.advance(seconds)
     command = shlex.join(map(str, value)) if isinstance(value, list) else str(value)
     return f"run {command}", partial(_run, command, directory)
+
+
+def _describe(value: object) -> str:
+    if isinstance(value, dict):
+        return f"{string_at(value, 'kind')}/{string_at(value, 'metadata', 'name')}"
+    return ", ".join(map(_describe, value)) if isinstance(value, list) else str(value)
 
 
 def _reference(value: object) -> tuple[str, str]:

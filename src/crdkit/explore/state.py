@@ -82,6 +82,7 @@ def is_derived(obj: JsonObject) -> bool:
     return (
         (obj["kind"] in _UNSTABLE_KINDS and ("." not in obj["apiVersion"] or ".k8s.io/" in obj["apiVersion"]))
         or any(key in metadata.get(part, ()) for key in _DERIVED_MARKERS for part in ("labels", "annotations"))
+        or (obj["kind"], metadata["name"]) == ("ConfigMap", "kube-root-ca.crt")
         or (obj["kind"] == "EndpointSlice" and any(owner["apiVersion"] == "v1" for owner in owners))
         or (
             obj["kind"] in ("Pod", "ReplicaSet", "ControllerRevision", "Job")
@@ -132,9 +133,9 @@ class Masks:
         uids = {obj["metadata"].get("uid", "") for obj in (*snapshot.touched, *snapshot.untouched.values())}
         alike: defaultdict[str, list[Fields]] = defaultdict(list)
         for obj in snapshot.touched:
-            if not is_derived(obj) and not self._is_ignored(name := label(obj, self._name_of(obj))):
+            if not is_derived(obj) and not self.is_ignored(name := label(obj, self._name_of(obj))):
                 fields = _normalize(obj, renames, uids)
-                alike[name].append({path: fields[path] for path in fields if not self._is_ignored(name, path)})
+                alike[name].append({path: fields[path] for path in fields if not self.is_ignored(name, path)})
         objects = {
             f"{name} ({index})" if index > 1 else name: fields
             for name, group in alike.items()
@@ -147,7 +148,7 @@ class Masks:
         found = []
         for name in sorted({*expected.objects, *actual.objects, *expected.deletions, *actual.deletions}):
             wanted, got = expected.get(name), actual.get(name)
-            if self._is_ignored(name) or (wanted is None and got is None):
+            if self.is_ignored(name) or (wanted is None and got is None):
                 continue
             if got is None:
                 found.append(Difference("missing", name, detail="is missing"))
@@ -165,7 +166,7 @@ class Masks:
     def _field_differences(self, name: str, wanted: Fields, got: Fields) -> Iterator[Difference]:
         for path in sorted(wanted.keys() | got.keys()):
             old, new = wanted.get(path), got.get(path)
-            if old == new or (old and new and (name, path) in self.values) or self._is_ignored(name, path):
+            if old == new or (old and new and (name, path) in self.values) or self.is_ignored(name, path):
                 continue
             if not any((name, path[: length + 1]) in self.subtrees for length in range(len(path))):
                 yield Difference("different", name, format_path(path), f"{_shorten(new)}, expected {_shorten(old)}")
@@ -175,7 +176,8 @@ class Masks:
         is_generated = prefix and len(name) == len(prefix[:58]) + 5 and name not in self.fixed_names
         return f"{prefix}*" if is_generated else self.stable_name(name)
 
-    def _is_ignored(self, name: str, path: Path = ()) -> bool:
+    def is_ignored(self, name: str, path: Path = ()) -> bool:
+        """Return whether the user ignores the object with a `label`, or one of its fields."""
         for pattern in self.ignore:
             objects, _, fields = pattern.replace("[", "[[]").partition(": ")
             if any(fnmatchcase(each, objects) for each in (name, name.partition(" ")[0])) and (

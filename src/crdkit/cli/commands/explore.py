@@ -32,7 +32,7 @@ _SECONDS: Final = click.FloatRange(0, min_open=True)
     ),
 )
 @click.argument("paths", nargs=-1, required=True, metavar="PATH...")
-@click.option("--budget", type=_SECONDS, default=600, show_default=True, help="Start no run after this many seconds.")
+@click.option("--budget", type=_SECONDS, default=600, show_default=True, help="Try new faults for this many seconds.")
 @click.option(
     "--patience",
     type=_SECONDS,
