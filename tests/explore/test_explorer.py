@@ -41,7 +41,7 @@ def test_a_correct_operator_passes_every_run(scenario: Path) -> None:
     result = explore("none", "-o", "junit")
     assert result.returncode == 0, result.stdout + result.stderr
     assert "created ConfigMap default/a, Secret default/a" in result.stderr
-    assert "not compared: Secret default/a: data.password" in result.stderr
+    assert "varies between runs: Secret default/a: data.password" in result.stderr
     assert result.stderr.endswith("0 findings in 8 runs: 8 passed\n")
     assert ET.fromstring(result.stdout).attrib == {"tests": "8", "failures": "0"}
 
@@ -64,7 +64,10 @@ def test_a_finding_can_be_replayed_and_accepted() -> None:
 def test_a_hot_loop_is_a_finding_without_a_fault() -> None:
     result = explore("hot-loop", "--budget", "0.000001")
     assert result.returncode == 1
-    assert "No fault was injected.\n  After step 1 (apply ConfigMap/a):\n    the operator: never stops writing" in result.stdout
+    assert (
+        "No fault was injected.\n  After step 1 (apply ConfigMap/a):\n    the operator: never stops writing"
+        in result.stdout
+    )
     assert "3 more runs not made: the time budget ran out" in result.stderr
 
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.explore.state import Masks, Snapshot
+from crdkit.explore.state import Masks, Snapshot, State
 
 UID = "00000000-0000-0000-0000-00000000000{}".format
 
@@ -55,6 +55,19 @@ def test_a_varying_field_must_still_exist() -> None:
     references = [[kite(password=each, tokens={each: 1})] for each in "xyz"]
     assert compare(references, [kite(password="w", tokens={"w": 1})]) == []
     assert compare(references, [kite()]) == ['Kite default/a: status.password: unset, expected "x"']
+
+
+def test_copies_of_a_random_value_must_agree() -> None:
+    def state(first: str, second: str) -> State:
+        return masks.state(Snapshot([kite("a", key=first * 8) | {"kind": "Secret"}, kite("b", key=second * 8)], {}, ()))
+
+    masks = Masks()
+    masks.learn_fields([expected := state("x", "x"), state("y", "y")])
+    assert masks.inconsistencies([(expected, state("z", "z"))] * 2) == []
+    assert list(map(str, masks.inconsistencies([(expected, state("z", "w"))]))) == [
+        "Secret default/a: status.key: differs from Kite default/b: status.key"
+    ]
+    assert len(masks.inconsistencies([(expected, state("z", "z")), (expected, state("w", "w"))])) == 2
 
 
 def test_random_names_are_counted() -> None:

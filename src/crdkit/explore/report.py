@@ -47,7 +47,7 @@ def describe_references(context: Context, reference: Result) -> str:
         lines += [f"     {verb} {abbreviate(sorted(names), 8)}" for verb, names in changes.items() if names]
         before = existing
     varying = sorted(f"{name}: {format_path(path)}" for name, path in context.masks.values | context.masks.subtrees)
-    lines += [f"  Varies between runs, so not compared: {each}" for each in varying]
+    lines += [f"  May have any value, since it varies between runs: {each}" for each in varying]
     return "\n".join([*lines, *(f"  Not simulated: {gap}" for gap in reference.gaps)])
 
 

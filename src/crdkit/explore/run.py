@@ -80,6 +80,9 @@ class Run:
         self._operator = cluster.operator
         self._began, self._starts, self._is_watching = time.monotonic(), 0, False
         self._is_idle = True
+        self._watches: set[Target] = set()
+        self._closed_watches: set[Target] = set()
+        self._history: list[tuple[State, State]] = []
         self._state: tuple[int, State] | None = None
         self.result = Result()
 
@@ -125,8 +128,8 @@ class Run:
                 return
             if is_faulty and experiment.fault == "down" and self._await_kill():
                 continue
-            # A create that is repeated after a back-off leaves a duplicate, though all looks well until then.
-            may_repeat = (experiment.fault, experiment.target.verb) == ("lost", "create") and "*" in experiment.id
+            # Repeating a create or a delete after a back-off can do harm, though all looks well until then.
+            may_repeat = experiment.fault == "lost" and experiment.target.verb in ("create", "delete")
             lag = WATCH_LAG_SECONDS if is_faulty and experiment.fault == "stale" else 0
             if self._compare(QUIET_SECONDS + lag, linger=is_faulty and may_repeat):
                 return
@@ -160,7 +163,7 @@ class Run:
     def _start(self) -> None:
         self._operator.start()
         self._starts, self._is_watching = self._starts + 1, False
-        self._start_deadline = time.monotonic() + START_SECONDS
+        self._started_at, self._closed_watches = time.monotonic(), set(self._watches)
 
     def _arm(self, experiment: Experiment) -> None:
         self._revision_before = self._cluster.revision
@@ -202,6 +205,9 @@ class Run:
                     self.result.step, seconds, target, each.code, each.changed, each.allows_stale, each.fault
                 )
                 self.result.requests.append(request)
+                if info.verb == "watch":
+                    self._watches.add(target)
+                    self._closed_watches.discard(target)
                 self.result.fired |= bool(each.fault)
                 has_written |= request.is_write
         return has_written
@@ -224,9 +230,7 @@ class Run:
                 if not restart and self.result.fired:
                     return True
                 self._restart(status)
-            if not self._is_watching and self._starts <= _MAX_RESTARTS:
-                if now > self._start_deadline:
-                    raise ExploreError(f"the operator did not list or watch anything in {START_SECONDS:g} seconds")
+            if self._is_starting():
                 active = changed = now
                 deadline = max(deadline, now + BUSY_SECONDS)
             if state != (state := self._current().objects):
@@ -240,6 +244,15 @@ class Run:
             if now > deadline + BUSY_SECONDS:
                 return False
 
+    def _is_starting(self) -> bool:
+        """Return whether the operator has yet to open its watches. Raises `ExploreError` if it never does."""
+        seconds = time.monotonic() - self._started_at
+        if self._starts > _MAX_RESTARTS:
+            return False
+        if not self._is_watching and seconds > START_SECONDS:
+            raise ExploreError(f"the operator did not list or watch anything in {START_SECONDS:g} seconds")
+        return not self._is_watching or (bool(self._closed_watches) and seconds < self._context.patience)
+
     def _compare(self, quiet: float, *, linger: bool) -> list[Difference]:
         """Wait until the state equals the reference or patience runs out, and keep and return the differences."""
         self._settle(quiet, time.monotonic() + STEP_SECONDS)
@@ -252,6 +265,7 @@ class Run:
                 self._settle(quiet, deadline)
                 revision, found = self._cluster.revision, self._differences()
         self.result.differences = found
+        self._history.append((self._context.expected[self.result.step], self._current()))
         return found
 
     def _current(self) -> State:
@@ -261,7 +275,8 @@ class Run:
 
     def _differences(self) -> list[Difference]:
         context, step = self._context, self.result.step
-        found = context.masks.differences(context.expected[step], self._current())
+        states = context.expected[step], self._current()
+        found = context.masks.differences(*states) + context.masks.inconsistencies([*self._history, states])
         if self._starts > _MAX_RESTARTS and self._operator.exit_status() is not None:
             found.append(Difference("crash-loop", "the operator", detail="exits after every restart"))
         return found + ([] if step in context.restless else self._endless_writes()) or self._unmet()

@@ -29,7 +29,10 @@ _PLACEHOLDERS: Final = {
     re.compile(r"kube-api-access-\w{5}"): "kube-api-access-*",
     re.compile(r'(?<="nodePort":)\d+'): '"<port>"',
 }
+_KOPF_ANNOTATIONS: Final = "metadata.annotations.kopf.zalando.org/"
 _MAX_VALUE_LENGTH: Final = 120
+_MIN_RANDOM_LENGTH: Final = 8
+"""Shorter values may be equal by chance."""
 
 
 class Snapshot(NamedTuple):
@@ -161,6 +164,24 @@ class Masks:
                 found += self._field_differences(name, wanted, got)
                 if actual.deletions[name] > expected.deletions[name]:
                     found.append(Difference("recreated", name, detail="was deleted and created again"))
+        # kopf's annotations show that a handler has not finished. Any other difference says more.
+        return [each for each in found if not each.field.startswith(_KOPF_ANNOTATIONS)] or found
+
+    def inconsistencies(self, history: Sequence[tuple[State, State]]) -> list[Difference]:
+        """Return the random values that should be equal but are not, given the expected and actual state per step.
+
+        A password may be anything, but its copies must agree, and a Secret must keep it from step to step.
+        """
+        found, first = [], dict[str, tuple[str, str]]()
+        for index, (expected, actual) in enumerate(history, 1):
+            for name, path in sorted(self.values):
+                wanted, got = ((state.get(name) or {}).get(path, "") for state in (expected, actual))
+                is_current = index == len(history)
+                if got and len(wanted) >= _MIN_RANDOM_LENGTH and (is_current or name.startswith("Secret ")):
+                    place = f"{name}: {format_path(path)}" + ("" if is_current else " in an earlier step")
+                    value, other = first.setdefault(wanted, (got, place))
+                    if is_current and got != value:
+                        found.append(Difference("inconsistent", name, format_path(path), f"differs from {other}"))
         return found
 
     def _field_differences(self, name: str, wanted: Fields, got: Fields) -> Iterator[Difference]:
