@@ -162,6 +162,33 @@ def test_flux_kustomization_supplies_variables_to_its_directory() -> None:
     assert (report["errors"], set(report["reasons"])) == (["apps/a/a.yaml"], {"flux/a.yaml", "flux/b.yaml"})
 
 
+@pytest.mark.parametrize(
+    ("namespace_", "value", "references", "outcome"),
+    [
+        ("flux", "-1", [{"name": "settings"}], "invalid"),
+        ("", "-1", [{"name": "settings"}], "invalid"),
+        ("other", "-1", [{"name": "settings"}], "partial"),
+        ("other", "-1", [{"name": "settings", "optional": True}], "valid"),
+        ("flux", "-1", [{"name": "absent"}], "partial"),
+        ("flux", "-1", [{"name": "absent"}, {"name": "settings"}], "invalid"),
+        ("flux", "1", [{"name": "settings"}, {"name": "absent"}], "partial"),
+        ("flux", CIPHERTEXT, [{"name": "settings"}], "partial"),
+    ],
+)
+@pytest.mark.parametrize("path", ["apps", "elsewhere"])
+def test_default_applies_only_if_no_source_can_set_the_variable(
+    path: str, namespace_: str, value: str, references: list[dict[str, Any]], outcome: str
+) -> None:
+    kustomization = flux(path, postBuild={"substituteFrom": [{"kind": "ConfigMap"} | it for it in references]})
+    settings = obj("ConfigMap", "settings", data={"N": value})
+    kustomization["metadata"]["namespace"], settings["metadata"]["namespace"] = "flux", namespace_
+    write({"apps/a.yaml": block("${N:=2}"), "flux.yaml": kustomization, "settings.yaml": settings})
+    report = validate(".")
+    assert report["errors"] == (["apps/a.yaml"] if outcome == "invalid" else [])
+    assert ("without a value" in report["reasons"].get("apps/a.yaml", "")) == (outcome == "partial")
+    assert "apps/a.yaml" not in validate(".", "--substitute", "N=3")["reasons"]
+
+
 def test_flux_kustomization_that_does_not_substitute_gets_a_warning() -> None:
     write({"apps/a.yaml": block("${N:=2}"), "flux.yaml": flux("apps")})
     (warning,) = fields(".", severity="warning")

@@ -18,6 +18,7 @@ from crdkit.meta.values import string_at
 from crdkit.offline.manifests import files
 from crdkit.offline.manifests.documents import Document
 from crdkit.offline.manifests.identity import GroupKind, group_kind
+from crdkit.offline.manifests.variables import OTHERS, UNKNOWN
 
 GROUP: Final = "kustomize.toolkit.fluxcd.io"
 _SAME_NAMES: Final = {"targetNamespace": "namespace", "namePrefix": "namePrefix", "nameSuffix": "nameSuffix"}
@@ -63,7 +64,7 @@ def transformations(value: JsonObject, directory: Path) -> JsonObject:
 
 
 def variables(value: JsonObject, *candidates: Sequence[Document]) -> dict[str, str] | None:
-    """Return the known variables of a Flux Kustomization, or None if it does not substitute.
+    """Return the variables of a Flux Kustomization, or None if it does not substitute.
 
     Its ConfigMaps and Secrets are taken from the first of the ``candidates`` that has them.
     """
@@ -72,27 +73,32 @@ def variables(value: JsonObject, *candidates: Sequence[Document]) -> dict[str, s
         return None
     found: dict[str, str] = {}
     for reference in _items(post_build, "substituteFrom"):
-        kind, name = string_at(reference, "kind"), string_at(reference, "name")
         for documents in candidates:
-            if sources := [it.value for it in documents if _is_named(it.value, kind, name)]:
+            if sources := [it.value for it in documents if _is_source(it.value, reference, value)]:
                 found |= agreed(map(_data, sources))
                 break
+        else:
+            if not (isinstance(reference, dict) and reference.get("optional") is True):
+                found = {OTHERS: UNKNOWN}  # The cluster has this source, and it can override any earlier value.
     found |= _strings(post_build.get("substitute"))
     # The value of an encrypted or unresolved entry is unknown, but it still overrides earlier ones.
-    return {name: text.replace("\n", "") for name, text in found.items() if "ENC[" not in text and "${" not in text}
+    return {name: UNKNOWN if "ENC[" in it or "${" in it else it.replace("\n", "") for name, it in found.items()}
 
 
 def agreed(mappings: Iterable[Mapping[str, str]]) -> dict[str, str]:
-    """Merge sets of variables, leaving out those that have different values."""
+    """Merge sets of variables. Those that have different values become unknown."""
     values: dict[str, set[str]] = {}
     for mapping in mappings:
         for name, text in mapping.items():
             values.setdefault(name, set()).add(text)
-    return {name: min(texts) for name, texts in values.items() if len(texts) == 1}
+    return {name: min(texts) if len(texts) == 1 else UNKNOWN for name, texts in values.items()}
 
 
-def _is_named(value: JsonObject, kind: str, name: str) -> bool:
-    return value.get("kind") == kind and string_at(value, "metadata", "name") == name
+def _is_source(value: JsonObject, reference: Json, kustomization: JsonObject) -> bool:
+    if value.get("kind") != string_at(reference, "kind"):
+        return False
+    namespaces = {string_at(it, "metadata", "namespace") for it in (value, kustomization)} - {""}  # May be set later.
+    return string_at(value, "metadata", "name") == string_at(reference, "name") and len(namespaces) < 2
 
 
 def _data(source: JsonObject) -> dict[str, str]:
@@ -106,7 +112,7 @@ def _decode(text: str) -> str:
     try:
         return base64.b64decode(text, validate=True).decode()
     except (binascii.Error, ValueError):
-        return "ENC["
+        return UNKNOWN
 
 
 def _strings(value: Json) -> dict[str, str]:

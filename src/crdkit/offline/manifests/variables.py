@@ -16,6 +16,10 @@ from crdkit.meta.values import string_at
 from crdkit.offline.manifests.documents import Document
 
 VARIABLE: Final = re.compile(r"\$\{ *+#?(?P<name>[A-Za-z_]\w*+) *+(?P<operation>(?>[^{}$]|\$\{[^{}$]*+\})*+)\}")
+UNKNOWN: Final = "${?}"
+"""The value of a variable that is set in the cluster, but not readable in the input. Its default does not apply."""
+OTHERS: Final = "*"
+"""The name that stands for all variables that are not listed."""
 _TOKEN: Final = re.compile(rf"\$\$(?=\{{)|{VARIABLE.pattern}")
 _DEFAULT: Final = re.compile(r":?[=-]")
 _SWITCH: Final = "kustomize.toolkit.fluxcd.io/substitute"
@@ -37,9 +41,10 @@ def substitute(document: Document, values: Mapping[str, str]) -> Document:
         name, operation = match["name"], match["operation"]
         if name is None:
             return "$"
-        if default := _DEFAULT.match(operation):
+        is_known = values.get(name, values.get(OTHERS)) != UNKNOWN
+        if is_known and (default := _DEFAULT.match(operation)):
             return values.get(name) or _TOKEN.sub(expand, operation[default.end() :])
-        if name in values and not operation and "#" not in match[0]:
+        if is_known and name in values and not operation and "#" not in match[0]:
             return values[name]
         unresolved.add(name)
         return match[0]
