@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
 
 from crdkit.cli.main import main
+from crdkit.meta.features import GATES, Feature
+from crdkit.meta.version import KubeVersion
+from tests.offline.crontabs import crontab, make_crd
 
 BINDING = """
 apiVersion: admissionregistration.k8s.io/v1beta1
@@ -42,3 +46,22 @@ def test_configuration_file_sets_gates_and_apis() -> None:
     result = validate()
     assert result.exit_code == 0
     assert "does not validate their fields: ContainerStopSignals" in result.output
+
+
+def test_no_gate_applies_to_lint_and_diff(monkeypatch: pytest.MonkeyPatch) -> None:
+    """If this fails, the two commands need the options, and must no longer ignore them in the configuration file."""
+    used, has = set[Feature](), KubeVersion.has
+
+    def record(kube: KubeVersion, feature: Feature) -> bool:
+        used.add(feature)
+        return has(kube, feature)
+
+    monkeypatch.setattr(KubeVersion, "has", record)
+    Path(".crdkit.yaml").write_text("feature-gates: AllBeta=false")
+    Path("object.yaml").write_text(json.dumps(crontab()))
+    Path("old.yaml").write_text(crd := json.dumps(make_crd()))
+    Path("new.yaml").write_text(crd.replace('"maxLength": 20', '"maxLength": 2'))
+    assert CliRunner().invoke(main, ["lint", "old.yaml", "--fail-on=error"]).exit_code == 0
+    assert CliRunner().invoke(main, ["diff", "old.yaml", "new.yaml", "--objects=object.yaml"]).exit_code == 1
+    assert used
+    assert used & GATES.keys() <= {Feature.CRD_OBSERVED_GENERATION}  # It affects only the status of a CRD.
