@@ -42,6 +42,7 @@ def test_a_correct_operator_passes_every_run(scenario: Path) -> None:
     assert result.returncode == 0, result.stdout + result.stderr
     assert "created ConfigMap default/a, Secret default/a" in result.stderr
     assert "varies between runs: Secret default/a: data.password" in result.stderr
+    assert "Warning: the operator logged 1 error. The last: ERROR: no license" in result.stderr
     assert result.stderr.endswith("0 findings in 8 runs: 8 passed\n")
     assert ET.fromstring(result.stdout).attrib == {"tests": "8", "failures": "0"}
 
@@ -94,4 +95,4 @@ def test_no_process_survives(number: int) -> None:
         wait_until(lambda: Path("pids").exists() and Path("pids").read_text())
         process.send_signal(number)
     wait_until(lambda: not any(psutil.pid_exists(int(pid)) for pid in Path("pids").read_text().split()))
-    assert process.returncode != 0
+    assert process.returncode == (130 if number == signal.SIGINT else -number)

@@ -23,7 +23,7 @@ def test_manifests_are_applied_and_deleted(tmp_path: Path, apiserver: Server) ->
     apiserver.apply(scenario.setup)
     counts = []
     for step in scenario.steps:
-        step.action(apiserver, {})
+        step.action(apiserver, print)
         counts.append(len(apiserver.list("Kite")))
     assert counts == [0, 1, 0]
 
@@ -33,9 +33,9 @@ def test_a_wait_belongs_to_the_step_before_it(tmp_path: Path, apiserver: Server)
     steps = "- apply: kite.yaml\n- wait: kite/a\n  for: spec.lines=3\n- patch: kite/a\n  with: {spec: {lines: 3}}\n"
     _, apply, patch = read(tmp_path, f"steps:\n{steps}").steps
     apiserver.apply(CRD)
-    apply.action(apiserver, {})
+    apply.action(apiserver, print)
     assert not apply.conditions[0].is_met(apiserver)
-    patch.action(apiserver, {})
+    patch.action(apiserver, print)
     assert apply.conditions[0].is_met(apiserver)
     assert (apply.line, patch.line) == (2, 5)
 

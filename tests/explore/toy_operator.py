@@ -40,6 +40,7 @@ def reconcile(metadata):
     send("PATCH", path, {"data": {"done": "yes"}})
 
 
+print("ERROR: no license")
 for line in send("GET", "configmaps?watch=1&labelSelector=copy"):
     event = json.loads(line)
     if BUG != "idle" and event["type"] == "ADDED" and "data" not in event["object"]:

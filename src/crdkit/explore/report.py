@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections import Counter
 from collections.abc import Iterable, Sequence
@@ -21,6 +22,7 @@ from crdkit.offline.report.formats import abbreviate, counted
 
 _SHOWN_LINES: Final = 8
 _MAX_TIMELINE: Final = 200
+_ERROR_LINE: Final = re.compile(r'\bERROR\b|^E\d{4} |level"?[=:] ?"?error')
 _STYLE: Final = """
 :root { color-scheme: light dark; font: 15px/1.5 system-ui, sans-serif }
 body { max-width: 80rem; margin: 2rem auto; padding: 0 1rem }
@@ -48,6 +50,8 @@ def describe_references(context: Context, reference: Result) -> str:
         before = existing
     varying = sorted(f"{name}: {format_path(path)}" for name, path in context.masks.values | context.masks.subtrees)
     lines += [f"  May have any value, since it varies between runs: {each}" for each in varying]
+    if errors := [line for line in reference.output.splitlines() if _ERROR_LINE.search(line)]:
+        lines.append(f"  Warning: the operator logged {counted(len(errors), 'error')}. The last: {errors[-1][:300]}")
     return "\n".join([*lines, *(f"  Not simulated: {gap}" for gap in reference.gaps)])
 
 

@@ -6,6 +6,7 @@ import threading
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
+from tempfile import TemporaryFile
 from typing import Final
 
 from crdkit.explore.cluster import Cluster
@@ -14,12 +15,14 @@ from crdkit.explore.scenario import ExploreError, Scenario
 from crdkit.explore.state import Difference, Masks, Snapshot, State
 from crdkit.server.test_hooks.faults import Fault
 from crdkit.server.test_hooks.matching import RequestMatcher
+from crdkit.supervision.command import Command
 from crdkit.testing import Rejected
 
 QUIET_SECONDS: Final = 0.5
 REFERENCE_QUIET_SECONDS: Final = 2.0
 START_SECONDS: Final = 120.0
 STEP_SECONDS: Final = 60.0
+COMMAND_SECONDS: Final = 300.0
 WATCH_LAG_SECONDS: Final = 1.0
 BUSY_SECONDS: Final = 6.0
 """How long the state must stay the same if the operator never rests."""
@@ -154,11 +157,21 @@ class Run:
     def _perform(self, index: int) -> None:
         step, self.result.step = self._context.scenario.steps[index], index
         try:
-            step.action(self._cluster, self._cluster.environment)
+            step.action(self._cluster, self._shell)
         except (Rejected, ValueError, ExploreError) as error:
             raise ExploreError(f"step {index} ({step.title}) failed: {error}") from error
         if index == 0:
             self._start()
+
+    def _shell(self, script: str) -> None:
+        deadline = time.monotonic() + COMMAND_SECONDS
+        with TemporaryFile() as output:
+            with Command(["/bin/sh", "-c", script], self._cluster.environment, output=output) as command:
+                while command.poll() is None and time.monotonic() < deadline:
+                    self._poll(QUIET_SECONDS / 4)
+            if status := command.wait():
+                output.seek(max(0, output.tell() - 1000))
+                raise ExploreError(f"exit status {status}: {output.read().decode(errors='replace').strip()}")
 
     def _start(self) -> None:
         self._operator.start()

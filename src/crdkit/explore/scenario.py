@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import shlex
-import subprocess
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
@@ -17,7 +16,6 @@ from crdkit.meta.version import KubeVersion
 from crdkit.offline.manifests import documents, lines
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
 
-COMMAND_TIMEOUT_SECONDS: Final = 300
 _KEYS: Final = {"setup": list, "steps": list, "serviceAccount": str, "inCluster": bool, "pods": str, "ignore": list}
 _STEP_OPTIONS: Final = {
     "apply": {"namespace"},
@@ -34,8 +32,10 @@ class ExploreError(Exception):
     """The operator cannot be explored, or a step cannot be performed."""
 
 
-Action = Callable[[Server, Mapping[str, str]], object]
-"""Performs a step, given the server and the environment of a command that acts as its administrator."""
+Shell = Callable[[str], object]
+"""Runs a shell command as the server's administrator."""
+Action = Callable[[Server, Shell], object]
+"""Performs a step."""
 
 
 class Condition(NamedTuple):
@@ -68,7 +68,7 @@ class Step:
     """Something that a user does, and the conditions to wait for afterwards."""
 
     title: str
-    action: Action = lambda _server, _environment: None
+    action: Action = lambda _server, _shell: None
     line: int = 1
     conditions: list[Condition] = field(default_factory=list)
 
@@ -171,7 +171,7 @@ def _parse_step(entry: Any, directory: Path, kube: KubeVersion) -> tuple[str, Ac
             seconds = duration.parse(str(value)) / duration.SECOND
             return title, lambda server, _: server.simulation.advance(seconds)
     command = shlex.join(map(str, value)) if isinstance(value, list) else str(value)
-    return f"run {command}", partial(_run, command, directory)
+    return f"run {command}", lambda _, shell: shell(f"cd {shlex.quote(str(directory.absolute()))} || exit\n{command}")
 
 
 def _describe(value: object) -> str:
@@ -194,11 +194,11 @@ def _read(value: Any, directory: Path, kube: KubeVersion) -> list[JsonObject]:
     return [obj.value for obj in manifests.read(sources, kube, {}, strict=True)]
 
 
-def _apply(objects: list[JsonObject], namespace: str, server: Server, _environment: Mapping[str, str]) -> None:
+def _apply(objects: list[JsonObject], namespace: str, server: Server, _shell: Shell) -> None:
     server.apply(objects, namespace=namespace)
 
 
-def _delete(objects: list[JsonObject], namespace: str, server: Server, _environment: Mapping[str, str]) -> None:
+def _delete(objects: list[JsonObject], namespace: str, server: Server, _shell: Shell) -> None:
     for obj in reversed(objects):
         group, metadata = obj["apiVersion"].rpartition("/")[0], obj["metadata"]
         try:
@@ -207,20 +207,3 @@ def _delete(objects: list[JsonObject], namespace: str, server: Server, _environm
         except Rejected as error:
             if error.code != 404:  # The operator or the garbage collector may have been faster.
                 raise
-
-
-def _run(command: str, directory: Path, _server: Server, environment: Mapping[str, str]) -> None:
-    try:
-        subprocess.run(  # noqa: S602 (the user's own command)
-            command,
-            shell=True,
-            cwd=directory,
-            env=environment,
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            timeout=COMMAND_TIMEOUT_SECONDS,
-            check=True,
-        )
-    except (subprocess.CalledProcessError, subprocess.TimeoutExpired) as error:
-        output = (error.stdout or b"") + (error.stderr or b"")
-        raise ExploreError(f"{error} {output[-1000:].decode(errors='replace')}".strip()) from error

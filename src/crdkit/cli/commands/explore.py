@@ -91,6 +91,8 @@ def explore(  # noqa: PLR0913 (one parameter per option)
             runs.rerun(findings)
     except scenario.ExploreError as error:
         reporting.fail(str(error))
+    except KeyboardInterrupt:
+        sys.exit(128 + signal.SIGINT)  # click's status, 1, would mean findings.
     arguments = [*paths, *(() if patience == DEFAULT_PATIENCE else ("--patience", f"{patience:g}"))]
     arguments += [] if kube_version == DEFAULT else ["--kube-version", str(kube_version)]
     outcome = report.Report(context, arguments + ["--jobs", "1"] * (jobs == 1), runs.references[0], results, findings)
