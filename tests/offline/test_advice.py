@@ -1,4 +1,4 @@
-"""What test, cost and sample make of a first draft of a CRD."""
+"""The advice of test, cost and sample on a first draft of a CRD."""
 
 from __future__ import annotations
 

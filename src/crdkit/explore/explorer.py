@@ -113,7 +113,7 @@ class Explorer:
         return [Finding(sorted(group, key=lambda result: not result.fired)) for group in groups.values()]
 
     def rerun(self, findings: Sequence[Finding]) -> None:
-        """Repeat the first run of each finding, to tell whether it recurs."""
+        """Repeat the first run of each finding, to check whether it recurs."""
         pairs = [(each, each.results[0].experiment) for each in findings for _ in range(RERUNS)]
         actions = [_experiment(experiment) if experiment else Run.reference for _, experiment in pairs]
         for (finding, _), result in zip(pairs, self._all("Confirming", actions), strict=True):

@@ -101,7 +101,7 @@ class Report:
             "differences": list(map(str, first.differences)),
             "reruns": len(finding.reruns),
             "recurred": finding.recurred,
-            "otherRuns": [each.id for each in others if each],
+            "otherRuns": [f"{each} (--only {shlex.quote(each.id)})" for each in others if each],
             "requests": list(map(str, _around_fault(first.requests))),
             "output": first.output,
             "replay": shlex.join(["crdkit", "explore", *self.arguments, *only, "--", *self.context.command]),
@@ -113,7 +113,7 @@ class Report:
         lines = [it["fault"], f"  After {it['step']}:", *(f"    {each}" for each in it["differences"][:_SHOWN_LINES])]
         lines += [f"    and {more} more"] if more > 0 else []
         lines.append(f"  Recurred in {it['recurred']} of {counted(it['reruns'], 'rerun')}.")
-        lines += [f"  Same result: {abbreviate(it['otherRuns'])}"] if it["otherRuns"] else []
+        lines += [f"  Same result: {each}" for each in it["otherRuns"]]
         output = [line[:200] for line in it["output"].splitlines()[-_SHOWN_LINES:]]
         for title, content in (("Last writes", it["requests"]), ("Last output", output)):
             lines += [f"  {title}:", *(f"    {line}" for line in content)] if content and details else []

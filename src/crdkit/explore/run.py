@@ -38,7 +38,7 @@ class Interrupted(Exception):
 
 @dataclass
 class Context:
-    """What all runs of an exploration share. ``patience`` is how many seconds an operator may take to recover."""
+    """The inputs that all runs share. ``patience`` is how many seconds an operator may take to recover."""
 
     scenario: Scenario
     command: Sequence[str]
@@ -53,7 +53,7 @@ class Context:
 
 @dataclass
 class Result:
-    """What happened in a run. It ends at the first ``step`` after which there are ``differences``."""
+    """The outcome of a run, which ends at the first ``step`` after which there are ``differences``."""
 
     experiment: Experiment | None = None
     step: int = 0
@@ -82,7 +82,7 @@ class Run:
         cluster.begin_run()
         self._operator = cluster.operator
         self._began, self._starts, self._is_watching = time.monotonic(), 0, False
-        self._is_idle = True
+        self._is_idle, self._kills = True, False
         self._watches: set[Target] = set()
         self._closed_watches: set[Target] = set()
         self._history: list[tuple[State, State]] = []
@@ -179,13 +179,13 @@ class Run:
         self._started_at, self._closed_watches = time.monotonic(), set(self._watches)
 
     def _arm(self, experiment: Experiment) -> None:
-        self._revision_before = self._cluster.revision
+        self._revision_before, self._kills = self._cluster.revision, experiment.fault not in ("error", "lost")
         self._cluster.inject(
             Fault(
                 experiment.target.matcher(self._cluster.user),
                 code=500 if experiment.fault == "error" else None,
                 drop=experiment.fault != "error",
-                on_drop=None if experiment.fault == "lost" else self._operator.kill,
+                on_drop=self._operator.kill if self._kills else None,
                 nth=experiment.nth,
                 changes_only=True,
             )
@@ -214,9 +214,8 @@ class Run:
             self._is_watching |= info.verb in ("list", "watch")
             if info.resource not in ("events", "leases"):
                 target = Target(info.verb, info.group, info.resource, info.subresource, info.namespace, info.name)
-                request = Request(
-                    self.result.step, seconds, target, each.code, each.changed, each.allows_stale, each.fault
-                )
+                fault = "kill" if each.fault and self._kills and each.changed else each.fault
+                request = Request(self.result.step, seconds, target, each.code, each.changed, each.allows_stale, fault)
                 self.result.requests.append(request)
                 if info.verb == "watch":
                     self._watches.add(target)

@@ -96,7 +96,7 @@ def is_derived(obj: JsonObject) -> bool:
 
 @dataclass
 class Masks:
-    """What to disregard when comparing runs: the user's patterns, and what the undisturbed runs have shown to vary."""
+    """The names and fields to disregard: those that the user ignores, and those that vary between undisturbed runs."""
 
     ignore: Sequence[str] = ()
     fixed_names: set[str] = field(default_factory=set)

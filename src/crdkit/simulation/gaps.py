@@ -1,4 +1,4 @@
-"""What a real cluster does and the simulation does not. An object that relies on it gets one Warning Event."""
+"""Reports features that are not simulated. An object that relies on one gets a single Warning Event."""
 
 from __future__ import annotations
 

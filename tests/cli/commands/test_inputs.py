@@ -1,4 +1,4 @@
-"""What the commands read: directories, kustomizations, charts and revisions, and what they must not read."""
+"""The input of the commands: directories, kustomizations, charts and revisions."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the recorded scenarios cannot show: spreading, and the explanation for an unschedulable pod."""
+"""Scheduling beyond the recorded scenarios: spreading, and the explanation for an unschedulable pod."""
 
 from __future__ import annotations
 

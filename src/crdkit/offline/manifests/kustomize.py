@@ -34,7 +34,7 @@ _PATCH_NAME: Final = re.compile(r"(?i)(?<![a-z])patch(?:es)?(?![a-z])")
 
 
 class Sources:
-    """What a kustomization refers to, directly or through other kustomizations.
+    """The files that a kustomization refers to, directly or through other kustomizations.
 
     ``content`` is the kustomization, whose paths are relative to ``directory``.
     """

@@ -28,7 +28,7 @@ _POLICY: Final = {"apiVersion": ("audit.k8s.io/v1",), "kind": ("Policy",), "rule
 
 
 class AuditConfig(NamedTuple):
-    """What to log about one request."""
+    """The audit settings that apply to one request."""
 
     level: str
     omit_stages: tuple[str, ...] = ()

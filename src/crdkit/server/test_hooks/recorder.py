@@ -49,7 +49,7 @@ class RecordedRequest:
 
     @property
     def target(self) -> RequestInfo:
-        """The same as ``info``, except that a create has the name or generateName in its body."""
+        """The request's attributes. Unlike in ``info``, a create has the name or generateName in its body."""
         return with_created_name(self.info, self.raw_body, self.content_type, self.kube)
 
     def matches(self, matcher: RequestMatcher) -> bool:

@@ -24,7 +24,7 @@ _MAX_LENGTH: Final = 200
 
 @record
 class Behavior:
-    """What the containers of a pod do. ``outcome`` is the first word of the annotation."""
+    """The behavior of a pod's containers. ``outcome`` is the first word of the annotation."""
 
     outcome: str = "succeed"
     after: float | None = None

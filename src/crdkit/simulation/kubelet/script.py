@@ -1,4 +1,4 @@
-"""What a test has arranged for pods: how they behave, what they log, and what serves exec and port-forward."""
+"""A test's rules for pods: their behavior, their logs, and the handlers of exec and port-forward."""
 
 from __future__ import annotations
 
