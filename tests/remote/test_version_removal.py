@@ -105,9 +105,9 @@ def test_migration_keeps_server_side_apply_working(api, is_trimmed):
     assert code == 1
     assert "names the removed version v1" in output
     assert "1 of 1 objects affected" in output
-    assert run("migrate --dry-run")[0] == 1
-    assert "converted the managedFields of 1 object" in run("migrate")[1]
-    assert run("migrate") == (0, "nothing to migrate\n")
+    assert run("versions migrate-storage --dry-run")[0] == 1
+    assert "converted the managedFields of 1 object" in run("versions migrate-storage")[1]
+    assert run("versions migrate-storage") == (0, "nothing to migrate\n")
     assert run("diff cluster: new.json --objects cluster: --fail-on review")[0] == 0
     install(api, crd("v2", v2=True))
     assert apply(api, "v2", a=2)["spec"] == {"a": 2, "c": 1, "d": 1}
@@ -118,7 +118,7 @@ def test_migration_repairs_an_early_removal(api):
     trim_stored_versions(api)
     install(api, crd("v2", v2=True))
     wait_until(lambda: "invalid group/version" in error_of(apply, api, "v2", a=1, b=1))
-    assert run(f"migrate {NAME}")[0] == 0
+    assert run(f"versions migrate-storage {NAME}")[0] == 0
     assert apply(api, "v2", a=2)["spec"] == {"a": 2, "c": 1, "d": 1}
 
 

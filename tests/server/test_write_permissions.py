@@ -86,6 +86,10 @@ def test_escalation_is_rejected(http_server, write, verb, exists, kind, before, 
     obj = new_object(kind, **before)
     if exists:
         [stored] = http_server.apply(obj)
+        if kind == "ValidatingAdmissionPolicy":  # A controller writes its status.
+            stored = http_server.wait_for(
+                kind, stored["metadata"]["name"], lambda it: it["status"]["observedGeneration"]
+            )
         obj["metadata"]["resourceVersion"] = stored["metadata"]["resourceVersion"]
     response = write(verb, obj | change)
     assert response[0] == code

@@ -49,7 +49,8 @@ def load(source: str | Path | Mapping[str, Any], kube_version: str | KubeVersion
     serve``. Raises `InvalidCRD` if the server would reject the CRD, `ValueError` if the version is unsupported or
     the file does not contain exactly one CRD, and `OSError` if it cannot be read.
     """
-    kube = KubeVersion.parse(kube_version) if isinstance(kube_version, str) else kube_version or DEFAULT
+    parsed = KubeVersion.parse(str(kube_version or DEFAULT))
+    kube = kube_version if isinstance(kube_version, KubeVersion) else parsed  # which keeps its feature gates
     raw = dict(source) if isinstance(source, Mapping) else read_single_crd(Path(source))
     return CRD.from_manifest(raw, kube)
 

@@ -14,9 +14,9 @@ from crdkit.simulation.informers import Informers
 from crdkit.simulation.objects import CLAIM, NODE, POD, VOLUME, claims_of, condition_of, name_of, namespace_of, uid_of
 from crdkit.simulation.placement import demands, host_ports, matches_node, occupies_node, ports_collide, shortages
 
-_PATH_PART: Final = r"[a-z0-9]++(?:(?:__|[._]|-++)[a-z0-9]++)*+"
+_PATH_PART: Final = r"[a-z0-9]++(?>(?:__|[._]|-++)[a-z0-9]++)*+"
 _IMAGE: Final = re.compile(
-    rf"(?:(?:[A-Za-z0-9][A-Za-z0-9.-]*+|\[[0-9A-Fa-f:]++\])(?::[0-9]++)?/)?{_PATH_PART}(?:/{_PATH_PART})*+"
+    rf"(?:(?:[A-Za-z0-9][A-Za-z0-9.-]*+|\[[0-9A-Fa-f:]++\])(?::[0-9]++)?/)?{_PATH_PART}(?>/{_PATH_PART})*+"
     r"(?::\w[\w.-]{0,127})?(?:@sha(?:256:[0-9a-f]{64}|384:[0-9a-f]{96}|512:[0-9a-f]{128}))?",
     re.ASCII,
 )
