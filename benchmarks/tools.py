@@ -14,7 +14,7 @@ import yaml
 
 from benchmarks import gateway, parcels
 from benchmarks.results import Row, Skipped, microseconds
-from crdkit.offline.manifests.documents import Input, read_file, scan_bytes
+from crdkit.manifests.documents import Input, read_file, scan_bytes
 from crdkit.offline.validate.validator import Settings, validate
 from crdkit.testing import Server
 

@@ -17,8 +17,8 @@ import pytest
 from click.testing import CliRunner
 
 from crdkit.cli.main import main
-from crdkit.offline.manifests import files
-from crdkit.offline.report import formats
+from crdkit.manifests import files
+from crdkit.report import formats
 from crdkit.server.http import sockets
 from tests.support.waiting import TIMEOUT, wait_until
 

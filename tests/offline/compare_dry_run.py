@@ -13,10 +13,10 @@ from random import Random
 from typing import Any
 from urllib.parse import quote
 
+from crdkit.manifests import documents
+from crdkit.manifests.sources import read_source
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.cluster import Deployer, Method
-from crdkit.offline.manifests import documents
-from crdkit.offline.manifests.sources import read_source
 from crdkit.offline.validate.validator import Settings, validate
 from crdkit.remote.client import ApiError, Client
 from crdkit.remote.kubeconfig import default_paths, load_context

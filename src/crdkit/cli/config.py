@@ -9,8 +9,8 @@ from typing import Any, Final, TypeVar
 import click
 
 from crdkit.cli import options
+from crdkit.manifests.options import CONFIG_FILE, SHARED_KEYS, as_list, read_config
 from crdkit.meta.types import JsonObject
-from crdkit.offline.manifests.options import CONFIG_FILE, SHARED_KEYS, as_list, read_config
 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 _COMMAND_LINE_ONLY: Final = ("using", "write-baseline", "output-dir")

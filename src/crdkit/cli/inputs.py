@@ -12,11 +12,11 @@ from typing import Any, Final
 import click
 
 from crdkit.cli import config, options
-from crdkit.offline import parallel
-from crdkit.offline.manifests import loading
-from crdkit.offline.manifests.builds import CustomApis
-from crdkit.offline.manifests.documents import NoInput
-from crdkit.offline.manifests.options import ReadOptions
+from crdkit.manifests import loading, parallel
+from crdkit.manifests.builds import CustomApis
+from crdkit.manifests.documents import NoInput
+from crdkit.manifests.options import ReadOptions
+from crdkit.report.progress import Progress
 
 
 def _check_variables(_ctx: click.Context, _param: click.Parameter, settings: tuple[str, ...]) -> tuple[str, ...]:
@@ -62,7 +62,7 @@ def read_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def load(
-    paths: Sequence[str], reading: ReadOptions, progress: parallel.Progress, custom_apis: CustomApis = lambda _: ()
+    paths: Sequence[str], reading: ReadOptions, progress: Progress, custom_apis: CustomApis = lambda _: ()
 ) -> loading.Manifests:
     """Read the manifests that a command is given. Raises `NoInput` if there are no paths or one is unreadable."""
     if not paths:

@@ -14,12 +14,12 @@ import click
 from typing_extensions import override
 
 from crdkit.cli import options
+from crdkit.manifests import builds, documents, files
+from crdkit.manifests.loading import Manifests
 from crdkit.meta.records import record
-from crdkit.offline import parallel
-from crdkit.offline.manifests import builds, documents, files
-from crdkit.offline.manifests.loading import Manifests
-from crdkit.offline.report import baseline, formats
-from crdkit.offline.report.findings import Finding, Report, Severity
+from crdkit.report import baseline, formats
+from crdkit.report.findings import Finding, Report, Severity
+from crdkit.report.progress import Progress
 
 if TYPE_CHECKING:
     from rich.progress import Progress as Bar
@@ -50,7 +50,7 @@ def input_errors() -> Iterator[None]:
         fail(str(error))
 
 
-class Progress(parallel.Progress):
+class ProgressBar(Progress):
     """A progress bar that appears after a delay, and only if standard error is a terminal."""
 
     def __init__(self) -> None:
@@ -89,9 +89,9 @@ class Progress(parallel.Progress):
             self._bar.stop()
 
 
-def progress() -> closing[Progress]:
+def progress() -> closing[ProgressBar]:
     """Provide a progress bar for the duration of a ``with`` block."""
-    return closing(Progress())
+    return closing(ProgressBar())
 
 
 def warn_about(manifests: Manifests) -> None:

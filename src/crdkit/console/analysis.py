@@ -6,18 +6,18 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Final
 
+from crdkit.manifests import documents
+from crdkit.manifests.documents import Document, DocumentError, Input
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import CRD, is_crd
 from crdkit.offline.lint import linter
-from crdkit.offline.manifests import documents
-from crdkit.offline.manifests.documents import Document, DocumentError, Input
-from crdkit.offline.report.findings import Finding, Severity, Subject
-from crdkit.offline.report.formats import finding_json
 from crdkit.offline.rules import costs
 from crdkit.offline.validate.crds import check_crds
 from crdkit.offline.validate.results import parse_finding
+from crdkit.report.findings import Finding, Severity, Subject
+from crdkit.report.formats import finding_json
 from crdkit.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT
 
 _CRD: Final = Subject("crd", 0)

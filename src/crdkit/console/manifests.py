@@ -6,17 +6,17 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from crdkit.gocompat import json, yaml
+from crdkit.manifests.documents import Document, Input, ScanResult
+from crdkit.manifests.identity import defined_kind, group_kind
 from crdkit.meta.types import JsonObject
 from crdkit.offline.dry_run.cluster import Cluster, without_metadata
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.manifests.documents import Document, Input, ScanResult
-from crdkit.offline.manifests.identity import defined_kind, group_kind
-from crdkit.offline.report.findings import Finding, Report, Severity, Subject
-from crdkit.offline.report.formats import finding_json
 from crdkit.offline.validate import validator
 from crdkit.offline.validate.library import CRDLibrary
 from crdkit.offline.validate.plan import Plan
+from crdkit.report.findings import Finding, Report, Severity, Subject
+from crdkit.report.formats import finding_json
 from crdkit.resources.registry import Registry
 
 

@@ -6,14 +6,14 @@ from collections.abc import Iterator, Sequence
 from typing import Final, TypeAlias
 
 from crdkit.console.analysis import parse_one
+from crdkit.manifests.documents import Document, DocumentError
 from crdkit.meta.types import Json, JsonObject
 from crdkit.offline.dry_run.crd import CRD, NeedsWebhook
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.manifests.documents import Document, DocumentError
-from crdkit.offline.report.findings import Finding, Severity, Subject
-from crdkit.offline.report.formats import finding_json
 from crdkit.offline.validate.results import parse_finding, result_findings
+from crdkit.report.findings import Finding, Severity, Subject
+from crdkit.report.formats import finding_json
 
 _Path: TypeAlias = tuple[str | int, ...]
 

@@ -13,9 +13,9 @@ from crdkit.console import manifests
 from crdkit.console.gateway import Gateway
 from crdkit.console.watched_files import WatchedFiles
 from crdkit.console.worker_pool import WorkerPool
-from crdkit.offline.manifests.documents import NoInput
-from crdkit.offline.report import formats
-from crdkit.offline.report.findings import Report
+from crdkit.manifests.documents import NoInput
+from crdkit.report import formats
+from crdkit.report.findings import Report
 from crdkit.server.endpoints import asgi
 from crdkit.server.http import sockets
 from crdkit.server.http.listener import Listener

@@ -7,15 +7,15 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from crdkit.offline import parallel
-from crdkit.offline.manifests import documents, files, loading
-from crdkit.offline.manifests.options import ReadOptions
+from crdkit.manifests import documents, files, loading
+from crdkit.manifests.options import ReadOptions
+from crdkit.report.progress import NO_PROGRESS, Progress
 
 
 class WatchedFiles:
     """Reads manifests, and detects changes by polling. The constructor reads them and may raise `NoInput`."""
 
-    def __init__(self, paths: Sequence[str], options: ReadOptions, progress: parallel.Progress) -> None:
+    def __init__(self, paths: Sequence[str], options: ReadOptions, progress: Progress) -> None:
         self._paths, self._options = paths, options
         self.manifests = loading.Manifests()
         self._read(self._snapshot(), progress)
@@ -25,10 +25,10 @@ class WatchedFiles:
         """Read the manifests again if a file has changed, and return whether one had. Raises `NoInput`."""
         if documents.STDIN in self._paths or (current := self._snapshot()) == self._seen:
             return False
-        self._read(current, parallel.NO_PROGRESS)
+        self._read(current, NO_PROGRESS)
         return True
 
-    def _read(self, before: dict[str, tuple[int, int]], progress: parallel.Progress) -> None:
+    def _read(self, before: dict[str, tuple[int, int]], progress: Progress) -> None:
         self._seen = before
         self.manifests = loading.load(self._paths, self._options, progress)
         self._seen = _versions(self.manifests.used) | before  # A file that was saved meanwhile still counts as changed.

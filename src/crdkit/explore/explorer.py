@@ -20,7 +20,7 @@ from crdkit.explore.run import Context, Interrupted, Result, Run
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.state import Difference
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.parallel import Progress
+from crdkit.report.progress import Progress
 
 REFERENCES: Final = 3
 RERUNS: Final = 2

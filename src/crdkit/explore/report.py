@@ -17,8 +17,8 @@ from crdkit.explore.scenario import Scenario
 from crdkit.explore.state import format_path
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
-from crdkit.offline.report import findings, formats
-from crdkit.offline.report.formats import abbreviate, counted
+from crdkit.report import findings, formats
+from crdkit.report.formats import abbreviate, counted
 
 _SHOWN_LINES: Final = 8
 _MAX_TIMELINE: Final = 200

@@ -10,10 +10,10 @@ from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from crdkit.gocompat import duration, json, yaml
+from crdkit.manifests import documents, lines
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.manifests import documents, lines
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
 
 _KEYS: Final = {"setup": list, "steps": list, "serviceAccount": str, "inCluster": bool, "pods": str, "ignore": list}

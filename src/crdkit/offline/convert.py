@@ -8,6 +8,8 @@ from typing import NamedTuple
 from crdkit.conversion.converter import Converter
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.conversion.function import ConversionFunction, FunctionConverter
+from crdkit.manifests.documents import Document, Input, NoInput, parsed
+from crdkit.manifests.identity import group_kind
 from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
@@ -15,8 +17,6 @@ from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run import conversion
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
-from crdkit.offline.manifests.documents import Document, Input, NoInput, parsed
-from crdkit.offline.manifests.identity import group_kind
 from crdkit.webhooks.client import HttpCaller
 from crdkit.webhooks.services import ServiceResolver
 

@@ -9,6 +9,8 @@ from crdkit.conversion.converter import Converter
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.conversion.function import ConversionFunction
 from crdkit.conversion.losses import find_losses
+from crdkit.manifests.documents import Document, Input, NoInput
+from crdkit.manifests.identity import group_kind
 from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
@@ -17,8 +19,6 @@ from crdkit.offline.convert import converter_for, split_inputs
 from crdkit.offline.diff.constraints import show
 from crdkit.offline.dry_run import conversion
 from crdkit.offline.dry_run.crd import CRD
-from crdkit.offline.manifests.documents import Document, Input, NoInput
-from crdkit.offline.manifests.identity import group_kind
 from crdkit.offline.samples.nodes import format_path
 from crdkit.offline.samples.sampler import Sampler
 from crdkit.webhooks.client import HttpCaller

@@ -8,10 +8,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple, TypeAlias
 
 from crdkit.gocompat import json
+from crdkit.manifests import documents, loading
+from crdkit.manifests.options import CONFIG_FILE, SHARED_KEYS, ReadOptions, read_config
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.manifests import documents, loading
-from crdkit.offline.manifests.options import CONFIG_FILE, SHARED_KEYS, ReadOptions, read_config
 from crdkit.testing.errors import ManifestError
 
 Manifest: TypeAlias = "str | bytes | os.PathLike[str] | Mapping[str, Any] | Sequence[Manifest] | Iterator[Manifest]"

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.offline.manifests import documents
+from crdkit.manifests import documents
 from crdkit.testing import ManifestError, Server
 from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
 from tests.cli.commands.test_validate import write

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.offline.manifests import documents
+from crdkit.manifests import documents
 from crdkit.testing import Server
 from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
 from tests.offline.crontabs import crontab, make_crd

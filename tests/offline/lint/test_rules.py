@@ -7,11 +7,11 @@ from typing import Any
 
 import pytest
 
+from crdkit.manifests import documents
+from crdkit.manifests.documents import Input
 from crdkit.meta.version import DEFAULT
 from crdkit.offline.lint.linter import RULES, lint
-from crdkit.offline.manifests import documents
-from crdkit.offline.manifests.documents import Input
-from crdkit.offline.report.findings import Report
+from crdkit.report.findings import Report
 from tests.offline.crontabs import make_crd, schema, version
 
 ROOT = "spec.versions[0].schema.openAPIV3Schema"

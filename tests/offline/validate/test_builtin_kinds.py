@@ -6,9 +6,9 @@ from random import Random
 
 import pytest
 
+from crdkit.manifests.sources import read_source
 from crdkit.meta.version import V1_34
 from crdkit.offline.dry_run.cluster import Deployer, Method
-from crdkit.offline.manifests.sources import read_source
 from crdkit.offline.validate.validator import Settings, validate
 from tests.fuzz.mutations import mutate_json
 from tests.offline.crontabs import crontab, make_crd

@@ -7,13 +7,13 @@ from typing import Any
 
 import pytest
 
+from crdkit.manifests import documents
+from crdkit.manifests.documents import Input
 from crdkit.offline.dry_run.cluster import Deployer, Method
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.manifests import documents
-from crdkit.offline.manifests.documents import Input
-from crdkit.offline.parallel import Progress
-from crdkit.offline.report.findings import Report
 from crdkit.offline.validate.validator import Settings, validate
+from crdkit.report.findings import Report
+from crdkit.report.progress import Progress
 from tests.offline.crontabs import crontab, make_crd, schema, version
 
 

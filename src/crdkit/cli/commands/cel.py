@@ -16,11 +16,11 @@ from crdkit.cli import options, reporting
 from crdkit.crd import decoding
 from crdkit.crd.decoding import DecodeError
 from crdkit.gocompat import json, yaml
+from crdkit.manifests import documents
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import read_single_crd
-from crdkit.offline.manifests import documents
 from crdkit.offline.rules import expressions
 from crdkit.offline.rules.expressions import FieldPathError, SchemaField, field_value
 

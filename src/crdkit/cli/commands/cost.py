@@ -7,8 +7,8 @@ import sys
 import click
 
 from crdkit.cli import inputs, options, reporting
+from crdkit.manifests.options import ReadOptions
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.rules import costs
 
 

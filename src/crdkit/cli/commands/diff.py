@@ -9,14 +9,14 @@ from typing import Any
 import click
 
 from crdkit.cli import inputs, options, reporting
+from crdkit.manifests.options import ReadOptions
 from crdkit.offline.diff import findings
 from crdkit.offline.diff.changes import Change, Verdict
 from crdkit.offline.diff.objects import ObjectReport, check_objects
 from crdkit.offline.diff.output import DiffReport
 from crdkit.offline.diff.revisions import Revision, compared_names, diff_revisions
-from crdkit.offline.manifests.options import ReadOptions
-from crdkit.offline.report.findings import Report
-from crdkit.offline.report.formats import Output
+from crdkit.report.findings import Report
+from crdkit.report.formats import Output
 
 
 @click.command(

@@ -7,11 +7,11 @@ from typing import Any
 import click
 
 from crdkit.cli import inputs, options, reporting
+from crdkit.manifests.options import ReadOptions
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.lint import linter
-from crdkit.offline.manifests.options import ReadOptions
-from crdkit.offline.report.findings import Report, Severity
+from crdkit.report.findings import Report, Severity
 
 
 @record

@@ -13,11 +13,11 @@ import click
 from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import server_options
 from crdkit.console.manifests import Applier
+from crdkit.manifests.documents import Input
+from crdkit.manifests.options import ReadOptions
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.manifests.documents import Input
-from crdkit.offline.manifests.options import ReadOptions
-from crdkit.offline.report import formats
-from crdkit.offline.report.findings import Severity
+from crdkit.report import formats
+from crdkit.report.findings import Severity
 from crdkit.server import process
 from crdkit.server.run import Address, Server
 from crdkit.supervision.command import Command, forwarded_signals

@@ -9,11 +9,11 @@ from pathlib import Path
 import click
 
 from crdkit.cli import inputs, options, reporting
+from crdkit.manifests import files
+from crdkit.manifests.options import ReadOptions
 from crdkit.offline.crd_tests.file_format import SUFFIXES
 from crdkit.offline.crd_tests.runner import Runner
-from crdkit.offline.manifests import files
-from crdkit.offline.manifests.options import ReadOptions
-from crdkit.offline.report import formats
+from crdkit.report import formats
 
 
 @click.command(

@@ -12,8 +12,8 @@ from crdkit.cli import inputs, options, reporting, serving, shell
 from crdkit.cli.server_options import server_options
 from crdkit.console.run import Console
 from crdkit.console.watched_files import WatchedFiles
-from crdkit.offline.manifests.options import ReadOptions
-from crdkit.offline.report import formats
+from crdkit.manifests.options import ReadOptions
+from crdkit.report import formats
 from crdkit.server import process
 from crdkit.server.run import Address
 from crdkit.server.settings import Settings

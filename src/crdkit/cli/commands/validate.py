@@ -9,15 +9,15 @@ import click
 from click.core import ParameterSource
 
 from crdkit.cli import inputs, options, reporting
+from crdkit.manifests import documents, git, loading, sources
+from crdkit.manifests.options import ReadOptions
 from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.manifests import documents, git, loading, sources
-from crdkit.offline.manifests.options import ReadOptions
-from crdkit.offline.report.findings import Report, Severity
 from crdkit.offline.validate import live, validator, versions
 from crdkit.offline.validate.library import CRDLibrary
+from crdkit.report.findings import Report, Severity
 
 
 @record(kw_only=True)
@@ -119,7 +119,7 @@ def validate(*, fail_on: str, output: str, verbose: bool, baseline: reporting.Ba
     reporting.finish(report, output, failed=report.fails_at(Severity(fail_on)), verbose=verbose, hint=hint)
 
 
-def _run(given: _Options, progress: reporting.Progress) -> Report:
+def _run(given: _Options, progress: reporting.ProgressBar) -> Report:
     clusters = [source for source in given.against if source.startswith(sources.CLUSTER)]
     earlier = [it for source in given.against if source not in clusters for it in git.with_paths(source, given.paths)]
     library = CRDLibrary([*given.crds, *clusters], given.reading)

@@ -9,8 +9,8 @@ from crdkit.crd.model import CRDVersion
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.offline.report.findings import Finding, Severity
 from crdkit.offline.validate.crds import ValidCRD
+from crdkit.report.findings import Finding, Severity
 from crdkit.schema.structural import Structural
 
 

@@ -8,6 +8,10 @@ from dataclasses import replace
 from pathlib import Path
 
 from crdkit.gocompat import json
+from crdkit.manifests import files, loading, sources
+from crdkit.manifests.builds import NEEDS_NETWORK
+from crdkit.manifests.documents import Document, DocumentError, Input, NoInput
+from crdkit.manifests.options import ReadOptions
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.offline.crd_tests import expectations, file_format
@@ -15,15 +19,11 @@ from crdkit.offline.crd_tests.coverage import RuleCoverage, track_rules
 from crdkit.offline.dry_run.crd import CRD, NeedsWebhook
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.manifests import files, loading, sources
-from crdkit.offline.manifests.builds import NEEDS_NETWORK
-from crdkit.offline.manifests.documents import Document, DocumentError, Input, NoInput
-from crdkit.offline.manifests.options import ReadOptions
-from crdkit.offline.report.findings import Finding, Report, Severity, Subject
-from crdkit.offline.report.formats import counted
 from crdkit.offline.validate.crds import ValidCRD, check_crds
 from crdkit.offline.validate.results import parse_finding
 from crdkit.patch import merge_patch
+from crdkit.report.findings import Finding, Report, Severity, Subject
+from crdkit.report.formats import counted
 
 
 class Runner:

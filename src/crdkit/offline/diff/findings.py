@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from fnmatch import fnmatchcase
 from typing import Final
 
+from crdkit.manifests.documents import Document
 from crdkit.offline.diff.changes import Change, Verdict
 from crdkit.offline.diff.objects import AffectedObject
-from crdkit.offline.manifests.documents import Document
-from crdkit.offline.report.findings import Finding, Severity, Subject
+from crdkit.report.findings import Finding, Severity, Subject
 
 _NAMED_VERSION: Final = re.compile(r"spec\.versions\[([^\[\]]++)\]")
 _ADVICE: Final = {

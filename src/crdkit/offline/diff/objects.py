@@ -6,13 +6,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from crdkit.conversion.losses import find_losses
+from crdkit.manifests import loading, sources
+from crdkit.manifests.documents import Document, NoInput, parse, parsed
 from crdkit.meta.types import JsonObject
 from crdkit.offline.diff.revisions import Revision, compared_names
 from crdkit.offline.dry_run.crd import CRD
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.manifests import loading, sources
-from crdkit.offline.manifests.documents import Document, NoInput, parse, parsed
 from crdkit.remote.managed_fields import entry_versions
 
 

@@ -14,8 +14,8 @@ from crdkit.gocompat import yaml
 from crdkit.meta.types import JsonObject
 from crdkit.offline.diff.changes import Change, Proof, Verdict
 from crdkit.offline.diff.objects import AffectedObject, ObjectReport
-from crdkit.offline.report.findings import Report
-from crdkit.offline.report.formats import Output, counted, escape_markdown, finding_json, printable, render
+from crdkit.report.findings import Report
+from crdkit.report.formats import Output, counted, escape_markdown, finding_json, printable, render
 
 _MAX_EXAMPLE_LENGTH: Final = 1500
 

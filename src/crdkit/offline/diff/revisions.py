@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
+from crdkit.manifests import git, loading, sources
+from crdkit.manifests.documents import Document, NoInput, parsed
+from crdkit.manifests.options import ReadOptions
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_equal
 from crdkit.offline.diff.changes import Change, Verdict
 from crdkit.offline.diff.crds import diff_crds
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
-from crdkit.offline.manifests import git, loading, sources
-from crdkit.offline.manifests.documents import Document, NoInput, parsed
-from crdkit.offline.manifests.options import ReadOptions
 
 
 class Revision:

@@ -17,6 +17,7 @@ from crdkit.conversion.factory import ConverterFactory
 from crdkit.conversion.none import NoneConverter
 from crdkit.gocompat import fmt, json
 from crdkit.managedfields import last_applied
+from crdkit.manifests.identity import object_key
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
@@ -24,7 +25,6 @@ from crdkit.meta.validation import names
 from crdkit.meta.values import deep_copy, string_at
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult, status_errors
-from crdkit.offline.manifests.identity import object_key
 from crdkit.patch import three_way_merge
 from crdkit.registry import metadata
 from crdkit.registry.cluster_options import ClusterOptions

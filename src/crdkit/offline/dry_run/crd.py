@@ -12,6 +12,7 @@ from crdkit.conversion.converter import Converter
 from crdkit.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.conversion.none import NoneConverter
 from crdkit.crd import decoding, model, status
+from crdkit.manifests import documents
 from crdkit.meta import time
 from crdkit.meta.offload import run_sync
 from crdkit.meta.types import JsonObject
@@ -20,7 +21,6 @@ from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline.dry_run import conversion
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult
 from crdkit.offline.dry_run.write import DryRunWrite, FieldValidation
-from crdkit.offline.manifests import documents
 from crdkit.registry.metadata import metadata_of
 from crdkit.registry.resource import Endpoint
 from crdkit.resources.apiextensions.crd_resource import CRDResource

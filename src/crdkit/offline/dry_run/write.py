@@ -7,12 +7,12 @@ from dataclasses import field
 from typing import Final
 
 from crdkit.gocompat import json
+from crdkit.manifests.identity import DEFAULT_NAMESPACE
 from crdkit.meta.offload import run_sync
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import JsonObject
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult, status_errors
-from crdkit.offline.manifests.identity import DEFAULT_NAMESPACE
 from crdkit.registry import metadata
 from crdkit.registry.admission import AdmissionChain
 from crdkit.registry.context import WriteContext

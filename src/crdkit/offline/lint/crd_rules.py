@@ -9,8 +9,8 @@ from crdkit.conversion.losses import find_pruned_fields
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.meta.records import record
 from crdkit.offline.lint.rules import CRDRule, Rule, Violation, rule
-from crdkit.offline.report.findings import Severity
-from crdkit.offline.report.formats import abbreviate
+from crdkit.report.findings import Severity
+from crdkit.report.formats import abbreviate
 from crdkit.scheme.kinds import all_kinds
 
 

@@ -6,13 +6,13 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Final, TypeVar
 
 from crdkit.crd.model import CRD
+from crdkit.manifests.documents import Input
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.lint import cel_rules, crd_rules, node_rules, value_rules, version_rules
 from crdkit.offline.lint.crd_rules import CRDWithPeers
 from crdkit.offline.lint.rules import Rule, root
-from crdkit.offline.manifests.documents import Input
-from crdkit.offline.report.findings import Finding, Report, Severity
 from crdkit.offline.validate.crds import ValidCRD, check_crds
+from crdkit.report.findings import Finding, Report, Severity
 
 _NODE_RULES: Final = (*cel_rules.RULES, *value_rules.RULES, *node_rules.RULES)
 RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.PEER_RULES, *version_rules.RULES, *_NODE_RULES)

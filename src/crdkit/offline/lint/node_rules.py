@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.offline.lint.rules import Node, NodeRule, Violation, rule
-from crdkit.offline.report.findings import Severity
-from crdkit.offline.report.formats import abbreviate
+from crdkit.report.findings import Severity
+from crdkit.report.formats import abbreviate
 
 _START_ANCHORS: Final = ("^", r"\A", "(?i)^", "(?s)^")
 _END_ANCHORS: Final = ("$", r"\z")

@@ -8,7 +8,7 @@ from typing import Generic, NamedTuple, TypeAlias, TypeVar
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.offline.report.findings import Severity
+from crdkit.report.findings import Severity
 
 Target = TypeVar("Target")
 

@@ -9,8 +9,8 @@ from typing import Final
 
 from crdkit.gocompat.regexp import split_alternatives
 from crdkit.offline.lint.rules import Node, NodeRule, Violation, rule
-from crdkit.offline.report.findings import Severity
-from crdkit.offline.report.formats import abbreviate
+from crdkit.report.findings import Severity
+from crdkit.report.formats import abbreviate
 
 _START_ANCHOR: Final = re.compile(r"(?:\(\?[a-zA-Z-]*[:)]|\()*(?:\^|\\A|\.[*+])")
 _END_ANCHOR: Final = re.compile(r"(?<!\\)(?:\$|\\z|\.[*+])\)*\Z")

@@ -9,7 +9,7 @@ from crdkit.crd.model import CRDVersion
 from crdkit.offline.lint import schema_paths
 from crdkit.offline.lint.rules import VersionRule, Violation, root, rule
 from crdkit.offline.lint.schema_paths import Unresolved
-from crdkit.offline.report.findings import Severity
+from crdkit.report.findings import Severity
 from crdkit.schema.formats.recognized import is_recognized
 
 _COLUMN_TYPES: Final = {

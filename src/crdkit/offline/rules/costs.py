@@ -12,6 +12,7 @@ from crdkit.crd import decoding
 from crdkit.crd.decoding import DecodeError
 from crdkit.crd.schemas import version_schema
 from crdkit.gocompat import json
+from crdkit.manifests.documents import Document, DocumentError, Input
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
@@ -19,8 +20,7 @@ from crdkit.meta.values import deep_copy, string_at
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.diff.terms import parse_term
 from crdkit.offline.dry_run.crd import is_crd
-from crdkit.offline.manifests.documents import Document, DocumentError, Input
-from crdkit.offline.report.formats import counted
+from crdkit.report.formats import counted
 from crdkit.schema.rules.cost_report import ASSUMED_LENGTH, CostEstimate, Suggestion, estimate_rules
 from crdkit.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT, Bound
 from crdkit.schema.structural import NotStructural

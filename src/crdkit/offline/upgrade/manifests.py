@@ -13,11 +13,11 @@ from ruamel.yaml.error import YAMLError
 from ruamel.yaml.representer import RoundTripRepresenter
 
 from crdkit.gocompat import yaml
+from crdkit.manifests import documents
+from crdkit.manifests.documents import DocumentSyntaxError
 from crdkit.meta.records import record
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline.dry_run.crd import validate_crd
-from crdkit.offline.manifests import documents
-from crdkit.offline.manifests.documents import DocumentSyntaxError
 from crdkit.offline.upgrade import v1beta1
 from crdkit.offline.upgrade.notes import Note, Notes
 from crdkit.offline.upgrade.trees import fields

@@ -7,9 +7,9 @@ from typing import Any, Final
 
 from ruamel.yaml.comments import CommentedMap
 
-from crdkit.offline.report.formats import abbreviate
 from crdkit.offline.upgrade.notes import Notes
 from crdkit.offline.upgrade.trees import fields
+from crdkit.report.formats import abbreviate
 
 PRESERVE: Final = "x-kubernetes-preserve-unknown-fields"
 INT_OR_STRING: Final = "x-kubernetes-int-or-string"

@@ -11,11 +11,11 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.gocompat import json
+from crdkit.manifests import crossplane, documents, files, sources
+from crdkit.manifests.documents import Document, Input, NoInput, Source
+from crdkit.manifests.identity import GroupKind, defined_kind
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import is_crd
-from crdkit.offline.manifests import crossplane, documents, files, sources
-from crdkit.offline.manifests.documents import Document, Input, NoInput, Source
-from crdkit.offline.manifests.identity import GroupKind, defined_kind
 from crdkit.offline.validate import crd_cache, json_schemas
 
 CACHE_SECONDS: Final = 24 * 60 * 60

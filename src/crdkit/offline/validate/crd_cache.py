@@ -13,11 +13,11 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.gocompat import json
+from crdkit.manifests.documents import Document, Input, Source
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy, string_at
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
-from crdkit.offline.manifests.documents import Document, Input, Source
 
 _MIN_BYTES: Final = 2048
 """Smaller CRDs are not worth a file."""

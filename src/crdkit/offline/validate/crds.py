@@ -9,13 +9,13 @@ from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
 from crdkit.crd import model
+from crdkit.manifests.documents import Document, DocumentError, Input
+from crdkit.manifests.identity import display_name
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import CRD, is_crd, validate_crd
-from crdkit.offline.manifests.documents import Document, DocumentError, Input
-from crdkit.offline.manifests.identity import display_name
-from crdkit.offline.report.findings import Report, Subject
 from crdkit.offline.validate.results import parse_finding, result_findings
 from crdkit.offline.validate.unknown_kinds import not_served
+from crdkit.report.findings import Report, Subject
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
+from crdkit.manifests.identity import GroupKind
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import string_at
-from crdkit.offline.manifests.identity import GroupKind
 
 _MARKER: Final = "crdkit/source"
 _INT_OR_STRING: Final = "x-kubernetes-int-or-string"

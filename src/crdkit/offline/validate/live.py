@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING, Final
 from urllib.parse import quote
 
 from crdkit.gocompat import json
+from crdkit.manifests import documents, sources
+from crdkit.manifests.documents import Input
+from crdkit.manifests.identity import object_key
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
-from crdkit.offline.manifests import documents, sources
-from crdkit.offline.manifests.documents import Input
-from crdkit.offline.manifests.identity import object_key
 
 if TYPE_CHECKING:
     from crdkit.remote.client import Client

@@ -12,11 +12,11 @@ from dataclasses import replace
 from typing import Final, NamedTuple, Protocol, TypeAlias
 
 from crdkit.gocompat import json
+from crdkit.manifests import lines, variables
+from crdkit.manifests.documents import Document
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult
-from crdkit.offline.manifests import lines, variables
-from crdkit.offline.manifests.documents import Document
 from crdkit.offline.validate.results import RULES_NOT_CHECKED
 
 ENCRYPTED: Final = "encrypted with SOPS"

@@ -6,12 +6,8 @@ import enum
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
-from crdkit.meta.types import JsonObject
-from crdkit.meta.values import string_at
-from crdkit.meta.version import SUPPORTED, KubeVersion
-from crdkit.offline.dry_run.crd import is_crd
-from crdkit.offline.manifests.documents import Document, Input, objects
-from crdkit.offline.manifests.identity import (
+from crdkit.manifests.documents import Document, Input, objects
+from crdkit.manifests.identity import (
     GroupKind,
     ObjectKey,
     defined_kind,
@@ -20,9 +16,13 @@ from crdkit.offline.manifests.identity import (
     object_key,
     served_versions,
 )
-from crdkit.offline.report.findings import Finding, Subject
+from crdkit.meta.types import JsonObject
+from crdkit.meta.values import string_at
+from crdkit.meta.version import SUPPORTED, KubeVersion
+from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.validate.library import CRDLibrary
 from crdkit.offline.validate.results import parse_finding
+from crdkit.report.findings import Finding, Subject
 from crdkit.scheme.kinds import all_kinds
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from crdkit.manifests import lines
+from crdkit.manifests.documents import Document, DocumentError
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.manifests import lines
-from crdkit.offline.manifests.documents import Document, DocumentError
-from crdkit.offline.report.findings import Finding, Severity, Subject
+from crdkit.report.findings import Finding, Severity, Subject
 
 RULES_NOT_CHECKED: Final = "some validation rules were not checked"
 _SHARED_FIELD_PATHS: Final = {

@@ -7,12 +7,12 @@ from collections.abc import Mapping, Sequence
 from difflib import get_close_matches
 from typing import Final, TypeAlias
 
+from crdkit.manifests.identity import GroupKind, builtin_groups, group_kind
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult
-from crdkit.offline.manifests.identity import GroupKind, builtin_groups, group_kind
 from crdkit.scheme.feature_gates import is_enabled
 from crdkit.scheme.kinds import known_kinds
 

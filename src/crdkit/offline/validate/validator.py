@@ -8,12 +8,14 @@ from functools import partial
 from typing import Final
 
 from crdkit.gocompat import json
+from crdkit.manifests import parallel
+from crdkit.manifests.documents import Input
+from crdkit.manifests.identity import GroupKind, ObjectKey, defined_kind, served_versions
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation.objectmeta import ANNOTATIONS_LIMIT
 from crdkit.meta.values import string_at
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.offline import parallel
 from crdkit.offline.dry_run.cluster import (
     DEFAULT_DEPLOYER,
     Cluster,
@@ -27,14 +29,13 @@ from crdkit.offline.dry_run.cluster import (
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.manifests.documents import Input
-from crdkit.offline.manifests.identity import GroupKind, ObjectKey, defined_kind, served_versions
-from crdkit.offline.report.findings import Finding, Report, Severity
-from crdkit.offline.validate import clusters, crd_cache, json_schemas, placeholders, unknown_kinds
+from crdkit.offline.validate import crd_cache, json_schemas, overlays, placeholders, unknown_kinds
 from crdkit.offline.validate.library import CATALOG_HINT, CRDLibrary
 from crdkit.offline.validate.plan import Plan, Role, Stage, Step
 from crdkit.offline.validate.results import result_findings
 from crdkit.registry.encoding.codec import ObjectDecodeError
+from crdkit.report.findings import Finding, Report, Severity
+from crdkit.report.progress import NO_PROGRESS, Progress
 
 _CATALOG_DIFFERS: Final = "If your cluster's CRDs differ from the catalog's, give them with an earlier --crds."
 _VALIDATING_POLICY: Final = GroupKind("admissionregistration.k8s.io", "ValidatingAdmissionPolicy")
@@ -68,7 +69,7 @@ def validate(
     *,
     against: Sequence[Input] = (),
     library: CRDLibrary | None = None,
-    progress: parallel.Progress = parallel.NO_PROGRESS,
+    progress: Progress = NO_PROGRESS,
 ) -> Report:
     """Validate the manifests in ``inputs`` by applying them to in-memory clusters, and return the findings.
 
@@ -77,14 +78,14 @@ def validate(
     must call it in a thread.
     """
     plan = Plan(inputs, against, library or CRDLibrary(), settings.kube)
-    steps = clusters.assign(plan.steps)
-    batches = clusters.batches(steps, settings.jobs if parallel.can_fork() else 1)
+    steps = overlays.assign(plan.steps)
+    batches = overlays.batches(steps, settings.jobs if parallel.can_fork() else 1)
     is_parallel = settings.jobs > 1 and len(batches) > 1 and parallel.can_fork()
     progress.begin(f"Checking on {settings.kube}", len(batches) if is_parallel else len(inputs))
-    advance = (parallel.NO_PROGRESS if is_parallel else progress).advance
+    advance = (NO_PROGRESS if is_parallel else progress).advance
     tasks = [partial(_run_batch, batch, plan.kinds, settings, advance) for batch in batches]
     report = Report([*plan.parse_errors, *_redefinitions(steps, settings), *_ignored(steps)])
-    for part in parallel.run_all(tasks, settings.jobs, progress if is_parallel else parallel.NO_PROGRESS, at_once=True):
+    for part in parallel.run_all(tasks, settings.jobs, progress if is_parallel else NO_PROGRESS, at_once=True):
         report.findings += part.findings
         report.checked += part.checked
         report.skip_reasons |= part.skip_reasons
@@ -98,7 +99,7 @@ def validate(
     report.skip_reasons = dict(sorted(report.skip_reasons.items(), key=lambda item: position[item[0]]))
     if any(reason.startswith(_NO_CRD) for reason in report.skipped) and not (library and library.has_catalog):
         report.hints.append(CATALOG_HINT)
-    if files := clusters.unapplied(batches):
+    if files := overlays.unapplied(batches):
         names = files[0] + (f" and {len(files) - 1} more" if files[1:] else "")
         report.hints.append(f"Other overlays were not checked against {names}. If they share a cluster, use --against.")
     return report

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.report.findings import Finding, Report, Subject
+from crdkit.report.findings import Finding, Report, Subject
 
 
 def combine(reports: Mapping[KubeVersion, Report]) -> Report:

@@ -9,12 +9,12 @@ import click
 
 from crdkit.cli import inputs, options, reporting
 from crdkit.gocompat import yaml
+from crdkit.manifests.documents import Document, Input, parsed
+from crdkit.manifests.identity import defined_kind
+from crdkit.manifests.options import ReadOptions
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
-from crdkit.offline.manifests.documents import Document, Input, parsed
-from crdkit.offline.manifests.identity import defined_kind
-from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.samples import sampler
 
 

@@ -9,14 +9,14 @@ import click
 
 from crdkit.cli import config, inputs, options, reporting
 from crdkit.crd.model import CRDVersion
+from crdkit.manifests.documents import NoInput, parsed
+from crdkit.manifests.files import Checkout
+from crdkit.manifests.options import ReadOptions
 from crdkit.offline import editor_schemas
 from crdkit.offline.crd_tests import file_format
 from crdkit.offline.dry_run.cluster import without_metadata
 from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
-from crdkit.offline.manifests.documents import NoInput, parsed
-from crdkit.offline.manifests.files import Checkout
-from crdkit.offline.manifests.options import ReadOptions
-from crdkit.offline.report.formats import counted
+from crdkit.report.formats import counted
 
 
 @click.command(

@@ -10,7 +10,7 @@ import click
 
 from crdkit.cli import options, reporting
 from crdkit.gocompat import json
-from crdkit.offline.report.formats import counted
+from crdkit.report.formats import counted
 from crdkit.server.observability.version_usage import VersionUsage, read_audit_log, summarize_usage
 
 _HEADER: Final = ("VERSION", "REQUESTS", "LAST", "USER", "AGENT")

@@ -13,9 +13,9 @@ import click
 from crdkit.cli import inputs, options, reporting
 from crdkit.conversion.function import ConversionFunction, describe_exception
 from crdkit.gocompat import yaml
+from crdkit.manifests.options import ReadOptions
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.convert import convert_all
-from crdkit.offline.manifests.options import ReadOptions
 from crdkit.offline.round_trip import RoundTrip, run_round_trips
 from crdkit.webhooks.services import ServiceResolver
 

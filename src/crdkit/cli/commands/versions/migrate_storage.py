@@ -10,9 +10,9 @@ import click
 
 from crdkit.cli import options, reporting
 from crdkit.meta.types import JsonObject
-from crdkit.offline.report.formats import counted
 from crdkit.remote import migration, missing_requirement
 from crdkit.remote.client import ApiError, Client, Unreachable
+from crdkit.report.formats import counted
 
 
 @click.command(epilog=options.examples("versions migrate-storage crontabs.example.com --dry-run"))

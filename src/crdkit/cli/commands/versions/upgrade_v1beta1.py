@@ -8,8 +8,8 @@ from pathlib import Path
 import click
 
 from crdkit.cli import options, reporting
+from crdkit.manifests import documents, files
 from crdkit.meta.version import KubeVersion
-from crdkit.offline.manifests import documents, files
 from crdkit.offline.upgrade import manifests
 from crdkit.offline.upgrade.manifests import Upgraded
 

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.offline.manifests import documents, files
-from crdkit.offline.manifests.documents import Document, DocumentError, NoInput
+from crdkit.manifests import documents, files
+from crdkit.manifests.documents import Document, DocumentError, NoInput
 
 
 def scanned(text: str, file: str = "a.yaml") -> list[Document]:

@@ -14,10 +14,10 @@ from pathlib import PurePath
 from typing import Final, TypeVar
 
 from crdkit.gocompat import json
+from crdkit.manifests.builds import LEFT_OUT
+from crdkit.manifests.identity import ObjectKey, defined_kind
 from crdkit.meta.values import string_at
 from crdkit.offline.dry_run.crd import is_crd
-from crdkit.offline.manifests.builds import LEFT_OUT
-from crdkit.offline.manifests.identity import ObjectKey, defined_kind
 from crdkit.offline.validate.plan import Role, Stage, Step, in_order
 
 _Item = TypeVar("_Item")

@@ -12,13 +12,13 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.gocompat import json
+from crdkit.manifests import documents, files, renderers
+from crdkit.manifests.documents import Document, Input, NoInput
+from crdkit.manifests.identity import GroupKind, ObjectKey, group_kind, object_key
+from crdkit.manifests.options import ReadOptions
+from crdkit.manifests.tree import Tree, at_start_of
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import string_at
-from crdkit.offline.manifests import documents, files, renderers
-from crdkit.offline.manifests.documents import Document, Input, NoInput
-from crdkit.offline.manifests.identity import GroupKind, ObjectKey, group_kind, object_key
-from crdkit.offline.manifests.options import ReadOptions
-from crdkit.offline.manifests.tree import Tree, at_start_of
 
 FILE_NAMES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 _RESOURCE_FIELDS: Final = ("resources", "bases", "components")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.gocompat import yaml
-from crdkit.offline.manifests import lines
+from crdkit.manifests import lines
 
 TEXT = b"""kind: A
 metadata:

@@ -8,7 +8,7 @@ from urllib.parse import quote
 
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
-from crdkit.offline.report.findings import Finding, Report
+from crdkit.report.findings import Finding, Report
 
 _DEFAULT_RULE: Final = "validation"
 

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Final
 
 from crdkit import remote
 from crdkit.gocompat import json
-from crdkit.offline.manifests import documents, files
-from crdkit.offline.manifests.documents import Input, NoInput
+from crdkit.manifests import documents, files
+from crdkit.manifests.documents import Input, NoInput
 
 if TYPE_CHECKING:
     from crdkit.remote.client import Client

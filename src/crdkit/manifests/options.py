@@ -8,9 +8,9 @@ from typing import Any, Final
 
 import yaml
 
+from crdkit.manifests import documents, files
 from crdkit.meta.records import record
 from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.offline.manifests import documents, files
 
 CONFIG_FILE: Final = Path(".crdkit.yaml")
 SHARED_KEYS: Final = (

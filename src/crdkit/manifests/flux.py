@@ -13,12 +13,12 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.gocompat import json
+from crdkit.manifests import files
+from crdkit.manifests.documents import Document
+from crdkit.manifests.identity import GroupKind, group_kind
+from crdkit.manifests.variables import OTHERS, UNKNOWN
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import string_at
-from crdkit.offline.manifests import files
-from crdkit.offline.manifests.documents import Document
-from crdkit.offline.manifests.identity import GroupKind, group_kind
-from crdkit.offline.manifests.variables import OTHERS, UNKNOWN
 
 GROUP: Final = "kustomize.toolkit.fluxcd.io"
 _SAME_NAMES: Final = {"targetNamespace": "namespace", "namePrefix": "namePrefix", "nameSuffix": "nameSuffix"}

@@ -7,9 +7,9 @@ import xml.etree.ElementTree as ET
 
 import pytest
 
-from crdkit.offline.report import formats
-from crdkit.offline.report.findings import Finding, Report, Severity, Subject
-from crdkit.offline.report.formats import Output
+from crdkit.report import formats
+from crdkit.report.findings import Finding, Report, Severity, Subject
+from crdkit.report.formats import Output
 
 GOOD, BAD, FILE = (
     Subject("a.yaml", 1, "CronTab default/good"),

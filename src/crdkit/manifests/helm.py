@@ -13,12 +13,12 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.gocompat import json
+from crdkit.manifests import documents, files, renderers
+from crdkit.manifests.documents import Document, Input
+from crdkit.manifests.options import ReadOptions
+from crdkit.manifests.tree import Tree, at_start_of
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
-from crdkit.offline.manifests import documents, files, renderers
-from crdkit.offline.manifests.documents import Document, Input
-from crdkit.offline.manifests.options import ReadOptions
-from crdkit.offline.manifests.tree import Tree, at_start_of
 from crdkit.scheme.kinds import all_kinds
 
 CHART: Final = "Chart.yaml"

@@ -16,9 +16,9 @@ from typing import Any, Final, NamedTuple
 from crdkit.gocompat import json, yaml
 from crdkit.gocompat.json import JsonError
 from crdkit.gocompat.yaml import YamlError
+from crdkit.manifests import lines
 from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
-from crdkit.offline.manifests import lines
 
 STDIN: Final = "-"
 MAX_BYTES: Final = 128 << 20

@@ -9,12 +9,12 @@ from dataclasses import field, replace
 from pathlib import Path
 from typing import Final, TypeAlias
 
+from crdkit.manifests import flux, helm, kustomize
+from crdkit.manifests.documents import Document, DocumentError, Input, NoInput
+from crdkit.manifests.options import ReadOptions
+from crdkit.manifests.tree import Tree
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
-from crdkit.offline.manifests import flux, helm, kustomize
-from crdkit.offline.manifests.documents import Document, DocumentError, Input, NoInput
-from crdkit.offline.manifests.options import ReadOptions
-from crdkit.offline.manifests.tree import Tree
 
 NEEDS_NETWORK: Final = "needs the network: use --allow-remote"
 UNUSED_PATCH: Final = "patch that no kustomization uses"

@@ -9,10 +9,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
+from crdkit.manifests.documents import Document, Input
+from crdkit.manifests.identity import GroupKind, group_kind
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy, string_at
-from crdkit.offline.manifests.documents import Document, Input
-from crdkit.offline.manifests.identity import GroupKind, group_kind
 
 KIND: Final = "CompositeResourceDefinition"
 _XRD: Final = GroupKind("apiextensions.crossplane.io", KIND)

@@ -14,8 +14,8 @@ from xml.etree import ElementTree as ET
 
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
-from crdkit.offline.report import sarif
-from crdkit.offline.report.findings import Finding, Report, Severity, Subject
+from crdkit.report import sarif
+from crdkit.report.findings import Finding, Report, Severity, Subject
 
 _MAX_REASONS: Final = 8
 _CONTROL: Final = re.compile(r"[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028\u2029]")

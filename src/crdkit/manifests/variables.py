@@ -11,9 +11,9 @@ from dataclasses import replace
 from typing import Final
 
 from crdkit.gocompat import json, yaml
+from crdkit.manifests.documents import Document
 from crdkit.meta.types import Json
 from crdkit.meta.values import string_at
-from crdkit.offline.manifests.documents import Document
 
 VARIABLE: Final = re.compile(r"\$\{ *+#?(?P<name>[A-Za-z_]\w*+) *+(?P<operation>(?>[^{}$]|\$\{[^{}$]*+\})*+)\}")
 UNKNOWN: Final = "${?}"

@@ -9,8 +9,8 @@ from collections.abc import Iterable
 from typing import Final
 
 from crdkit.meta.types import JsonObject
-from crdkit.offline.report.findings import Finding
-from crdkit.offline.report.formats import finding_json
+from crdkit.report.findings import Finding
+from crdkit.report.formats import finding_json
 
 _ANY_OBJECT: Final = "*"
 _INDEX: Final = re.compile(r"\[[0-9]+\]")

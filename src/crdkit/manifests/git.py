@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from pathlib import Path, PurePosixPath
 from typing import Final, NamedTuple
 
-from crdkit.offline.manifests import documents, files, kustomize, sources
-from crdkit.offline.manifests.documents import NoInput
+from crdkit.manifests import documents, files, kustomize, sources
+from crdkit.manifests.documents import NoInput
 
 _LINK_MODE: Final = "120000"
 

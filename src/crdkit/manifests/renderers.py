@@ -8,8 +8,8 @@ import subprocess
 from collections.abc import Sequence
 from typing import Final
 
-from crdkit.offline.manifests import documents
-from crdkit.offline.manifests.documents import Document, DocumentError
+from crdkit.manifests import documents
+from crdkit.manifests.documents import Document, DocumentError
 
 _TIMEOUT_SECONDS: Final = 300
 _NO_PROXY_HERE: Final = "http://127.0.0.1:0"

@@ -10,25 +10,14 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any, Final, TypeVar
 
+from crdkit.report.progress import NO_PROGRESS, Progress
+
 _Result = TypeVar("_Result")
 _BATCHES_PER_JOB: Final = 16
 _SAMPLE_SECONDS: Final = 0.03
 _WORTH_FORKING_SECONDS: Final = 0.25
 _inherited: list[Callable[[], Any]] = []
 """In a worker process, the tasks of its parent."""
-
-
-class Progress:
-    """Receives the progress of a long operation. This base class ignores it."""
-
-    def begin(self, description: str, total: int = 0) -> None:
-        """Start a new phase of ``total`` steps; 0 means that the number is unknown."""
-
-    def advance(self) -> None:
-        """Count one completed step."""
-
-
-NO_PROGRESS: Final = Progress()
 
 
 def available_cores() -> int:

@@ -9,7 +9,7 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from crdkit.offline.manifests.documents import STDIN, NoInput
+from crdkit.manifests.documents import STDIN, NoInput
 
 EXCLUDED: Final = "excluded"
 OUTSIDE: Final = "link that leads out of the checkout"

@@ -9,14 +9,13 @@ from functools import cache, partial
 from pathlib import Path
 from typing import Final
 
+from crdkit.manifests import documents, files, parallel
+from crdkit.manifests.documents import Document, Input, NoInput, Source
+from crdkit.manifests.identity import builtin_groups, group_kind
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
 from crdkit.meta.version import SUPPORTED
-from crdkit.offline import parallel
-from crdkit.offline.manifests import documents, files
-from crdkit.offline.manifests.documents import Document, Input, NoInput, Source
-from crdkit.offline.manifests.identity import builtin_groups, group_kind
-from crdkit.offline.parallel import Progress
+from crdkit.report.progress import Progress
 from crdkit.scheme.kinds import all_kinds
 
 _PIECE_BYTES: Final = 64 << 10

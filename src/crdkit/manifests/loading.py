@@ -9,18 +9,17 @@ from dataclasses import field, replace
 from functools import partial
 from pathlib import Path
 
+from crdkit.manifests import crossplane, documents, files, flux, git, parallel, sources, variables
+from crdkit.manifests.builds import Build, CustomApis, Layout
+from crdkit.manifests.documents import Document, DocumentError, Input, NoInput
+from crdkit.manifests.identity import ObjectKey, defined_kind, object_key, served_versions
+from crdkit.manifests.options import ReadOptions
+from crdkit.manifests.tree import Tree
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_equal, string_at
-from crdkit.offline import parallel
-from crdkit.offline.manifests import crossplane, documents, files, flux, git, sources, variables
-from crdkit.offline.manifests.builds import Build, CustomApis, Layout
-from crdkit.offline.manifests.documents import Document, DocumentError, Input, NoInput
-from crdkit.offline.manifests.identity import ObjectKey, defined_kind, object_key, served_versions
-from crdkit.offline.manifests.options import ReadOptions
-from crdkit.offline.manifests.tree import Tree
-from crdkit.offline.parallel import Progress
-from crdkit.offline.report.findings import Finding, Report, Severity, Subject
+from crdkit.report.findings import Finding, Report, Severity, Subject
+from crdkit.report.progress import NO_PROGRESS, Progress
 
 
 @record(frozen=False)
@@ -58,7 +57,7 @@ class Manifests:
 def load(
     locations: Sequence[str],
     options: ReadOptions,
-    progress: Progress = parallel.NO_PROGRESS,
+    progress: Progress = NO_PROGRESS,
     custom_apis: CustomApis = lambda _: (),
 ) -> Manifests:
     """Read files, directories, glob patterns, ``-``, URLs, ``REVISION:PATH`` and ``cluster:[CONTEXT]``.

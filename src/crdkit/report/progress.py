@@ -1,0 +1,18 @@
+"""The interface through which long operations report their progress."""
+
+from __future__ import annotations
+
+from typing import Final
+
+
+class Progress:
+    """Receives the progress of a long operation. This base class ignores it."""
+
+    def begin(self, description: str, total: int = 0) -> None:
+        """Start a new phase of ``total`` steps; 0 means that the number is unknown."""
+
+    def advance(self) -> None:
+        """Count one completed step."""
+
+
+NO_PROGRESS: Final = Progress()
