@@ -13,9 +13,9 @@ import click
 
 from crdkit.cli import config, options
 from crdkit.manifests import loading, parallel
-from crdkit.manifests.builds import CustomApis
 from crdkit.manifests.documents import NoInput
 from crdkit.manifests.options import ReadOptions
+from crdkit.manifests.renderers.base import CustomApis
 from crdkit.report.progress import Progress
 
 

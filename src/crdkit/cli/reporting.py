@@ -14,8 +14,9 @@ import click
 from typing_extensions import override
 
 from crdkit.cli import options
-from crdkit.manifests import builds, documents, files
+from crdkit.manifests import documents, files
 from crdkit.manifests.loading import Manifests
+from crdkit.manifests.renderers import base
 from crdkit.meta.records import record
 from crdkit.report import baseline, formats
 from crdkit.report.findings import Finding, Report, Severity
@@ -99,7 +100,7 @@ def warn_about(manifests: Manifests) -> None:
     for file, message in manifests.warnings:
         warn(f"{file}: warning: {message}")
     for file, reason in manifests.skipped.items():
-        if reason in (builds.UNUSED_PATCH, files.OUTSIDE):
+        if reason in (base.UNUSED_PATCH, files.OUTSIDE):
             warn(f"{file}: warning: skipped: {reason}")
 
 

@@ -9,7 +9,7 @@ from crdkit.gocompat import json, yaml
 from crdkit.manifests.documents import Document, Input, ScanResult
 from crdkit.manifests.identity import defined_kind, group_kind
 from crdkit.meta.types import JsonObject
-from crdkit.offline.dry_run.cluster import Cluster, without_metadata
+from crdkit.offline.dry_run.cluster import TargetCluster, without_metadata
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.validate import validator
@@ -24,7 +24,7 @@ class Applier:
     """Applies the manifests given to ``crdkit ui`` or ``run``, at start-up and whenever they have been read again."""
 
     def __init__(self, registry: Registry, field_validation: FieldValidation = FieldValidation.WARN) -> None:
-        self._cluster = Cluster(registry)
+        self._cluster = TargetCluster(registry)
         self._settings = validator.Settings(registry.kube, field_validation, store=True)
         self._applied: set[bytes] = set()
 
@@ -52,7 +52,7 @@ class Applier:
         return report, _describe_problems(report, selected)
 
 
-async def _apply(cluster: Cluster, settings: validator.Settings, inputs: Sequence[Input]) -> Report:
+async def _apply(cluster: TargetCluster, settings: validator.Settings, inputs: Sequence[Input]) -> Report:
     """Apply manifests, and report each object that was rejected, skipped or altered."""
     orphaned = [Input(file, _without_owners(document)) for file, document in inputs]
     plan = Plan(orphaned, (), CRDLibrary(), settings.kube)

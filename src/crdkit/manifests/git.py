@@ -10,8 +10,9 @@ from collections.abc import Sequence
 from pathlib import Path, PurePosixPath
 from typing import Final, NamedTuple
 
-from crdkit.manifests import documents, files, kustomize, sources
+from crdkit.manifests import documents, files, sources
 from crdkit.manifests.documents import NoInput
+from crdkit.manifests.renderers import kustomize
 
 _LINK_MODE: Final = "120000"
 

@@ -9,11 +9,12 @@ from dataclasses import field, replace
 from functools import partial
 from pathlib import Path
 
-from crdkit.manifests import crossplane, documents, files, flux, git, parallel, sources, variables
-from crdkit.manifests.builds import Build, CustomApis, Layout
+from crdkit.manifests import crossplane, documents, files, git, parallel, sources, variables
 from crdkit.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.manifests.identity import ObjectKey, defined_kind, object_key, served_versions
 from crdkit.manifests.options import ReadOptions
+from crdkit.manifests.renderers import flux
+from crdkit.manifests.renderers.base import Build, CustomApis, Layout
 from crdkit.manifests.tree import Tree
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject

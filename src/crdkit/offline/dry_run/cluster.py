@@ -79,20 +79,20 @@ class _WithoutWebhooks(ConverterFactory):
 
 
 @asynccontextmanager
-async def start_cluster(kube: KubeVersion) -> AsyncIterator[Cluster]:
+async def start_cluster(kube: KubeVersion) -> AsyncIterator[TargetCluster]:
     """Run an in-memory API server for validating manifests, for the duration of an ``async with`` block."""
     cache = Cache(MemoryDriver())
     await cache.start()
     registry = Registry(cache, kube, controllers=False, conversion=_WithoutWebhooks(), options=_OPTIONS)
     try:
         await registry.start(CRDControllers(registry))
-        yield Cluster(registry)
+        yield TargetCluster(registry)
     finally:
         await registry.stop()
         await cache.close()
 
 
-class Cluster:
+class TargetCluster:
     """An in-memory API server to which manifests are applied as with ``kubectl apply``.
 
     Namespaces are created when they are first used. The manifests passed in are not modified.

@@ -8,10 +8,11 @@ from dataclasses import replace
 from functools import cached_property, partial
 from typing import Final
 
-from crdkit.manifests import crossplane, documents, files, git, kustomize, loading, parallel, sources
+from crdkit.manifests import crossplane, documents, files, git, loading, parallel, sources
 from crdkit.manifests.documents import Document, Input, NoInput
 from crdkit.manifests.identity import GroupKind, defined_kind, served_versions
 from crdkit.manifests.options import ReadOptions
+from crdkit.manifests.renderers import kustomize
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import KIND, is_crd
 from crdkit.offline.validate import catalog, crd_cache

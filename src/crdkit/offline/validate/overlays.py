@@ -14,8 +14,8 @@ from pathlib import PurePath
 from typing import Final, TypeVar
 
 from crdkit.gocompat import json
-from crdkit.manifests.builds import LEFT_OUT
 from crdkit.manifests.identity import ObjectKey, defined_kind
+from crdkit.manifests.renderers.base import LEFT_OUT
 from crdkit.meta.values import string_at
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.validate.plan import Role, Stage, Step, in_order

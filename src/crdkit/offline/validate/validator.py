@@ -18,9 +18,9 @@ from crdkit.meta.values import string_at
 from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.offline.dry_run.cluster import (
     DEFAULT_DEPLOYER,
-    Cluster,
     Deployer,
     Method,
+    TargetCluster,
     start_cluster,
     validates_spec,
     with_last_applied,
@@ -120,7 +120,7 @@ def _run_batch(
     return report
 
 
-async def apply_plan(cluster: Cluster, plan: Plan, settings: Settings) -> Report:
+async def apply_plan(cluster: TargetCluster, plan: Plan, settings: Settings) -> Report:
     """Apply all of a plan's manifests to one cluster, and return the findings."""
     report = Report([*plan.parse_errors, *_redefinitions(plan.steps, settings)])
     await _Validator(cluster, plan.steps, plan.kinds, settings, report).run(lambda: None)
@@ -167,7 +167,7 @@ class _Validator:
 
     def __init__(
         self,
-        cluster: Cluster,
+        cluster: TargetCluster,
         steps: Sequence[Step],
         kinds: unknown_kinds.KnownKinds,
         settings: Settings,

@@ -13,9 +13,10 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.gocompat import json
-from crdkit.manifests import documents, files, renderers
+from crdkit.manifests import documents, files
 from crdkit.manifests.documents import Document, Input
 from crdkit.manifests.options import ReadOptions
+from crdkit.manifests.renderers import programs
 from crdkit.manifests.tree import Tree, at_start_of
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
@@ -94,7 +95,7 @@ class Chart:
         with tempfile.TemporaryDirectory(prefix="crdkit-") as temporary:
             directory = self._copy_without(missing, Path(temporary, "chart")) if missing else self.directory
             command = ["helm", "template", str(directory), *flags, *options.helm_option]
-            return renderers.run(command, allow_remote=options.allow_remote)
+            return programs.run(command, allow_remote=options.allow_remote)
 
     def _copy_without(self, missing: Sequence[str], copy: Path) -> Path:
         try:

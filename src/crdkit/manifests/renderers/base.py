@@ -9,9 +9,9 @@ from dataclasses import field, replace
 from pathlib import Path
 from typing import Final, TypeAlias
 
-from crdkit.manifests import flux, helm, kustomize
 from crdkit.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.manifests.options import ReadOptions
+from crdkit.manifests.renderers import flux, helm, kustomize
 from crdkit.manifests.tree import Tree
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject

@@ -12,10 +12,11 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.gocompat import json
-from crdkit.manifests import documents, files, renderers
+from crdkit.manifests import documents, files
 from crdkit.manifests.documents import Document, Input, NoInput
 from crdkit.manifests.identity import GroupKind, ObjectKey, group_kind, object_key
 from crdkit.manifests.options import ReadOptions
+from crdkit.manifests.renderers import programs
 from crdkit.manifests.tree import Tree, at_start_of
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import string_at
@@ -126,7 +127,7 @@ def command() -> list[str]:
 def build(directory: Path, options: ReadOptions, *flags: str) -> list[Document]:
     """Build the kustomization in a directory. Raises `DocumentError`."""
     arguments = [*command(), str(directory), *options.kustomize_option, *flags]
-    return renderers.run(arguments, allow_remote=options.allow_remote)
+    return programs.run(arguments, allow_remote=options.allow_remote)
 
 
 def build_generated(content: JsonObject, options: ReadOptions) -> list[Document]:
