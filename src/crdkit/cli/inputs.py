@@ -10,12 +10,13 @@ from functools import wraps
 from typing import Any, Final
 
 import click
+from click.core import ParameterSource
 
 from crdkit.cli import config, options
 from crdkit.manifests import loading, parallel
 from crdkit.manifests.documents import NoInput
 from crdkit.manifests.options import ReadOptions
-from crdkit.manifests.renderers.base import CustomApis
+from crdkit.manifests.tree import CustomApis
 from crdkit.report.progress import Progress
 
 
@@ -30,7 +31,7 @@ def _repeatable(name: str, metavar: str, description: str, **attributes: Any) ->
 
 
 _OPTIONS: Final = (
-    _repeatable("--exclude", "PATTERN", "Do not read the files and directories that match a glob pattern."),
+    _repeatable("--exclude", "PATTERN", "Do not read the files and directories that match a .gitignore pattern."),
     click.option(
         "--render/--no-render", default=True, show_default=True, help="Render kustomizations and Helm charts."
     ),
@@ -52,7 +53,9 @@ def read_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
     @wraps(command)
     def wrapper(**values: Any) -> Any:
-        given = {field.name: values.pop(field.name) for field in fields(ReadOptions) if field.name != "kube"}
+        given = {field.name: values.pop(field.name) for field in fields(ReadOptions) if field.name in values}
+        source = click.get_current_context().get_parameter_source("exclude")
+        given["exclude_named"] = source is ParameterSource.COMMANDLINE
         given["jobs"] = given["jobs"] or parallel.available_cores()
         kube = getattr(values.get("flags"), "kube_version", None) or values.get("kube_version")
         kube = kube or min(values["kube_versions"])
@@ -67,6 +70,10 @@ def load(
     """Read the manifests that a command is given. Raises `NoInput` if there are no paths or one is unreadable."""
     if not paths:
         raise NoInput("no files given")
-    gc.disable()  # The documents live until exit, so scanning them for cycles is wasted time, also at exit.
     atexit.register(gc.freeze)
-    return loading.load(paths, reading, progress, custom_apis)
+    gc.disable()  # The documents live until exit, so scanning them for cycles is wasted time, also at exit.
+    try:
+        return loading.load(paths, reading, progress, custom_apis)
+    finally:
+        gc.freeze()
+        gc.enable()

@@ -206,17 +206,9 @@ def output(*formats: str) -> Callable[[_Command], _Command]:
     return click.option("-o", "--output", type=choices, default="text", show_default=True, help="Output format.")
 
 
-def inputs(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Add PATH arguments and the equivalent kubectl-style ``-f`` option. The command receives both in ``paths``."""
-    description = "File or directory to read; - for standard input. Repeatable."
-
-    @click.option("-f", "--filename", "filenames", multiple=True, type=SOURCE, metavar="PATH", help=description)
-    @click.argument("paths", nargs=-1, type=SOURCE, metavar="PATH...")
-    @wraps(command)
-    def wrapper(*, paths: tuple[str, ...], filenames: tuple[str, ...], **values: Any) -> Any:
-        return command(paths=paths + filenames, **values)
-
-    return wrapper
+def inputs(command: _Command) -> _Command:
+    """Add PATH arguments to a command, which receives them as ``paths``."""
+    return click.argument("paths", nargs=-1, type=SOURCE, metavar="PATH...")(command)
 
 
 def verbose(command: _Command) -> _Command:

@@ -16,7 +16,7 @@ from typing_extensions import override
 from crdkit.cli import options
 from crdkit.manifests import documents, files
 from crdkit.manifests.loading import Manifests
-from crdkit.manifests.renderers import base
+from crdkit.manifests.renderers import kustomize
 from crdkit.meta.records import record
 from crdkit.report import baseline, formats
 from crdkit.report.findings import Finding, Report, Severity
@@ -100,7 +100,7 @@ def warn_about(manifests: Manifests) -> None:
     for file, message in manifests.warnings:
         warn(f"{file}: warning: {message}")
     for file, reason in manifests.skipped.items():
-        if reason in (base.UNUSED_PATCH, files.OUTSIDE):
+        if reason in (kustomize.UNUSED_PATCH, files.OUTSIDE):
             warn(f"{file}: warning: skipped: {reason}")
 
 

@@ -9,11 +9,13 @@ from contextlib import asynccontextmanager
 from functools import partial
 from typing import Final
 
-from crdkit.console import manifests
+from crdkit.console import problems
 from crdkit.console.gateway import Gateway
 from crdkit.console.watched_files import WatchedFiles
 from crdkit.console.worker_pool import WorkerPool
 from crdkit.manifests.documents import NoInput
+from crdkit.offline.applier import Applier
+from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.report import formats
 from crdkit.report.findings import Report
 from crdkit.server.endpoints import asgi
@@ -42,10 +44,12 @@ class Console:
     @asynccontextmanager
     async def serve(self, server: Server, address: Address) -> AsyncIterator[None]:
         """Apply the manifests to a started server, and serve its console for the duration of the context."""
-        applier = manifests.Applier(server.registry)
-        self.report, problems = await applier.apply(self._files.manifests.distinct() if self._files else ())
+        applier = Applier(server.registry, FieldValidation.WARN, webhooks=False)
+        self.report, applied = await applier.apply(self._files.manifests.distinct() if self._files else ())
         workers = WorkerPool()
-        gateway = Gateway(server.application.handle, server.registry.kube, workers, problems)
+        gateway = Gateway(
+            server.application.handle, server.registry.kube, workers, problems.describe(self.report, applied)
+        )
         self._issue_code = partial(gateway.sessions.issue_code, address.token)
         listener = Listener(partial(asgi.serve, gateway.handle), self._socket, None)
         listener.start()
@@ -70,7 +74,7 @@ class Console:
         self._socket.close()
 
 
-async def _reload(files: WatchedFiles, applier: manifests.Applier, gateway: Gateway) -> None:
+async def _reload(files: WatchedFiles, applier: Applier, gateway: Gateway) -> None:
     """Apply the files whenever they change, and report the outcome on standard error and in the console."""
     while True:
         await asyncio.sleep(_POLL_SECONDS)
@@ -80,10 +84,11 @@ async def _reload(files: WatchedFiles, applier: manifests.Applier, gateway: Gate
         except NoInput as error:
             sys.stderr.write(f"Cannot reload the files: {formats.printable(str(error))}\n")
             continue
-        report, problems = await applier.apply(files.manifests.distinct())
-        gateway.files_reloaded(problems)
+        report, applied = await applier.apply(files.manifests.distinct())
+        described = problems.describe(report, applied)
+        gateway.files_reloaded(described)
         lines = (
             formats.render(report, formats.Output.TEXT),
-            f"Reloaded the files: {formats.counted(len(problems), 'problem')}.",
+            f"Reloaded the files: {formats.counted(len(described), 'problem')}.",
         )
         sys.stderr.write("".join(f"{line}\n" for line in lines if line))

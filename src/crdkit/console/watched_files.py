@@ -37,7 +37,7 @@ class WatchedFiles:
         names = list(self.manifests.used)
         for path in self._paths:
             with suppress(documents.NoInput):  # A URL, a revision, or a missing file, which reading will report.
-                names += files.Listing([path], self._options.exclude).found.values()
+                names += files.Listing([path], self._options.exclusions).found.values()
         return _versions(names)
 
 

@@ -1,1 +1,1 @@
-"""Reading Kubernetes objects from files, with line numbers."""
+"""Reading Kubernetes objects from files and repositories, with line numbers. Start with `loading.load`."""

@@ -17,6 +17,7 @@ from crdkit.gocompat import json, yaml
 from crdkit.gocompat.json import JsonError
 from crdkit.gocompat.yaml import YamlError
 from crdkit.manifests import lines
+from crdkit.manifests.origin import PLAIN, Origin
 from crdkit.meta.records import record
 from crdkit.meta.types import Json, JsonObject
 
@@ -78,12 +79,7 @@ class Document:
     source: Source
     list_path: str = ""
     duplicates: tuple[DuplicateKey, ...] = ()
-    rendered_from: str = ""
-    """The directory of the kustomization or Helm chart that produced the object, if any."""
-    tool: str = ""
-    """``helm`` or ``flux`` if that tool would deploy the object."""
-    cluster: str = ""
-    """Names the overlay whose cluster the object belongs to. It is empty for a plain manifest."""
+    origin: Origin = PLAIN
     is_stored: bool = False
     """Whether the object is a CRD that has been validated, in the form in which a server stores it."""
     unresolved: frozenset[str] | None = None

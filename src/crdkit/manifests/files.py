@@ -4,16 +4,17 @@ from __future__ import annotations
 
 import glob
 import os
-from collections.abc import Iterable, Sequence
-from fnmatch import fnmatchcase
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Final, NamedTuple
 
 from crdkit.manifests.documents import STDIN, NoInput
+from crdkit.manifests.exclusions import Exclusions
 
 EXCLUDED: Final = "excluded"
 OUTSIDE: Final = "link that leads out of the checkout"
 _SUFFIXES: Final = (".yaml", ".yml", ".json")
+_NO_EXCLUSIONS: Final = Exclusions()
 
 
 class Checkout(NamedTuple):
@@ -41,50 +42,64 @@ class Checkout(NamedTuple):
             raise NoInput(f"{relative_path(str(path))} leads out of the checkout; name its target to read it")
 
 
+class Scope(NamedTuple):
+    """The limits that apply to everything that is found through one path that the user named."""
+
+    checkout: Checkout
+    is_excluded: Callable[[Path], bool]
+    """Takes a path from `locate`."""
+
+
 class Listing:
     """The files at some paths: ``found`` may be manifests, and ``skipped`` gives the reason for each of the others.
 
-    A path is a file, a directory, a glob pattern or ``-``. ``exclude`` has the patterns of `is_excluded`. Raises
-    `NoInput` if a path is missing, or if a manifest is a link that leads out of the checkout.
+    A path is a file, a directory, a glob pattern or ``-``. Raises `NoInput` if a path is missing, or if a manifest is
+    a link that leads out of the checkout.
     """
 
-    def __init__(self, paths: Iterable[str], exclude: Sequence[str] = ()) -> None:
+    def __init__(self, paths: Iterable[str], exclusions: Exclusions = _NO_EXCLUSIONS) -> None:
         self.found: dict[Path, str] = {}
         """The name of each file as the user would write it, by `locate`."""
         self.skipped: dict[str, str] = {}
-        self.checkouts: dict[Path, Checkout] = {}
-        self._exclude = exclude
+        self.scopes: dict[Path, Scope] = {}
+        self._exclusions = exclusions
         self._visited: set[Path] = set()
-        self._links: list[tuple[str, Checkout]] = []
+        self._links: list[tuple[str, Scope]] = []
         for path in paths:
             self._add_path(path)
-        for link, checkout in self._links:  # Last, so that files keep their own names. The list grows meanwhile.
+        for link, scope in self._links:  # Last, so that files keep their own names. The list grows meanwhile.
             try:
-                checkout.check(link)
+                scope.checkout.check(link)
             except NoInput:
                 self.skipped[link] = OUTSIDE
             else:
-                self._add_directory(link, checkout)
+                self._add_directory(link, scope)
+
+    def _scope(self, found: str, named: str) -> Scope:
+        checkout = Checkout.around(found)
+        is_alone = not checkout.is_repository and checkout.root != Path.cwd()
+        root = real(checkout.root.parent if is_alone else checkout.root)
+        return Scope(checkout, self._exclusions.matcher(locate(absolute(named)), root))
 
     def _add_path(self, path: str) -> None:
         if path == STDIN:
-            self.found[Path(STDIN)] = STDIN
+            self.found[Path(STDIN)], self.scopes[Path(STDIN)] = STDIN, self._scope(path, path)
         elif os.path.lexists(path):
-            checkout = Checkout.around(path)
-            checkout.check(path)
-            if is_excluded(path, self._exclude):
+            scope = self._scope(path, path)
+            scope.checkout.check(path)
+            if scope.is_excluded(locate(absolute(path))):
                 self.skipped[path] = EXCLUDED
             elif Path(path).is_dir():
-                self._add_directory(path, checkout)
+                self._add_directory(path, scope)
             else:
-                self._add_file(path, checkout)
+                self._add_file(path, scope)
         elif matched := sorted(glob.glob(path, recursive=True)):  # noqa: PTH207 (Path.glob takes no absolute patterns)
             for entry in matched:
-                self._add_entry(Path(entry), Checkout.around(entry))
+                self._add_entry(Path(entry), self._scope(entry, path))
         else:
             raise NoInput(f"the path {path} does not exist")
 
-    def _add_directory(self, directory: str, checkout: Checkout) -> None:
+    def _add_directory(self, directory: str, scope: Scope) -> None:
         if real(directory) in self._visited:
             return
         self._visited.add(real(directory))
@@ -94,38 +109,37 @@ class Listing:
             raise NoInput(f"cannot read {error.filename}: {error.strerror}") from error
         for entry in entries:
             if not entry.name.startswith("."):
-                self._add_entry(entry, checkout)
+                self._add_entry(entry, scope)
             elif entry.name not in (".git", ".crdkit.yaml"):
                 self.skipped[str(entry)] = "hidden"
 
-    def _add_entry(self, entry: Path, checkout: Checkout) -> None:
+    def _add_entry(self, entry: Path, scope: Scope) -> None:
         name = str(entry)
-        if is_excluded(name, self._exclude):
+        if self._exclusions.patterns and scope.is_excluded(locate(entry)):
             self.skipped[name] = EXCLUDED
         elif entry.is_dir() and entry.is_symlink():
-            self._links.append((name, checkout))
+            self._links.append((name, scope))
         elif entry.is_dir():
-            self._add_directory(name, checkout)
+            self._add_directory(name, scope)
         elif not (name.lower().endswith(_SUFFIXES) or entry.name == "Kustomization"):
             self.skipped[name] = "not YAML or JSON"
         elif not entry.is_file():
             self.skipped[name] = "not a regular file"
         else:
-            checkout.check(name)
-            self._add_file(name, checkout)
+            scope.checkout.check(name)
+            self._add_file(name, scope)
 
-    def _add_file(self, name: str, checkout: Checkout) -> None:
+    def _add_file(self, name: str, scope: Scope) -> None:
         path = locate(name)
         self.found.setdefault(path, name)
-        self.checkouts.setdefault(path, checkout)
+        self.scopes.setdefault(path, scope)
 
 
-def expand_paths(paths: Iterable[str], exclude: Sequence[str] = ()) -> list[str]:
+def expand_paths(paths: Iterable[str]) -> list[str]:
     """Expand files, directories (recursively) and glob patterns to a list of distinct files. Raises `NoInput`."""
     found: dict[Path, str] = {}
     for path in paths:
-        listing = Listing([path], exclude)
-        if not listing.found and EXCLUDED not in listing.skipped.values():
+        if not (listing := Listing([path])).found:
             raise NoInput(f"no YAML or JSON files in {path}")
         found |= {file: name for file, name in listing.found.items() if file not in found}
     return list(found.values())
@@ -152,12 +166,3 @@ def relative_path(path: str) -> str:
         return os.path.relpath(path)
     except ValueError:
         return path
-
-
-def is_excluded(file: str, patterns: Sequence[str]) -> bool:
-    """Return whether a file or one of its parent directories matches a glob pattern like ``*.json`` or ``vendor``."""
-    return any(
-        fnmatchcase(f"/{Path(file).as_posix()}/", f"*/{Path(variant).as_posix().strip('/')}/*")
-        for pattern in patterns
-        for variant in (pattern, pattern.replace("**/", ""))
-    )

@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 from crdkit.manifests import documents, files, sources
 from crdkit.manifests.documents import NoInput
-from crdkit.manifests.renderers import kustomize
+from crdkit.manifests.renderers import MARKER_FILES
 
 _LINK_MODE: Final = "120000"
 
@@ -69,7 +69,7 @@ def export(source: str, directory: Path) -> tuple[Path, Path]:
     selected = [blob for blob in blobs if blob.path.is_relative_to(wanted)]
     if not selected:
         raise NoInput(f"{source} is neither a file nor a path in a git revision")
-    if any(blob.mode == _LINK_MODE or blob.path.name in (*kustomize.FILE_NAMES, "Chart.yaml") for blob in selected):
+    if any(blob.mode == _LINK_MODE or blob.path.name in MARKER_FILES for blob in selected):
         selected = blobs  # These can refer to any other file.
     (directory / ".git").mkdir()  # This marks the extent of the checkout.
     try:

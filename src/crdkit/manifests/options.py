@@ -9,6 +9,7 @@ from typing import Any, Final
 import yaml
 
 from crdkit.manifests import documents, files
+from crdkit.manifests.exclusions import Exclusions
 from crdkit.meta.records import record
 from crdkit.meta.version import DEFAULT, KubeVersion
 
@@ -18,6 +19,7 @@ SHARED_KEYS: Final = (
     *("kube-version", "kustomize-option", "render", "runtime-config", "substitute"),
 )
 """The options that the top level of the configuration file can set for all commands."""
+NEEDS_NETWORK: Final = "needs the network: use --allow-remote"
 _SAFE_FLAGS: Final = {
     "helm-option": (
         *("--api-versions", "--is-upgrade", "--name-template", "--namespace", "--no-hooks", "--set", "--set-json"),
@@ -34,6 +36,8 @@ class ReadOptions:
 
     kube: KubeVersion = DEFAULT
     exclude: tuple[str, ...] = ()
+    exclude_named: bool = False
+    """Whether ``exclude`` also applies to the paths that the user named."""
     render: bool = True
     allow_remote: bool = False
     kustomize_option: tuple[str, ...] = ()
@@ -42,6 +46,16 @@ class ReadOptions:
     substitute: tuple[str, ...] = ()
     """Variables as ``NAME=VALUE``."""
     jobs: int = 1
+
+    @property
+    def exclusions(self) -> Exclusions:
+        """The files not to read."""
+        return Exclusions(self.exclude, self.exclude_named)
+
+    @property
+    def variables(self) -> dict[str, str]:
+        """The values of ``substitute``, by name."""
+        return dict(setting.partition("=")[::2] for setting in self.substitute)
 
     @classmethod
     def from_config(cls, values: Mapping[str, Any], kube: KubeVersion) -> ReadOptions:

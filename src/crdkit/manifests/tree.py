@@ -2,22 +2,27 @@
 
 from __future__ import annotations
 
+import os
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeAlias
 
 from crdkit.manifests import documents, files, parallel
 from crdkit.manifests.documents import Document, Input, NoInput, Source
 from crdkit.manifests.identity import builtin_groups, group_kind
+from crdkit.manifests.options import ReadOptions
+from crdkit.manifests.origin import Overlay
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
 from crdkit.meta.version import SUPPORTED
 from crdkit.report.progress import Progress
 from crdkit.scheme.kinds import all_kinds
 
+CustomApis: TypeAlias = Callable[[set[str]], Iterable[str]]
+"""Returns the custom APIs that the cluster serves in some API groups, as ``group/version/Kind``."""
 _PIECE_BYTES: Final = 64 << 10
 _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["']?[ \t]*+:""", re.MULTILINE)
 
@@ -25,20 +30,37 @@ _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["
 class Tree:
     """The files at some paths. Each is identified by `files.locate`, and parsed at most once."""
 
-    def __init__(self, paths: Sequence[str], exclude: Sequence[str]) -> None:
-        self.listing = files.Listing(paths, exclude)
+    def __init__(
+        self,
+        paths: Sequence[str],
+        options: ReadOptions,
+        custom_apis: CustomApis,
+        progress: Progress,
+        working_directory: Path,
+    ) -> None:
+        self.options, self.custom_apis, self.progress = options, custom_apis, progress
+        self.listing = files.Listing(paths, options.exclusions._replace(working_directory=working_directory))
         self.named = {files.locate(path) for path in paths} | {files.real(path) for path in paths}
         """The files and directories that the user named, as opposed to those that were found below them."""
         self.used: set[Path] = set()
         """The files that have contributed to the result."""
         self.reasons: dict[Path, str] = {}
         """Why a file is skipped, unless it is also used."""
+        self.omitted: dict[str, str] = {}
+        """Why other things are skipped, such as a directory that an object refers to, by name."""
+        self.built: list[Document] = []
+        """The output of the builds so far."""
+        self._working_directory = files.real(working_directory)
         self._parsed: dict[Path, list[Input]] = {}
         self._absolute = any(Path(path).is_absolute() for path in paths)
 
     def name(self, path: Path) -> str:
         """Return the name of a file or directory for reports."""
         return self.listing.found.get(path) or (str(path) if self._absolute else files.relative_path(str(path)))
+
+    def overlay(self, directory: Path) -> Overlay:
+        """Return the overlay for a directory. It is the same in every revision, and however the path was written."""
+        return Overlay(os.path.relpath(directory, self._working_directory))
 
     def content(self, path: Path) -> bytes:
         """Return the content of a file. Raises `NoInput` if it is unreadable."""
@@ -53,7 +75,7 @@ class Tree:
             self._parsed[path] = documents.parse(self.content(path), self._report_name(path))
         return self._parsed[path]
 
-    def read_all(self, paths: Sequence[Path], jobs: int, progress: Progress) -> None:
+    def read_all(self, paths: Sequence[Path]) -> None:
         """Parse files ahead of `read`, in several processes if they are large. Raises `NoInput`."""
         pieces = [
             (path, piece)
@@ -61,9 +83,9 @@ class Tree:
             if path not in self._parsed
             for piece in documents.pieces(self.content(path), _PIECE_BYTES)
         ]
-        progress.begin("Reading", len(pieces))
+        self.progress.begin("Reading", len(pieces))
         tasks = [partial(documents.parse, data, self._report_name(path), line) for path, (data, line) in pieces]
-        for (path, _), inputs in zip(pieces, parallel.run_all(tasks, jobs, progress), strict=True):
+        for (path, _), inputs in zip(pieces, parallel.run_all(tasks, self.options.jobs, self.progress), strict=True):
             self._parsed.setdefault(path, []).extend(inputs)
 
     def _report_name(self, path: Path) -> str:
@@ -77,6 +99,17 @@ class Tree:
         """Record why files are not checked. A file's first reason stands."""
         for path in paths:
             self.reasons.setdefault(path, reason)
+
+    def account(self) -> tuple[list[str], dict[str, str]]:
+        """Return the names of the files that were used, and the reason for each of the others."""
+        listing = self.listing
+        reasons = {
+            name: "" if reason != files.EXCLUDED and files.locate(name) in self.used else reason
+            for name, reason in listing.skipped.items()
+        }
+        reasons |= {name: "" if path in self.used else self.reasons[path] for path, name in listing.found.items()}
+        skipped = {name: reason for name, reason in reasons.items() if reason}
+        return [name for name in reasons if name not in skipped], self.omitted | skipped
 
     def has_manifests(self, path: Path) -> bool:
         """Return whether a file is meant for a cluster, in which case every document in it must be an object."""

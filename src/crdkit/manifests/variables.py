@@ -6,12 +6,13 @@ See https://fluxcd.io/flux/components/kustomize/kustomizations/#post-build-varia
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Final
 
 from crdkit.gocompat import json, yaml
-from crdkit.manifests.documents import Document
+from crdkit.manifests.documents import Document, Input
+from crdkit.manifests.origin import Substitution
 from crdkit.meta.types import Json
 from crdkit.meta.values import string_at
 
@@ -26,9 +27,24 @@ _SWITCH: Final = "kustomize.toolkit.fluxcd.io/substitute"
 
 
 def may_have_variables(document: Document) -> bool:
-    """Return whether an object contains ``${``, and neither comes from Helm nor has substitution disabled."""
+    """Return whether an object contains ``${``, and neither its origin nor a label rules out substitution."""
+    if document.origin.substitution is Substitution.NEVER or b"${" not in json.encode(document.value):
+        return False
     switches = (string_at(document.value, "metadata", field, _SWITCH) for field in ("labels", "annotations"))
-    return document.tool != "helm" and b"${" in json.encode(document.value) and "disabled" not in switches
+    return "disabled" not in switches
+
+
+def substitute_all(inputs: Iterable[Input], values: Mapping[str, str], only: Substitution | None = None) -> list[Input]:
+    """Return the inputs with the variables replaced in each object that has not been substituted yet.
+
+    With ``only``, objects whose origin has another kind of substitution are left alone.
+    """
+    return [
+        Input(file, substitute(it, values))
+        if isinstance(it, Document) and it.unresolved is None and only in (None, it.origin.substitution)
+        else Input(file, it)
+        for file, it in inputs
+    ]
 
 
 def substitute(document: Document, values: Mapping[str, str]) -> Document:
@@ -64,7 +80,8 @@ def substitute(document: Document, values: Mapping[str, str]) -> Document:
 
 def _is_quoted(template: str, document: Document) -> bool:
     """Return whether a string is quoted in the text that is substituted. Flux keeps only the necessary quotes."""
-    if document.tool != "flux" and any(f"{quote}{template}{quote}".encode() in document.source.data for quote in "\"'"):
+    keeps_quotes = document.origin.substitution is not Substitution.POST_BUILD
+    if keeps_quotes and any(f"{quote}{template}{quote}".encode() in document.source.data for quote in "\"'"):
         return True
     return yaml.encode(template)[:1] in b"\"'|>"
 

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 from collections import Counter
 from collections.abc import Iterable
+from pathlib import Path
 from typing import Final
 
 from crdkit.meta.types import JsonObject
@@ -14,20 +16,23 @@ from crdkit.report.formats import finding_json
 
 _ANY_OBJECT: Final = "*"
 _INDEX: Final = re.compile(r"\[[0-9]+\]")
+_RENDERED_FROM: Final = re.compile(r" \(rendered from .*")
+_OTHER_PLACE: Final = re.compile(r"^(also defined) at [^;]*+")
+_POSITION: Final = re.compile(r":[0-9]++|\bline [0-9]++")
 _KEYS: Final = ("object", "severity", "rule", "field", "message")
 
 
 class Baseline:
     """The accepted findings of any command that produces `Finding` objects.
 
-    Files, lines and list indexes are not compared, so moving an object does not bring its findings back. An entry
+    Files, lines, overlays and list indexes are not compared, so moving an object does not bring its findings back. An entry
     accepts one finding, or any number if its ``object`` is ``*``.
     """
 
     def __init__(self, data: bytes) -> None:
         """Load the output of `encode` or of ``-o json``. Raises `ValueError` if it is neither."""
         try:
-            self._entries = Counter(map(_identity, json.loads(data)["findings"]))
+            self._entries = Counter(map(_identity, map(_without_places, json.loads(data)["findings"])))
         except (ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
             raise ValueError("expected a file from --write-baseline or -o json") from error
         self._used: Counter[tuple[str, ...]] = Counter()
@@ -58,10 +63,22 @@ def encode(findings: Iterable[Finding]) -> bytes:
 
 
 def _entry(finding: Finding) -> JsonObject:
-    values = finding_json(finding)
-    return {key: values[key] for key in (*_KEYS, *(() if values["object"] else ("file",))) if values.get(key)}
+    return _without_places(finding_json(finding))
+
+
+def _without_places(finding: JsonObject) -> JsonObject:
+    """Return the parts of a finding that stay the same if it moves, or if its path is written in another way.
+
+    The file stands in for the object if there is none. The message of a parser or a renderer can name places too.
+    """
+    entry = {key: finding[key] for key in _KEYS if finding.get(key)}
+    message = entry.get("message", "")
+    if "object" in entry:
+        return entry | {"object": _RENDERED_FROM.sub("", entry["object"]), "message": _OTHER_PLACE.sub(r"\1", message)}
+    file, message = (text.replace(f"{Path.cwd()}{os.sep}", "") for text in (finding["file"], message))
+    return entry | {"file": os.path.normpath(file), "message": _POSITION.sub("", message)}
 
 
 def _identity(entry: JsonObject) -> tuple[str, ...]:
-    """Return the values by which findings are compared. The file stands in for the object if there is none."""
-    return entry.get("object") or str(entry["file"]), *(_INDEX.sub("[]", entry.get(key, "")) for key in _KEYS[1:])
+    """Return the values by which findings are compared."""
+    return entry.get("object") or entry["file"], *(_INDEX.sub("[]", entry.get(key, "")) for key in _KEYS[1:])

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from functools import cache
 
 from crdkit.meta.version import KubeVersion
-from crdkit.scheme.types import json_fields
+from crdkit.scheme.types import Field, json_fields
 
 
 @cache
@@ -16,13 +16,22 @@ def merge_keys(type_name: str, kube: KubeVersion) -> Mapping[str, str]:
     ``type_name`` is a built-in type. A path maps to "" in two cases: a merged list of scalars, and an object that a
     patch replaces as a whole.
     """
-    return dict(_merged_lists(type_name, kube, "", ()))
+    return {
+        path: field.patch_merge_key
+        for path, field in _fields(type_name, kube, "", ())
+        if "merge" in field.patch_strategies or "replace" in field.patch_strategies
+    }
 
 
-def _merged_lists(name: str, kube: KubeVersion, prefix: str, ancestors: tuple[str, ...]) -> Iterator[tuple[str, str]]:
+@cache
+def retain_keys(type_name: str, kube: KubeVersion) -> frozenset[str]:
+    """Return the paths of the objects, or lists of them, from which kubectl removes the fields that it omits."""
+    return frozenset(path for path, field in _fields(type_name, kube, "", ()) if "retainKeys" in field.patch_strategies)
+
+
+def _fields(name: str, kube: KubeVersion, prefix: str, ancestors: tuple[str, ...]) -> Iterator[tuple[str, Field]]:
     if name in ancestors:
         return
     for field in json_fields(name, kube).values():
-        if "merge" in field.patch_strategies or "replace" in field.patch_strategies:
-            yield prefix + field.name, field.patch_merge_key
-        yield from _merged_lists(field.element_type, kube, f"{prefix}{field.name}.", (*ancestors, name))
+        yield prefix + field.name, field
+        yield from _fields(field.element_type, kube, f"{prefix}{field.name}.", (*ancestors, name))

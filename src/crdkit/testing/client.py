@@ -8,13 +8,11 @@ from typing import Any, Final, Literal, TypedDict
 from urllib.parse import urlencode
 
 from crdkit.gocompat import json
+from crdkit.manifests import kubectl_apply
 from crdkit.meta.status import failure
 from crdkit.meta.types import JsonObject
-from crdkit.patch import three_way_merge
 from crdkit.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
-from crdkit.scheme.merge_keys import merge_keys
-from crdkit.scheme.types import type_name_for_kind
 from crdkit.server.endpoints.messages import JSON
 from crdkit.server.test_hooks.matching import RequestMatcher
 from crdkit.testing import kinds, manifests, waiting
@@ -242,23 +240,16 @@ class Client:
         mapping = backend.call(kinds.by_kind, backend.server.registry, obj["apiVersion"], obj["kind"])
         for _ in range(_APPLY_ATTEMPTS):
             if name and (live := self._find(mapping.path(namespace, name))):
-                response = self.request("PUT", mapping.path(namespace, name) + query, self._merge(mapping, live, obj))
+                previous = backend.last_applied.get(live["metadata"]["uid"]) or kubectl_apply.recorded(live) or {}
+                merged = kubectl_apply.updated(live, previous, obj, backend.settings.kube)
+                response = self.request("PUT", mapping.path(namespace, name) + query, merged)
             else:
-                response = self.request("POST", mapping.path(namespace) + query, obj)
+                response = self.request("POST", mapping.path(namespace) + query, kubectl_apply.created(obj))
             if response.code != 409:
                 break
         result = _checked(response)
         backend.last_applied[result["metadata"].get("uid", "")] = obj
         return result
-
-    def _merge(self, mapping: RESTMapping, live: JsonObject, obj: JsonObject) -> JsonObject:
-        keys: Mapping[str, str] = {}
-        if mapping.resource.builtin:
-            keys = merge_keys(type_name_for_kind(obj["apiVersion"], obj["kind"]), self._backend.settings.kube)
-        last_applied = self._backend.last_applied.get(live["metadata"]["uid"])
-        merged: JsonObject = three_way_merge.merge(live, last_applied, obj, keys)
-        merged["metadata"].setdefault("resourceVersion", live["metadata"]["resourceVersion"])
-        return merged
 
     def _established_crd(self, name: str) -> JsonObject:
         """Return a CRD that was just written. Raises `Rejected` if NamesAccepted or Established is not True.

@@ -252,11 +252,6 @@ def test_object_with_an_accepted_error_is_checked_in_part() -> None:
     assert (report["findings"], report["reasons"]) == ([], {"a.yaml": "an accepted error can hide others"})
 
 
-def test_method_overrides_server_side_in_the_configuration_file() -> None:
-    write({"a.yaml": obj("ConfigMap", "a"), ".crdkit.yaml": "validate: {server-side: true}"})
-    assert validate("a.yaml", "--against", "a.yaml", "--method", "create")["errors"] == ["a.yaml"]
-
-
 @needs_kustomize
 def test_flux_kustomizations_are_built_as_one_cluster() -> None:
     set_namespace = [{"op": "add", "path": "/spec/targetNamespace", "value": "shop"}]
@@ -306,7 +301,11 @@ def test_size_limit_of_client_side_apply() -> None:
     (warning,) = fields("a.yaml", severity="warning")
     assert "262144 bytes" in warning
     assert fields("a.yaml", "--method", "client-side") == ["metadata.annotations"]
-    assert validate("a.yaml", "--server-side")["findings"] == validate("a.yaml", "--method", "create")["findings"] == []
+    assert (
+        validate("a.yaml", "--method=server-side")["findings"]
+        == validate("a.yaml", "--method", "create")["findings"]
+        == []
+    )
     write({"a.yaml": obj("ConfigMap", "a", data={"a": "a" * 261_975})})
     assert fields("a.yaml", "--method", "client-side") == []
 
@@ -323,6 +322,6 @@ def test_against_a_cluster(apiserver: Server, monkeypatch: pytest.MonkeyPatch) -
     write({"a.yaml": deployment(app="b"), "b.yaml": crontab(replicas=0), "c.yaml": HOST_POD})
     assert validate(".", "--against", "cluster:")["errors"] == ["a.yaml", "b.yaml", "c.yaml"]
     write({"a.yaml": deployment(2)})
-    arguments = "a.yaml", "--against", "cluster:", "--server-side", "--field-manager", "other"
+    arguments = "a.yaml", "--against", "cluster:", "--method=server-side", "--field-manager", "other"
     assert "conflict with" in fields(*arguments)[0]
     assert fields(*arguments, "--force-conflicts") == fields("a.yaml", "--against", "cluster:") == []

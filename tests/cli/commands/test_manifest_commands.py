@@ -42,12 +42,12 @@ def bad(tmp_path: Path) -> Path:
 
 
 def test_valid_files_exit_with_0(crds: Path, good: Path) -> None:
-    result = crdkit("validate", crds, "-f", good)
+    result = crdkit("validate", crds, good)
     assert (result.exit_code, result.stdout, result.stderr) == (0, "", "2 objects checked, 0 errors, 0 warnings\n")
 
 
 def test_errors_exit_with_1(crds: Path, bad: Path) -> None:
-    result = crdkit("validate", "-f", crds, "-f", bad)
+    result = crdkit("validate", crds, bad)
     assert result.exit_code == 1
     assert result.stdout == f"{bad}:9: error: CronTab default/b: {TOO_LOW}\n"
 

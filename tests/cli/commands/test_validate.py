@@ -86,7 +86,7 @@ def test_crds_from_a_cluster(monkeypatch: pytest.MonkeyPatch) -> None:
     with Server() as server:
         server.apply(make_crd())
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig))
-        assert crdkit("validate", "bad.yaml", "--crds", "cluster:", "--server-side").stdout == BAD
+        assert crdkit("validate", "bad.yaml", "--crds", "cluster:", "--method=server-side").stdout == BAD
         assert "no context named 'x'" in crdkit("validate", "bad.yaml", "--crds", "cluster:x").stderr
 
 
@@ -140,7 +140,7 @@ def test_options_override_the_configuration_file() -> None:
         ("valdate: {}", "unknown command 'valdate'"),
         ("validate: {crd: x}", "unknown option 'crd'"),
         ("validate: {output: [json]}", "output must be a single value"),
-        ("validate: {server-side: maybe}", "not a valid boolean"),
+        ("validate: {strict-kinds: maybe}", "not a valid boolean"),
         ("[a]", "expected a mapping"),
         ("[", "config.yaml: while parsing"),
     ],

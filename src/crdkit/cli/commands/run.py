@@ -12,9 +12,9 @@ import click
 
 from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import server_options
-from crdkit.console.manifests import Applier
 from crdkit.manifests.documents import Input
 from crdkit.manifests.options import ReadOptions
+from crdkit.offline.applier import Applier
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.report import formats
 from crdkit.report.findings import Severity
@@ -95,7 +95,7 @@ def _read(paths: Sequence[str], reading: ReadOptions) -> Sequence[Input]:
 
 async def _apply(server: Server, manifests: Sequence[Input]) -> bool:
     """Apply the manifests, report their problems, and return whether every object was stored."""
-    report, _ = await Applier(server.registry, FieldValidation.STRICT).apply(manifests)
+    report, _ = await Applier(server.registry, FieldValidation.STRICT, webhooks=True).apply(manifests)
     if report.findings:
         click.echo(formats.render(report, formats.Output.TEXT), err=True)
     if report.skip_reasons or any(finding.severity is Severity.ERROR for finding in report.findings):

@@ -59,5 +59,5 @@ def _find_files(path: str, reading: ReadOptions) -> list[str]:
     """
     if not Path(path).is_dir():
         return files.expand_paths([path]) if set(path) & set("*?[") and ":" not in path else [path]
-    found = [file for file in files.Listing([path], reading.exclude).found.values() if file.endswith(SUFFIXES)]
+    found = [file for file in files.Listing([path], reading.exclusions).found.values() if file.endswith(SUFFIXES)]
     return found or reporting.fail(f"no *.test.yaml files in {path}")

@@ -6,7 +6,6 @@ from dataclasses import replace
 from typing import Any
 
 import click
-from click.core import ParameterSource
 
 from crdkit.cli import inputs, options, reporting
 from crdkit.manifests import documents, git, loading, sources
@@ -29,7 +28,6 @@ class _Options:
     skip_kind: tuple[str, ...]
     strict_kinds: bool
     method: str
-    server_side: bool
     field_manager: str
     force_conflicts: bool
     field_validation: str
@@ -73,7 +71,6 @@ class _Options:
     show_default=True,
     help="How the manifests are deployed: kubectl create, client-side apply or server-side apply.",
 )
-@click.option("--server-side/--no-server-side", help="Short for --method server-side.")
 @click.option(
     "--field-manager", default=DEFAULT_DEPLOYER.field_manager, show_default=True, help="Name of the field manager."
 )
@@ -107,9 +104,6 @@ def validate(*, fail_on: str, output: str, verbose: bool, baseline: reporting.Ba
 
     Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if nothing could be checked.
     """
-    source = click.get_current_context().get_parameter_source
-    if source("method") is ParameterSource.COMMANDLINE and source("server_side") is ParameterSource.DEFAULT_MAP:
-        values["server_side"] = False
     with reporting.progress() as progress:
         report = _run(_Options(**values), progress)
     baseline.apply(report)
@@ -123,11 +117,10 @@ def _run(given: _Options, progress: reporting.ProgressBar) -> Report:
     clusters = [source for source in given.against if source.startswith(sources.CLUSTER)]
     earlier = [it for source in given.against if source not in clusters for it in git.with_paths(source, given.paths)]
     library = CRDLibrary([*given.crds, *clusters], given.reading)
-    method = Method.SERVER_SIDE if given.server_side else Method(given.method)
     settings = validator.Settings(
         validation=FieldValidation[given.field_validation.upper()],
         strict_kinds=given.strict_kinds,
-        deployer=Deployer(method, given.field_manager, given.force_conflicts),
+        deployer=Deployer(Method(given.method), given.field_manager, given.force_conflicts),
         skip_kinds=given.skip_kind,
         jobs=given.reading.jobs,
         keep_objects=False,
@@ -135,9 +128,8 @@ def _run(given: _Options, progress: reporting.ProgressBar) -> Report:
     reports: dict[KubeVersion, Report] = {}
     manifests, old = loading.Manifests(), loading.Manifests()
     for kube in sorted(set(given.kube_versions)):
-        # Charts depend on the version, but standard input can be read only once.
-        has_charts = any(document.tool == "helm" for document in documents.objects(manifests.inputs))
-        if not reports or (has_charts and documents.STDIN not in (*given.paths, *earlier)):
+        can_read_again = documents.STDIN not in (*given.paths, *earlier)
+        if not reports or (can_read_again and (manifests.depends_on_version or old.depends_on_version)):
             reading = replace(given.reading, kube=kube)
             manifests = inputs.load(given.paths, reading, progress, library.apis)
             old = loading.load(earlier, reading, progress, library.apis)

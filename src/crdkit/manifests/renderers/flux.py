@@ -1,4 +1,4 @@
-"""Reads Flux Kustomizations: the directory that each builds, the changes that it makes, and its variables.
+"""Builds the directory of each Flux Kustomization, with the changes and the variables that the Kustomization adds.
 
 See https://fluxcd.io/flux/components/kustomize/kustomizations/.
 """
@@ -8,28 +8,121 @@ from __future__ import annotations
 import base64
 import binascii
 import os
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Final
 
+from typing_extensions import override
+
 from crdkit.gocompat import json
 from crdkit.manifests import files
-from crdkit.manifests.documents import Document
+from crdkit.manifests.documents import Document, Input
 from crdkit.manifests.identity import GroupKind, group_kind
-from crdkit.manifests.variables import OTHERS, UNKNOWN
+from crdkit.manifests.origin import NO_OVERLAY, Origin, Overlay, Substitution
+from crdkit.manifests.renderers import kustomize
+from crdkit.manifests.renderers.base import Build, Renderer
+from crdkit.manifests.tree import Tree
+from crdkit.manifests.variables import OTHERS, UNKNOWN, substitute_all
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import string_at
 
-GROUP: Final = "kustomize.toolkit.fluxcd.io"
+_KIND: Final = GroupKind("kustomize.toolkit.fluxcd.io", "Kustomization")
 _SAME_NAMES: Final = {"targetNamespace": "namespace", "namePrefix": "namePrefix", "nameSuffix": "nameSuffix"}
 
 
-def is_kustomization(value: JsonObject) -> bool:
-    """Return whether an object is a Flux Kustomization."""
-    return group_kind(value) == GroupKind(GROUP, "Kustomization") and isinstance(value.get("spec"), dict)
+class Flux(Renderer):
+    """Follows the Flux Kustomizations in the output of other builds, so that they have had their own patches."""
+
+    def __init__(self, tree: Tree) -> None:
+        super().__init__(tree)
+        self._files: Sequence[Path] = ()
+        self._requested: list[tuple[Overlay, Path, JsonObject]] = []
+        self._unplaced: list[dict[str, str]] = []
+        """The variables of the Kustomizations whose directories are unknown."""
+
+    @override
+    def claim(self, paths: Sequence[Path]) -> Collection[Path]:
+        self.tree.read_all(paths)
+        self._files = paths  # They stay with other renderers, in case no build asks for them after all.
+        return ()
+
+    @override
+    def reserved(self) -> Iterable[Path]:
+        for path in self._files:
+            for value in filter(_is_kustomization, (document.value for document in self.tree.objects(path))):
+                if (directory := self._target(value, path)) and directory not in path.parents:
+                    yield from self._entries(directory)
+
+    @override
+    def follow(self, objects: Sequence[Document]) -> Iterable[Build]:
+        for document in objects:
+            # The Kustomizations in a chart depend on values that are unknown here.
+            if _is_kustomization(document.value) and document.origin.substitution is not Substitution.NEVER:
+                yield from self._follow(document.value, files.locate(document.file), document.origin)
+
+    @override
+    def finish(self, inputs: list[Input]) -> list[Input]:
+        """Give the variables of the Kustomizations whose directories are unknown to all that Flux has not built."""
+        shared = _agreed(self._unplaced)
+        return substitute_all(inputs, shared | self.tree.options.variables, Substitution.POSSIBLE) if shared else inputs
+
+    def _follow(self, value: JsonObject, file: Path, parent: Origin) -> Iterable[Build]:
+        tree, directory = self.tree, self._target(value, file)
+        entries = self._entries(directory) if directory else []
+        if not entries:
+            tree.omitted[string_at(value, "spec", "path") or "./"] = "Flux path that is not built"
+        if directory is None or directory in parent.ancestors or directory in file.parents:
+            self._unplaced.append(self._variables(value, parent.overlay) or {})
+            return
+        overlay = tree.overlay(file.parent) if parent.overlay == NO_OVERLAY else parent.overlay
+        if not entries or (request := (overlay, directory, value["spec"])) in self._requested:
+            return
+        self._requested.append(request)
+        resources = [str(path.parent if kustomize.is_kustomization(tree, path) else path) for path in entries]
+        content = {"resources": resources} | _transformations(value, directory)
+        run = partial(kustomize.build_generated, content, tree.options, "--load-restrictor=LoadRestrictionsNone")
+        ancestors = (*parent.ancestors, directory)
+        origin = Origin(tree.name(directory), overlay, Substitution.POST_BUILD, ancestors, has_deploy_tool=True)
+        build = kustomize.prepare(tree, kustomize.Sources(tree, entries[0], content), origin, run)
+        yield replace(build, post_build=partial(self._substitute, value, overlay))
+
+    def _target(self, value: JsonObject, file: Path) -> Path | None:
+        scope = self.tree.listing.scopes.get(file)
+        return _target(value, file, scope.checkout) if scope and file.is_absolute() else None
+
+    def _entries(self, directory: Path) -> list[Path]:
+        """Return the kustomization in a directory, or else the manifests and kustomizations below it."""
+        prefix = f"{directory}{os.sep}"
+        below = [path for path in self._files if str(path).startswith(prefix)]
+        kustomizations = {path for path in below if kustomize.is_kustomization(self.tree, path)}
+        tops = {path.parent for path in kustomizations}
+        return [
+            path
+            for path in below
+            if tops.isdisjoint(path.parent.parents if path in kustomizations else path.parents)
+            and (path in kustomizations or self.tree.has_manifests(path))
+        ]
+
+    def _substitute(self, value: JsonObject, overlay: Overlay, inputs: list[Input]) -> list[Input]:
+        values = self._variables(value, overlay)
+        return inputs if values is None else substitute_all(inputs, values | self.tree.options.variables)
+
+    def _variables(self, value: JsonObject, overlay: Overlay) -> dict[str, str] | None:
+        """Return the variables of a Flux Kustomization, or None if it does not substitute."""
+        if not isinstance(value["spec"].get("postBuild"), dict):
+            return None
+        built = self.tree.built
+        own = [document for document in built if document.origin.overlay == overlay]
+        return _variables(value, own, built, self.tree.objects(*self._files))
 
 
-def target(value: JsonObject, file: Path, checkout: files.Checkout) -> Path | None:
+def _is_kustomization(value: JsonObject) -> bool:
+    return group_kind(value) == _KIND and isinstance(value.get("spec"), dict)
+
+
+def _target(value: JsonObject, file: Path, checkout: files.Checkout) -> Path | None:
     """Return the local directory that the Flux Kustomization in ``file`` builds, or None if there is none.
 
     The root of its source is not stated anywhere, so the outermost directory above the file that fits is assumed.
@@ -43,7 +136,7 @@ def target(value: JsonObject, file: Path, checkout: files.Checkout) -> Path | No
     return next((files.real(root / path) for root in found if root.is_relative_to(files.real(checkout.root))), None)
 
 
-def transformations(value: JsonObject, directory: Path) -> JsonObject:
+def _transformations(value: JsonObject, directory: Path) -> JsonObject:
     """Return the kustomize fields that a Flux Kustomization adds to the kustomization in ``directory``."""
     spec = value["spec"]
     fields: JsonObject = {name: spec[field] for field, name in _SAME_NAMES.items() if string_at(spec, field)}
@@ -63,19 +156,14 @@ def transformations(value: JsonObject, directory: Path) -> JsonObject:
     return {name: field for name, field in fields.items() if field}
 
 
-def variables(value: JsonObject, *candidates: Sequence[Document]) -> dict[str, str] | None:
-    """Return the variables of a Flux Kustomization, or None if it does not substitute.
-
-    Its ConfigMaps and Secrets are taken from the first of the ``candidates`` that has them.
-    """
-    post_build = value["spec"].get("postBuild")
-    if not isinstance(post_build, dict):
-        return None
+def _variables(value: JsonObject, *candidates: Sequence[Document]) -> dict[str, str]:
+    """Return the variables in a Kustomization's ``postBuild``, taking each source from the first list that has it."""
+    post_build = value["spec"]["postBuild"]
     found: dict[str, str] = {}
     for reference in _items(post_build, "substituteFrom"):
         for documents in candidates:
             if sources := [it.value for it in documents if _is_source(it.value, reference, value)]:
-                found |= agreed(map(_data, sources))
+                found |= _agreed(map(_data, sources))
                 break
         else:
             if not (isinstance(reference, dict) and reference.get("optional") is True):
@@ -85,7 +173,7 @@ def variables(value: JsonObject, *candidates: Sequence[Document]) -> dict[str, s
     return {name: UNKNOWN if "ENC[" in it or "${" in it else it.replace("\n", "") for name, it in found.items()}
 
 
-def agreed(mappings: Iterable[Mapping[str, str]]) -> dict[str, str]:
+def _agreed(mappings: Iterable[Mapping[str, str]]) -> dict[str, str]:
     """Merge sets of variables. Those that have different values become unknown."""
     values: dict[str, set[str]] = {}
     for mapping in mappings:

@@ -6,21 +6,28 @@ import os
 import re
 import shutil
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Final
 
-from crdkit.gocompat import json
+from typing_extensions import override
+
+from crdkit.gocompat import json, yaml
 from crdkit.manifests import documents, files
-from crdkit.manifests.documents import Document, Input, NoInput
-from crdkit.manifests.identity import GroupKind, ObjectKey, group_kind, object_key
-from crdkit.manifests.options import ReadOptions
-from crdkit.manifests.renderers import programs
+from crdkit.manifests.documents import Document, DocumentError, Input, NoInput
+from crdkit.manifests.identity import GroupKind, group_kind, object_key
+from crdkit.manifests.options import NEEDS_NETWORK, ReadOptions
+from crdkit.manifests.origin import PLAIN, Origin
+from crdkit.manifests.renderers import plain, programs
+from crdkit.manifests.renderers.base import Build, Renderer, failed_build
 from crdkit.manifests.tree import Tree, at_start_of
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import string_at
 
+UNUSED_PATCH: Final = "patch that no kustomization uses"
 FILE_NAMES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 _RESOURCE_FIELDS: Final = ("resources", "bases", "components")
 _PLUGIN_FIELDS: Final = ("generators", "transformers", "validators")
@@ -32,15 +39,87 @@ _FIELD_NAMES: Final = {name.lower(): name for name in (*_RESOURCE_FIELDS, *_PLUG
 """kustomize ignores the case of field names."""
 _REMOTE: Final = re.compile(r"(?i)[a-z+]++://|git::|[\w.-]++@[\w.-]++[:/]|github\.com[:/]")
 _PATCH_NAME: Final = re.compile(r"(?i)(?<![a-z])patch(?:es)?(?![a-z])")
+_ORIGIN: Final = "config.kubernetes.io/origin"
+
+
+class Kustomize(Renderer):
+    """Claims kustomizations, the files that they refer to, and the other files below their directories."""
+
+    marker_files = FILE_NAMES
+
+    def __init__(self, tree: Tree) -> None:
+        super().__init__(tree)
+        self._sources: dict[Path, Sources] = {}
+        self._by_directory: dict[Path, Path] = {}
+        self._claimed: list[Path] = []
+        self._left_out: list[Path] = []
+
+    @override
+    def claim(self, paths: Sequence[Path]) -> Collection[Path]:
+        for path in filter(partial(is_kustomization, self.tree), paths):
+            self._sources[path] = Sources(self.tree, path, {"resources": [str(path.parent)]})
+            self._by_directory[path.parent] = path
+        used = {*self._sources, *(path for sources in self._sources.values() for path in sources.files)}
+        self._claimed = [path for path in paths if path in used or self._owner(path)]
+        self._left_out = [path for path in self._claimed if path not in used]
+        return self._claimed
+
+    @override
+    def builds(self) -> Iterable[Build]:
+        yield from self._read(self._left_out)
+        for path in self._roots():
+            origin = Origin(self.tree.name(path.parent), self.tree.overlay(path.parent))
+            own = next((document.value for document in self.tree.objects(path)), {})
+            yield prepare(self.tree, self._sources[path], origin, partial(_build, path.parent, own, self.tree.options))
+
+    @override
+    def late_builds(self) -> Iterable[Build]:
+        """Read the manifests that only unused components or skipped kustomizations refer to."""
+        unused = {path for sources in self._sources.values() for path in sources.resources}
+        unused -= {*self.tree.used, *self.tree.reasons}
+        builds = list(self._read(filter(unused.__contains__, self._claimed)))
+        self.tree.skip(self._claimed, "part of a kustomization that is not built")
+        return builds
+
+    def _roots(self) -> list[Path]:
+        """Return the kustomizations that the user named or that no other one includes, apart from components."""
+        usable = {
+            path: sources
+            for path, sources in self._sources.items()
+            if all(document.value.get("kind") != "Component" for document in self.tree.objects(path))
+        }
+        included = {path for it in usable.values() if not it.needs_network for path in it.kustomizations[1:]}
+        roots = [path for path in usable if path not in included or path.parent in self.tree.named]
+        # Kustomizations that include each other have no root. Building one of them reports the cycle.
+        reached = {other for path in roots for other in usable[path].kustomizations}
+        return roots + [path for path in usable if path not in reached][:1]
+
+    def _owner(self, path: Path) -> Path | None:
+        """Return the nearest kustomization above a file, unless the user named the file."""
+        if not self._by_directory or path in self.tree.named:
+            return None
+        return next(filter(None, map(self._by_directory.get, path.parents)), None)
+
+    def _read(self, paths: Iterable[Path]) -> Iterator[Build]:
+        """Prepare to read files that no build includes, apart from patches."""
+        tree = self.tree
+        for path in filter(partial(plain.is_readable, tree), paths):
+            if (owner := self._owner(path)) is None:
+                yield plain.prepare(tree, path, PLAIN)
+            elif _looks_like_patch(tree, path, self._sources[owner]):
+                tree.skip([path], UNUSED_PATCH)
+            else:
+                yield plain.prepare(tree, path, Origin(overlay=tree.overlay(path.parent)._replace(is_left_out=True)))
 
 
 class Sources:
     """The files that a kustomization refers to, directly or through other kustomizations.
 
-    ``content`` is the kustomization, whose paths are relative to ``directory``.
+    ``content`` is the kustomization, whose paths are relative to the directory of ``file``.
     """
 
-    def __init__(self, tree: Tree, checkout: files.Checkout, directory: Path, content: Json) -> None:
+    def __init__(self, tree: Tree, file: Path, content: Json) -> None:
+        self.file = file
         self.kustomizations: list[Path] = []
         self.resources: list[Path] = []
         self.others: list[Path] = []
@@ -50,9 +129,9 @@ class Sources:
         """Why the kustomization must not be built."""
         self.is_plain = True
         """Whether it only lists local resources."""
-        self._tree, self._checkout = tree, checkout
+        self._tree, self._checkout = tree, tree.listing.scopes[file].checkout
         self._seen: set[tuple[Path, str]] = set()
-        self._pending = [(directory, content)]
+        self._pending = [(file.parent, content)]
         for base, value in self._pending:  # The list grows meanwhile.
             self.is_plain &= isinstance(value, dict) and value.keys() <= {"apiVersion", "kind", "resources"}
             for field, reference in _references(value):
@@ -62,6 +141,11 @@ class Sources:
     def files(self) -> list[Path]:
         """All local files."""
         return [*self.kustomizations, *self.resources, *self.others]
+
+    @property
+    def needs_network(self) -> bool:
+        """Whether the kustomization refers to a URL, which the user has not allowed."""
+        return bool(self.remote) and not self._tree.options.allow_remote
 
     def _add(self, directory: Path, field: str, reference: str) -> None:
         if "\n" in reference or reference.startswith("{"):  # an inline patch or plugin configuration
@@ -119,72 +203,132 @@ def is_kustomization(tree: Tree, path: Path) -> bool:
     return path.name in FILE_NAMES and not any("spec" in document.value for document in tree.objects(path))
 
 
-def command() -> list[str]:
-    """Return the command that builds a kustomization."""
+def prepare(tree: Tree, sources: Sources, origin: Origin, run: Callable[[], list[Document]]) -> Build:
+    """Return the build of a kustomization that calls ``run``, unless that is not allowed, not safe or not needed."""
+    file = sources.file
+    if sources.needs_network:
+        tree.skip([file, *sources.others], NEEDS_NETWORK)
+        return Build(file=file, warnings=[f"not built, because {sources.remote[0]} {NEEDS_NETWORK}"])
+    if sources.problems:
+        return failed_build(file, sources.files, sources.problems[0])
+    build = Build(file=file, sources=sources.files, origin=origin)
+    if sources.is_plain and not shutil.which(_command()[0]):
+        return replace(build, trace=lambda _: [item for path in sources.resources for item in tree.read(path)])
+    return replace(build, run=run, trace=partial(_trace, tree, sources))
+
+
+def _command() -> list[str]:
     return ["kustomize", "build"] if shutil.which("kustomize") else ["kubectl", "kustomize"]
 
 
-def build(directory: Path, options: ReadOptions, *flags: str) -> list[Document]:
-    """Build the kustomization in a directory. Raises `DocumentError`."""
-    arguments = [*command(), str(directory), *options.kustomize_option, *flags]
-    return programs.run(arguments, allow_remote=options.allow_remote)
+def _run(directory: Path, options: ReadOptions, *flags: str) -> list[Document]:
+    command = [*_command(), str(directory), *options.kustomize_option, *flags]
+    return programs.run(command, allow_remote=options.allow_remote, hint="--kustomize-option")
 
 
-def build_generated(content: JsonObject, options: ReadOptions) -> list[Document]:
-    """Build a kustomization with absolute paths, whose files may lie anywhere, as in Flux. Raises `DocumentError`."""
+def _build(directory: Path, own: JsonObject, options: ReadOptions) -> list[Document]:
+    """Build a directory whose kustomization is ``own``, from inside another one that asks for origins."""
+    top_level_only = {name: value for name, value in own.items() if name.lower() in ("buildmetadata", "sortoptions")}
+    try:
+        return build_generated({"resources": [str(directory)]} | top_level_only, options)
+    except DocumentError:
+        return _run(directory, options)  # This gives the message that the user would see.
+
+
+def build_generated(content: JsonObject, options: ReadOptions, *flags: str) -> list[Document]:
+    """Build a kustomization that is given with absolute paths. Raises `DocumentError`.
+
+    The ``file`` of each object is the one that kustomize took it from, or "" if that is unknown.
+    """
     with tempfile.TemporaryDirectory(prefix="crdkit-") as name:
         directory = files.real(name)
-        paths = {
-            field: [path if _REMOTE.match(path) else os.path.relpath(path, directory) for path in content[field]]
-            for field in content.keys() & _RESOURCE_FIELDS
-        }
-        (directory / FILE_NAMES[0]).write_bytes(json.encode(content | paths))
-        return build(directory, options, "--load-restrictor=LoadRestrictionsNone")
+        listed = {field: content[field] for field in content.keys() & _RESOURCE_FIELDS}
+        relative = {path: os.path.relpath(path, directory) for paths in listed.values() for path in paths}
+        generated = content | {field: list(map(relative.get, paths)) for field, paths in listed.items()}
+        if isinstance(metadata := content.get("buildMetadata") or [], list):
+            generated["buildMetadata"] = [*metadata, "originAnnotations"]
+        (directory / FILE_NAMES[0]).write_bytes(json.encode(generated))
+        try:
+            return [_with_origin(document, directory) for document in _run(directory, options, *flags)]
+        except DocumentError as error:
+            message = str(error).replace(str(directory), "the generated kustomization")
+            for path, written in relative.items():  # The message must be the same on every run.
+                message = message.replace(f"'{written}'", f"'{path}'")
+            raise DocumentError(message, 1) from error
 
 
-def trace(rendered: Sequence[Document], originals: Sequence[Document], kustomization: str) -> Iterator[Input]:
-    """Attribute each object in kustomize's output to its source file, so that errors point at the right lines.
+def _with_origin(document: Document, directory: Path) -> Document:
+    """Move the path in an object's origin annotation, which is relative to ``directory``, to the object's ``file``."""
+    try:
+        origin = yaml.read(string_at(document.value, "metadata", "annotations", _ORIGIN).encode()).value
+    except yaml.YamlError:
+        origin = None  # A patch has overwritten it.
+    if isinstance(origin, dict):
+        metadata = document.value["metadata"]
+        del metadata["annotations"][_ORIGIN]
+        if not metadata["annotations"]:
+            del metadata["annotations"]
+    path = "" if string_at(origin, "repo") else string_at(origin, "path") or string_at(origin, "configuredIn")
+    return replace(document, file=str(files.locate(directory / path)) if path and "\0" not in path else "")
 
-    The original has the same kind, and a name to which at most a prefix and a suffix were added. An object without
-    one best match is attributed to the file ``kustomization``.
-    """
-    by_kind: dict[GroupKind, list[Document]] = {}
-    by_name: dict[ObjectKey, list[Document]] = {}
-    for original in originals:
-        by_kind.setdefault(group_kind(original.value), []).append(original)
-        by_name.setdefault(object_key(original.value, namespaced=False), []).append(original)
+
+def _trace(tree: Tree, sources: Sources, rendered: Sequence[Document]) -> Iterator[Input]:
+    """Attribute each object in kustomize's output to its place in a source file, or else to the kustomization."""
+    known = {str(path): path for path in sources.files}
+    groups: dict[tuple[str, GroupKind], list[Document]] = {}
     for document in rendered:
-        key = object_key(document.value, namespaced=False)
-        candidates = by_name.get(key) or by_kind.get(key.group_kind, [])
-        scores = [(_likeness(other.value, document.value), other) for other in candidates]
-        best = max((score for score, _ in scores), default=None)
-        match [other for score, other in scores if score == best and score[0]]:
-            case [found]:
-                yield Input(found.file, replace(found, value=document.value))
-            case _:
-                yield at_start_of(kustomization, document)
+        groups.setdefault((document.file, group_kind(document.value)), []).append(document)
+    originals: dict[int, Document] = {}
+    for (file, kind), group in groups.items():
+        written = [it for it in tree.objects(known[file]) if group_kind(it.value) == kind] if file in known else []
+        originals |= {id(document): original for document, original in _pair(group, written)}
+    for document in rendered:
+        if original := originals.get(id(document)):
+            yield Input(original.file, replace(original, value=document.value))
+        else:
+            yield at_start_of(tree.name(known.get(document.file, sources.file)), document)
 
 
-def _likeness(original: JsonObject, rendered: JsonObject) -> tuple[int, bool, bool, bool]:
-    name = string_at(original, "metadata", "name")
-    is_renamed = original.get("kind") == "Namespace"
-    length = len(name) if name in string_at(rendered, "metadata", "name") else int(is_renamed)
-    same_namespace = string_at(original, "metadata", "namespace") == string_at(rendered, "metadata", "namespace")
-    same_version, same_spec = (original.get(field) == rendered.get(field) for field in ("apiVersion", "spec"))
-    return length, same_version, same_namespace, same_spec
+def _pair(rendered: Sequence[Document], written: Sequence[Document]) -> Iterator[tuple[Document, Document]]:
+    """Yield the objects of one kind from one file with their originals, leaving out any that are ambiguous.
+
+    kustomize adds the same prefix and suffix to all their names, so those that explain the most names are assumed.
+    """
+    if len(written) == 1:
+        yield from ((document, written[0]) for document in rendered)
+        return
+    names = [(string_at(original.value, "metadata", "name"), original) for original in written]
+    readings = [
+        [
+            ((name[:start], name[start + len(old) :]), original)
+            for old, original in names
+            if old in name
+            for start in range(len(name))
+            if name.startswith(old, start)
+        ]
+        for name in (string_at(document.value, "metadata", "name") for document in rendered)
+    ]
+    counts = Counter(affixes for candidates in readings for affixes in dict(candidates))
+    for document, candidates in zip(rendered, readings, strict=True):
+        key = object_key(document.value)
+        scores = [(counts[affixes], object_key(it.value).namespace == key.namespace) for affixes, it in candidates]
+        if scores and scores.count(max(scores)) == 1:
+            yield document, candidates[scores.index(max(scores))][1]
 
 
-def looks_like_patch(name: Path, content: Sequence[Document], resources: Sequence[Document]) -> bool:
+def _looks_like_patch(tree: Tree, path: Path, nearest: Sources) -> bool:
     """Return whether a file that no kustomization uses is a patch, and so cannot be checked on its own.
 
-    ``name`` is its path below the nearest kustomization. A patch is named so, has a ``$patch`` directive, or repeats
-    some but not all fields of one of that kustomization's ``resources``.
+    A patch is named so, has a ``$patch`` directive, or repeats some but not all fields of one of the resources of the
+    ``nearest`` kustomization.
     """
-    partial = [
+    resources = tree.objects(*nearest.resources)
+    is_partial = [
         b"$patch" in document.source.data or any(_is_part_of(document.value, other.value) for other in resources)
-        for document in content
+        for document in tree.objects(path)
     ]
-    return _PATCH_NAME.search(name.as_posix()) is not None or (bool(partial) and all(partial))
+    name = path.relative_to(nearest.file.parent).as_posix()
+    return _PATCH_NAME.search(name) is not None or (bool(is_partial) and all(is_partial))
 
 
 def _is_part_of(part: JsonObject, whole: JsonObject) -> bool:

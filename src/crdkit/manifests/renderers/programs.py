@@ -1,4 +1,4 @@
-"""Runs kustomize and Helm, and parses the manifests that they print."""
+"""Runs programs such as kustomize and Helm, and parses the manifests that they print."""
 
 from __future__ import annotations
 
@@ -21,12 +21,15 @@ _OFFLINE: Final = {
 """An environment in which downloads fail, such as that of a ``$ref`` in a chart's values.schema.json."""
 
 
-def run(command: Sequence[str], *, allow_remote: bool) -> list[Document]:
-    """Run a Helm or kustomize command and return the objects that it prints. Raises `DocumentError` on failure."""
+def run(command: Sequence[str], *, allow_remote: bool, hint: str) -> list[Document]:
+    """Run a command and return the objects that it prints.
+
+    Raises `DocumentError` on failure. ``hint`` names the options of crdkit that pass flags to the command.
+    """
     name = " ".join(command[:2])
     if shutil.which(command[0]) is None:
-        hint = "pipe the rendered manifests to 'crdkit validate -', or use --exclude"
-        raise DocumentError(f"this directory must be rendered with '{name}': install {command[0]}, {hint}", 1)
+        remedy = "pipe the rendered manifests to 'crdkit validate -', or use --exclude"
+        raise DocumentError(f"this directory must be rendered with '{name}': install {command[0]}, {remedy}", 1)
     try:
         process = subprocess.run(  # noqa: S603 (a fixed program and an absolute path)
             command,
@@ -40,7 +43,6 @@ def run(command: Sequence[str], *, allow_remote: bool) -> list[Document]:
         raise DocumentError(f"'{name}' failed: {error}", 1) from error
     if process.returncode:
         reason = " ".join(process.stderr.decode(errors="replace").split())
-        hint = "--helm-values or --helm-option" if command[0] == "helm" else "--kustomize-option"
         raise DocumentError(f"'{name}' failed: {reason} (if it needs options, use {hint})", 1)
     if len(process.stdout) > documents.MAX_BYTES:
         raise DocumentError(f"the output of '{name}' is larger than {documents.MAX_BYTES} bytes", 1)

@@ -10,8 +10,7 @@ from pathlib import Path
 from crdkit.gocompat import json
 from crdkit.manifests import files, loading, sources
 from crdkit.manifests.documents import Document, DocumentError, Input, NoInput
-from crdkit.manifests.options import ReadOptions
-from crdkit.manifests.renderers.base import NEEDS_NETWORK
+from crdkit.manifests.options import NEEDS_NETWORK, ReadOptions
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.offline.crd_tests import expectations, file_format

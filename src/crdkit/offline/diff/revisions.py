@@ -37,7 +37,7 @@ class Revision:
             case {"metadata": {"name": str(name)}}:
                 first = self.documents.setdefault(name, document)
                 if not deep_equal(_without_webhook_address(first.value), _without_webhook_address(document.value)):
-                    places = [it.rendered_from or it.file for it in (first, document)]
+                    places = [it.origin.label or it.file for it in (first, document)]
                     raise NoInput(f"{' and '.join(places)} define {name} differently")
             case _:
                 raise NoInput(f"{document.file}:{document.line()}: the CRD has no name")

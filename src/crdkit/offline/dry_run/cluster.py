@@ -15,17 +15,17 @@ from crdkit.controllers.manager import CRDControllers
 from crdkit.conversion.converter import Converter
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.conversion.none import NoneConverter
-from crdkit.gocompat import fmt, json
+from crdkit.gocompat import json
 from crdkit.managedfields import last_applied
+from crdkit.manifests import kubectl_apply
 from crdkit.manifests.identity import object_key
 from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
-from crdkit.meta.types import JsonObject
+from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.values import deep_copy, string_at
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult, status_errors
-from crdkit.patch import three_way_merge
 from crdkit.registry import metadata
 from crdkit.registry.cluster_options import ClusterOptions
 from crdkit.registry.encoding.codec import ObjectDecodeError
@@ -67,6 +67,8 @@ class Deployer:
     method: Method = Method.CREATE_OR_UPDATE
     field_manager: str = last_applied.KUBECTL
     force_conflicts: bool = False
+    annotates: bool = True
+    """Whether client-side apply records the manifest in an annotation, which limits its size and needs its name."""
 
 
 DEFAULT_DEPLOYER: Final = Deployer()
@@ -119,6 +121,12 @@ class TargetCluster:
         conditions = crd.raw["status"].get("conditions") or () if crd and not crd.established else ()
         return [condition["message"] for condition in conditions if condition["status"] == "False"]
 
+    def schema(self, resource: Resource) -> Json:
+        """Return the OpenAPI schema of a custom resource's version, or None for a built-in kind."""
+        crd = self._registry.crds.get(str(resource.info.group_resource))
+        version = crd and crd.version(resource.info.version)
+        return version.raw["schema"]["openAPIV3Schema"] if version else None
+
     def policy_mistakes(self, policy: JsonObject) -> list[tuple[str, str]]:
         """Return the field path and message of each type error in an accepted ValidatingAdmissionPolicy."""
         registry = self._registry
@@ -133,13 +141,14 @@ class TargetCluster:
         self, resource: Resource, manifest: JsonObject, deployer: Deployer = DEFAULT_DEPLOYER, *, dry_run: bool
     ) -> ValidationResult:
         """Send a manifest as ``deployer`` would, with fieldValidation=Warn."""
-        if deployer.method is Method.CLIENT_SIDE:
+        if deployer.method is Method.CLIENT_SIDE and deployer.annotates:
             if not string_at(manifest, "metadata", "name") and string_at(manifest, "metadata", "generateName"):
                 message = "cannot use generate name with apply"
                 return ValidationResult(
                     400, None, [ValidationError("metadata.generateName", message, "")], message=message
                 )
-            manifest = with_last_applied(manifest, object_key(manifest, namespaced=resource.info.namespaced).namespace)
+            namespace = object_key(manifest, namespaced=resource.info.namespaced).namespace
+            manifest = kubectl_apply.annotated(manifest, namespace)
         request = await self._request(resource, manifest, deployer, dry_run=dry_run)
         await self._ensure_namespace(request.namespace)
         try:
@@ -173,10 +182,8 @@ class TargetCluster:
         data = (await resource.encode(obj)).data if resource.info.typed else json.encode(obj, sort=True)
         entry = self._stored(resource, manifest)
         await self._registry.cache.put(key, data, expected=entry.revision if entry else ABSENT)
-        with suppress(json.JsonError):  # Objects that kubectl did not create lack the annotation.
-            applied = json.decode(string_at(meta, "annotations", last_applied.ANNOTATION).encode())
-            if isinstance(applied, dict):
-                self._last_applied[key] = applied
+        if applied := kubectl_apply.recorded(obj):
+            self._last_applied[key] = applied
 
     async def restore_crd(self, crd: JsonObject) -> None:
         """Put a new CRD, which is valid and established, straight into storage."""
@@ -206,21 +213,26 @@ class TargetCluster:
         elif entry and deployer.method is not Method.CREATE:
             request.verb, request.name = "update", key.name
             body = await self._updated(resource, entry, without_metadata(body, "uid"), deployer)
+        elif deployer.method is Method.CLIENT_SIDE:
+            body = kubectl_apply.created(body)
         request.body = json.encode(body, sort=True)
         return request
 
     async def _updated(self, resource: Resource, entry: Entry, manifest: JsonObject, deployer: Deployer) -> JsonObject:
         """Return the request body that updates the stored object ``entry`` to match a manifest.
 
-        For a built-in kind, and in client-side apply, the manifest is merged into the stored object, to keep fields
-        that others set, such as a cluster IP. This merge replaces lists whole.
+        If the tool is unknown, a custom resource is replaced. A built-in object is merged all the same, to keep fields
+        that the server sets, such as a cluster IP, but without the stale defaults and list items that kubectl keeps.
         """
-        if resource.info.typed or deployer.method is Method.CLIENT_SIDE:
-            applied = self._last_applied.get(entry.key, {})
-            with suppress(ObjectDecodeError):  # Where possible, let old defaults count as applied, to recompute them.
-                applied = applied and _without_empty_metadata(_decoded(resource, applied))
-            manifest = three_way_merge.merge(await resource.main.read(entry), applied, manifest, keys={})
-        return manifest | {"metadata": manifest["metadata"] | {"resourceVersion": str(entry.revision)}}
+        is_kubectl = deployer.method is Method.CLIENT_SIDE
+        if not (is_kubectl or resource.info.typed):
+            return manifest | {"metadata": manifest["metadata"] | {"resourceVersion": str(entry.revision)}}
+        live, previous = await resource.main.read(entry), self._last_applied.get(entry.key, {})
+        if previous and not is_kubectl:
+            with suppress(ObjectDecodeError):
+                previous = _without_empty_metadata(_decoded(resource, previous))
+        kube = self._registry.kube
+        return kubectl_apply.updated(live, previous, manifest, kube, merge_lists=is_kubectl or bool(previous))
 
     async def _ensure_namespace(self, name: str) -> None:
         if names.dns1123_label(name) or self._registry.cache.get(NAMESPACE.prefix + name):
@@ -245,17 +257,6 @@ def validates_spec(resource: Resource) -> bool:
         strategy.validate_object is not BuiltinStrategy.validate_object
         or strategy.validate is not BuiltinStrategy.validate
     )
-
-
-def with_last_applied(manifest: JsonObject, namespace: str) -> JsonObject:
-    """Return a shallow copy of a manifest with the annotation in which client-side ``kubectl apply`` records it."""
-    meta = manifest.get("metadata")
-    if not isinstance(meta, dict) or not isinstance(given := meta.get("annotations") or {}, dict):
-        return manifest
-    annotations = {name: text for name, text in given.items() if name != last_applied.ANNOTATION}
-    meta = meta | {"namespace": namespace} if namespace else meta
-    recorded = fmt.to_json(manifest | {"metadata": meta | {"annotations": annotations}}) + "\n"
-    return manifest | {"metadata": meta | {"annotations": annotations | {last_applied.ANNOTATION: recorded}}}
 
 
 def _storage_key(resource: Resource, manifest: JsonObject) -> str:

@@ -12,6 +12,7 @@ from functools import cache
 from pathlib import Path
 from typing import Final
 
+from crdkit.crd.ca_bundle import has_valid_ca_bundle
 from crdkit.gocompat import json
 from crdkit.manifests.documents import Document, Input, Source
 from crdkit.meta.types import Json, JsonObject
@@ -71,7 +72,7 @@ def _validate(item: Input, kube: KubeVersion) -> Input:
         return item
     # An exported CRD has server-set metadata, which a create may not have.
     metadata: JsonObject = {"name": string_at(document.value, "metadata", "name")}
-    manifest = without_ca_bundle(document.value)
+    manifest = without_placeholder_ca(document.value)
     with contextlib.suppress(KeyError, TypeError):  # Validation reports what is malformed.
         for version in manifest["spec"]["versions"]:
             _drop_descriptions(version["schema"]["openAPIV3Schema"])
@@ -93,14 +94,15 @@ def _drop_descriptions(schema: Json) -> None:
             _drop_descriptions(child)
 
 
-def without_ca_bundle(manifest: JsonObject) -> JsonObject:
-    """Return a CRD without the ``caBundle`` of its conversion webhook. Other manifests are returned unchanged.
+def without_placeholder_ca(manifest: JsonObject) -> JsonObject:
+    """Return a manifest without the ``caBundle`` of a CRD's conversion webhook, unless that has a certificate.
 
     Manifests often have a placeholder there, such as ``Cg==``, which would keep the CRD from being served. A bundle
     that is not even base64 is kept, so that validation reports it.
     """
     bundle = string_at(manifest, "spec", "conversion", "webhook", "clientConfig", "caBundle")
-    if bundle and is_crd(manifest) and len(bundle) % 4 == 0 and _BASE64.fullmatch(bundle):
+    is_base64 = bundle and len(bundle) % 4 == 0 and _BASE64.fullmatch(bundle)
+    if is_base64 and is_crd(manifest) and not has_valid_ca_bundle(manifest["spec"]["conversion"]):
         manifest = deep_copy(manifest)
         del manifest["spec"]["conversion"]["webhook"]["clientConfig"]["caBundle"]
     return manifest

@@ -12,7 +12,7 @@ from crdkit.manifests import crossplane, documents, files, git, loading, paralle
 from crdkit.manifests.documents import Document, Input, NoInput
 from crdkit.manifests.identity import GroupKind, defined_kind, served_versions
 from crdkit.manifests.options import ReadOptions
-from crdkit.manifests.renderers import kustomize
+from crdkit.manifests.renderers import MARKER_FILES
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import KIND, is_crd
 from crdkit.offline.validate import catalog, crd_cache
@@ -138,7 +138,7 @@ def _collect(location: str, options: ReadOptions) -> list[_Collection]:
 
 
 def _needs_rendering(location: str) -> bool:
-    return any(path.name in (*kustomize.FILE_NAMES, "Chart.yaml") for path in files.Listing([location]).found)
+    return any(path.name in MARKER_FILES for path in files.Listing([location]).found)
 
 
 def _defines(item: Input) -> GroupKind | None:

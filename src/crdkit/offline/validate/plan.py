@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterable, Iterator, Sequence
-from typing import Final, NamedTuple
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
+from typing import Final, NamedTuple, TypeVar
 
 from crdkit.manifests.documents import Document, Input, objects
 from crdkit.manifests.identity import (
@@ -16,6 +16,7 @@ from crdkit.manifests.identity import (
     object_key,
     served_versions,
 )
+from crdkit.manifests.origin import Overlay
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
 from crdkit.meta.version import SUPPORTED, KubeVersion
@@ -42,6 +43,8 @@ class Stage(enum.IntEnum):
     DRY_RUN = enum.auto()
 
 
+_Item = TypeVar("_Item")
+_Key = TypeVar("_Key", bound=Hashable)
 _ADMISSION: Final = "admissionregistration.k8s.io"
 _NAMESPACE: Final = GroupKind("", "Namespace")
 _STAGES: Final = {
@@ -81,6 +84,21 @@ class Step(NamedTuple):
     document: Document
     is_disputed: bool = False
     """Whether this is a CRD from another overlay, and a third one has different schemas for it."""
+
+    @property
+    def overlay(self) -> Overlay:
+        """The overlay that the object belongs to."""
+        return self.document.origin.overlay
+
+    @property
+    def is_context(self) -> bool:
+        """Whether the object affects others, and so must be stored."""
+        return self.stage is not Stage.DRY_RUN
+
+    @property
+    def is_webhook_configuration(self) -> bool:
+        """Whether the object would make the server call a webhook."""
+        return self.key.group_kind.group == _ADMISSION and self.key.group_kind.kind.endswith("WebhookConfiguration")
 
 
 class Plan:
@@ -144,8 +162,8 @@ class Plan:
     def _add_step(self, document: Document, role: Role, file: str, number: int) -> None:
         kind = group_kind(document.value)
         name = display_name(document.value, namespaced=self._namespaced.get(kind, False))
-        if document.rendered_from:
-            name += f" (rendered from {document.rendered_from})"
+        if document.origin.label:
+            name += f" (rendered from {document.origin.label})"
         key = object_key(document.value, namespaced=self._namespaced.get(kind, True))
         self.steps.append(Step(_STAGES.get(kind, Stage.DRY_RUN), role, key, Subject(file, number, name), document))
 
@@ -153,6 +171,14 @@ class Plan:
 def in_order(steps: Iterable[Step]) -> list[Step]:
     """Sort steps by stage, with the objects that already exist first."""
     return sorted(steps, key=lambda step: (step.stage, step.role in (Role.CHECKED, Role.CONTEXT), step.subject.number))
+
+
+def grouped(items: Iterable[_Item], key: Callable[[_Item], _Key]) -> dict[_Key, list[_Item]]:
+    """Return the items by their keys, both in their original order."""
+    groups: dict[_Key, list[_Item]] = {}
+    for item in items:
+        groups.setdefault(key(item), []).append(item)
+    return groups
 
 
 def _values(items: Sequence[Input]) -> Iterator[JsonObject]:

@@ -8,9 +8,10 @@ from functools import partial
 from typing import Final
 
 from crdkit.gocompat import json
-from crdkit.manifests import parallel
+from crdkit.manifests import kubectl_apply, parallel
 from crdkit.manifests.documents import Input
 from crdkit.manifests.identity import GroupKind, ObjectKey, defined_kind, served_versions
+from crdkit.manifests.origin import NO_OVERLAY, Overlay
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation.objectmeta import ANNOTATIONS_LIMIT
@@ -23,15 +24,23 @@ from crdkit.offline.dry_run.cluster import (
     TargetCluster,
     start_cluster,
     validates_spec,
-    with_last_applied,
     without_metadata,
 )
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.validate import crd_cache, json_schemas, overlays, placeholders, unknown_kinds
+from crdkit.offline.validate import (
+    batches,
+    crd_cache,
+    guesses,
+    json_schemas,
+    overlays,
+    placeholders,
+    rule_reads,
+    unknown_kinds,
+)
 from crdkit.offline.validate.library import CATALOG_HINT, CRDLibrary
-from crdkit.offline.validate.plan import Plan, Role, Stage, Step
+from crdkit.offline.validate.plan import Plan, Role, Step
 from crdkit.offline.validate.results import result_findings
 from crdkit.registry.encoding.codec import ObjectDecodeError
 from crdkit.report.findings import Finding, Report, Severity
@@ -58,7 +67,9 @@ class Settings:
     skip_kinds: tuple[str, ...] = ()
     jobs: int = 1
     store: bool = False
-    """Whether to store every valid object, instead of only those that affect others."""
+    """Whether to store every valid object, instead of only those that affect others. Unknown values are not guessed."""
+    webhooks: bool = False
+    """Whether to store admission webhook configurations, whose servers must then be running."""
     keep_objects: bool = True
     """Whether to fill in `Report.objects`."""
 
@@ -79,11 +90,12 @@ def validate(
     """
     plan = Plan(inputs, against, library or CRDLibrary(), settings.kube)
     steps = overlays.assign(plan.steps)
-    batches = overlays.batches(steps, settings.jobs if parallel.can_fork() else 1)
-    is_parallel = settings.jobs > 1 and len(batches) > 1 and parallel.can_fork()
-    progress.begin(f"Checking on {settings.kube}", len(batches) if is_parallel else len(inputs))
+    clusters = list(overlays.clusters(steps))
+    parts = batches.divide(clusters, settings.jobs if parallel.can_fork() else 1)
+    is_parallel = settings.jobs > 1 and len(parts) > 1 and parallel.can_fork()
+    progress.begin(f"Checking on {settings.kube}", len(parts) if is_parallel else len(inputs))
     advance = (NO_PROGRESS if is_parallel else progress).advance
-    tasks = [partial(_run_batch, batch, plan.kinds, settings, advance) for batch in batches]
+    tasks = [partial(_run_batch, batch, plan.kinds, settings, advance) for batch in parts]
     report = Report([*plan.parse_errors, *_redefinitions(steps, settings), *_ignored(steps)])
     for part in parallel.run_all(tasks, settings.jobs, progress if is_parallel else NO_PROGRESS, at_once=True):
         report.findings += part.findings
@@ -99,7 +111,7 @@ def validate(
     report.skip_reasons = dict(sorted(report.skip_reasons.items(), key=lambda item: position[item[0]]))
     if any(reason.startswith(_NO_CRD) for reason in report.skipped) and not (library and library.has_catalog):
         report.hints.append(CATALOG_HINT)
-    if files := overlays.unapplied(batches):
+    if files := overlays.unapplied(clusters):
         names = files[0] + (f" and {len(files) - 1} more" if files[1:] else "")
         report.hints.append(f"Other overlays were not checked against {names}. If they share a cluster, use --against.")
     return report
@@ -123,7 +135,8 @@ def _run_batch(
 async def apply_plan(cluster: TargetCluster, plan: Plan, settings: Settings) -> Report:
     """Apply all of a plan's manifests to one cluster, and return the findings."""
     report = Report([*plan.parse_errors, *_redefinitions(plan.steps, settings)])
-    await _Validator(cluster, plan.steps, plan.kinds, settings, report).run(lambda: None)
+    steps = sorted(plan.steps, key=lambda step: step.is_webhook_configuration)  # Their servers may start only later.
+    await _Validator(cluster, steps, plan.kinds, settings, report).run(lambda: None)
     return report
 
 
@@ -133,11 +146,11 @@ def _redefinitions(steps: Sequence[Step], settings: Settings) -> Iterator[Findin
     Harmless duplicates get no warning. A CRD, policy or other object that affects validation may be repeated with
     identical content. An ordinary object may appear once in each Helm chart or kustomize overlay.
     """
-    seen: dict[tuple[ObjectKey, Role, str, str], Step] = {}
+    seen: dict[tuple[ObjectKey, Role, Overlay, str], Step] = {}
     for step in steps:
-        document, is_stored = step.document, step.stage is not Stage.DRY_RUN
-        cluster = "" if settings.store else document.cluster
-        scope = step.key, step.role, cluster, "" if is_stored else document.rendered_from
+        document, is_stored = step.document, step.is_context
+        overlay = NO_OVERLAY if settings.store else step.overlay
+        scope = step.key, step.role, overlay, "" if is_stored else document.origin.label
         previous, seen[scope] = seen.get(scope), step
         if previous is None or not step.key.name or _is_skipped(step, settings):
             continue
@@ -181,6 +194,7 @@ class _Validator:
         self._disputed = {defined_kind(it.document.value): it.subject for it in steps if it.is_disputed}
         self._unusable_crds: dict[GroupKind, str] = {}
         self._policies: list[tuple[Step, JsonObject]] = []
+        self._stored_policies: list[JsonObject] = []
         # An old manifest was deployed by the same field manager, but what is checked about deploying does not apply.
         is_server_side = settings.deployer.method is Method.SERVER_SIDE
         self._earlier = settings.deployer if is_server_side else DEFAULT_DEPLOYER
@@ -200,7 +214,7 @@ class _Validator:
         is_skipped = _is_skipped(step, self._settings)
         if is_skipped and step.role is Role.CHECKED:
             self._report.skip(step.subject, f"--skip-kind {step.key.group_kind}")
-        if is_skipped and step.stage is Stage.DRY_RUN:  # A skipped CRD, Namespace or policy still affects others.
+        if is_skipped and not step.is_context:  # A skipped CRD, Namespace or policy still affects others.
             return
         if step.role in (Role.CHECKED, Role.CONTEXT):
             await self._check(step, Report() if is_skipped or step.role is Role.CONTEXT else self._report)
@@ -212,12 +226,15 @@ class _Validator:
             report.skip(step.subject, reason)
             return
         settings = self._settings
-        store = settings.store or (step.stage is not Stage.DRY_RUN and self._inputs[step.key] is step)
+        store = settings.store or (step.is_context and self._inputs[step.key] is step)
 
         async def send(manifest: JsonObject, *, final: bool) -> ValidationResult:
             return await self._apply(step, manifest, settings.deployer, report, store=store and final)
 
-        outcome = await placeholders.check(step.document, send, store=store)
+        if settings.store:
+            outcome = placeholders.Outcome(await send(step.document.value, final=True))
+        else:
+            outcome = await placeholders.check(step.document, guesses.Target(send, partial(self._rules, step)))
         result = outcome.result
         report.checked.append(step.subject)
         report.findings += result_findings(step.document, step.subject, result, settings.validation)
@@ -234,15 +251,22 @@ class _Validator:
         if result.object is not None and settings.keep_objects:
             report.objects[step.subject] = result.object
 
+    def _rules(self, step: Step) -> Iterator[rule_reads.Rule]:
+        """Yield the CEL rules that may apply to an object."""
+        if resource := self._cluster.find(step.document.value):
+            yield from rule_reads.schema_rules(self._cluster.schema(resource))
+        for policy in self._stored_policies:
+            yield from rule_reads.policy_rules(policy)
+
     def _is_too_large_to_apply(self, step: Step) -> bool:
         """Return whether the user has not said how an object is deployed, and ``kubectl apply`` would fail."""
         manifest, settings = step.document.value, self._settings
-        if settings.deployer.method is not Method.CREATE_OR_UPDATE or settings.store or step.document.tool:
+        if settings.deployer.method is not Method.CREATE_OR_UPDATE or step.document.origin.has_deploy_tool:
             return False
         text = json.encode(manifest)
         if 2 * len(text) + 5 * sum(map(text.count, b"<>&\xe2")) < ANNOTATIONS_LIMIT - 200:  # Go escapes these.
             return False
-        annotations = with_last_applied(manifest, step.key.namespace)["metadata"]["annotations"]
+        annotations = kubectl_apply.annotated(manifest, step.key.namespace)["metadata"]["annotations"]
         return sum(len(f"{name}{text}".encode()) for name, text in annotations.items()) > ANNOTATIONS_LIMIT
 
     def _partial_reason(self, step: Step) -> str:
@@ -261,7 +285,7 @@ class _Validator:
             return "cases for crdkit test"
         if placeholders.is_encrypted(manifest) and (self._settings.store or kind.kind.startswith("ENC[")):
             return placeholders.ENCRYPTED
-        if self._settings.store and _is_unsafe_to_store(kind):
+        if self._settings.store and step.is_webhook_configuration and not self._settings.webhooks:
             return "its webhook server is not running"
         if (problem := self._unusable_crds.get(kind)) and not self._settings.strict_kinds:
             return f"the CRD for {kind} {problem}"
@@ -282,12 +306,14 @@ class _Validator:
         self, step: Step, manifest: JsonObject, deployer: Deployer, report: Report, *, store: bool
     ) -> ValidationResult:
         if resource := self._cluster.find(manifest):
-            dry_run = not store or _is_unsafe_to_store(step.key.group_kind)
+            dry_run = not store or (step.is_webhook_configuration and not self._settings.webhooks)
             result = await self._cluster.apply(
-                resource, crd_cache.without_ca_bundle(manifest), deployer, dry_run=dry_run
+                resource, crd_cache.without_placeholder_ca(manifest), deployer, dry_run=dry_run
             )
         else:
             result = unknown_kinds.not_served(manifest, self._kinds, self._settings.kube)
+        if store and result.object is not None and step.key.group_kind == _VALIDATING_POLICY:
+            self._stored_policies.append(result.object)
         if store and is_crd(manifest):
             kind = defined_kind(manifest)
             self._unusable_crds.pop(kind, None)
@@ -307,7 +333,7 @@ class _Validator:
         update, problem = self._inputs.get(step.key), ""
         if step.document.is_stored:
             await self._cluster.restore_crd(step.document.value)
-        elif step.stage is not Stage.DRY_RUN:
+        elif step.is_context:
             manifest = without_metadata(step.document.value, "uid", "managedFields")
             result = await self._apply(step, manifest, self._earlier, self._report, store=True)
             problem = result.message
@@ -329,7 +355,7 @@ class _Validator:
         old = step.document.value
         if (resource := self._cluster.find(old)) is None:
             return unknown_kinds.not_served(old, {}).message
-        if _is_unsafe_to_store(step.key.group_kind) or placeholders.is_encrypted(old):
+        if step.is_webhook_configuration or placeholders.is_encrypted(old):
             return ""
         uses_webhook = self._cluster.uses_conversion_webhook(resource)
         if uses_webhook and old["apiVersion"] != new_api_version:
@@ -358,8 +384,3 @@ def _missing_identity_field(manifest: JsonObject) -> str | None:
 
 def _is_test_file(document: JsonObject) -> bool:
     return document.keys() - {"base"} == {"crd", "cases"}
-
-
-def _is_unsafe_to_store(kind: GroupKind) -> bool:
-    """Return whether a kind is a webhook configuration, which must not take effect during offline validation."""
-    return kind.group == "admissionregistration.k8s.io" and kind.kind.endswith("WebhookConfiguration")

@@ -1,0 +1,53 @@
+"""Matches files against the patterns of ``--exclude``, which have the syntax of ``.gitignore``."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterable
+from pathlib import Path
+from typing import NamedTuple
+
+from crdkit.manifests.documents import NoInput
+
+
+class Exclusions(NamedTuple):
+    """Patterns for the files not to read. A pattern matches at any depth, unless it starts with ``/`` or ``./``."""
+
+    patterns: tuple[str, ...] = ()
+    apply_to_named: bool = False
+    """Whether a pattern can exclude a path that the user named, as it should in ``validate * --exclude tests``."""
+    working_directory: Path = Path()
+
+    def matcher(self, named: Path, root: Path) -> Callable[[Path], bool]:
+        """Return a function that reports whether a file that is found through the path ``named`` is excluded.
+
+        Directories above ``root`` are never matched. All paths are real. Raises `NoInput` for a malformed pattern.
+        """
+        if not self.patterns:
+            return lambda _: False
+        current = self.working_directory.resolve()
+        base = current if named.is_relative_to(current) and current.is_relative_to(root) else root
+        kept = [it for it in self.patterns if self.apply_to_named or not _matcher([it], base, current)(named)]
+        return _matcher(kept, base, current)
+
+
+def _matcher(patterns: Iterable[str], base: Path, current: Path) -> Callable[[Path], bool]:
+    from pathspec import GitIgnoreSpec  # noqa: PLC0415 (most runs exclude nothing)
+
+    lines = []
+    for pattern in patterns:
+        negation, text = ("!", pattern[1:]) if pattern.startswith("!") else ("", pattern)
+        # A pattern may also be a path, as a shell completes it.
+        place = current / (os.path.relpath(text) if Path(text).is_absolute() else text)
+        lines.append(f"{negation}/{_relative(place, base)}{'/' * text.endswith('/')}")
+        if not text.startswith(("./", "../")):
+            lines.append(negation + (text if text.startswith("/") else f"**/{text}"))
+    try:
+        spec = GitIgnoreSpec.from_lines(lines)
+    except ValueError as error:
+        raise NoInput(f"--exclude: {error}") from error
+    return lambda path: path != base and spec.match_file(_relative(path, base) + "/" * path.is_dir())
+
+
+def _relative(path: Path, base: Path) -> str:
+    return Path(os.path.relpath(path, base)).as_posix().encode(errors="replace").decode()

@@ -1,0 +1,51 @@
+"""Where an object comes from, and what follows from that for checking it."""
+
+from __future__ import annotations
+
+import enum
+from pathlib import Path
+from typing import Final, NamedTuple
+
+
+class Overlay(NamedTuple):
+    """Identifies the objects that are deployed together: a kustomization, a chart or a tree of Flux Kustomizations."""
+
+    path: str = ""
+    """The directory, relative to the working directory. Plain manifests have none."""
+    variant: str = ""
+    """Distinguishes several builds of one directory, such as those of a chart with different value files."""
+    is_left_out: bool = False
+    """Whether the objects lie below a kustomization but are not part of it, and so must not affect its objects."""
+
+    @property
+    def is_plain(self) -> bool:
+        """Whether the objects could be meant for any cluster."""
+        return not self.path or self.is_left_out
+
+
+NO_OVERLAY: Final = Overlay()
+
+
+class Substitution(enum.Enum):
+    """Whether variables such as ``${NAME}`` are replaced before an object is deployed."""
+
+    POSSIBLE = enum.auto()
+    NEVER = enum.auto()
+    POST_BUILD = enum.auto()
+    """Only if the object's Flux Kustomization has ``postBuild``."""
+
+
+class Origin(NamedTuple):
+    """How an object was produced. The default is that of a plain manifest."""
+
+    label: str = ""
+    """Names what the object was rendered from in reports, such as ``chart with ci/a.yaml``."""
+    overlay: Overlay = NO_OVERLAY
+    substitution: Substitution = Substitution.POSSIBLE
+    ancestors: tuple[Path, ...] = ()
+    """The directories that other objects asked to build on the way to this one, for detecting cycles."""
+    has_deploy_tool: bool = False
+    """Whether the object is known to be deployed by something other than kubectl."""
+
+
+PLAIN: Final = Origin()

@@ -1,0 +1,193 @@
+"""Finds the errors that an object has whatever its unknown values are, by trying several guesses for each.
+
+An error is left out if it is in an unknown field, if a guess changes it, or if its CEL rule reads an unknown field.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
+from typing import Final, NamedTuple, Protocol, TypeAlias
+
+from crdkit.manifests import lines, variables
+from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.values import deep_copy
+from crdkit.offline.dry_run.result import ValidationError, ValidationResult
+from crdkit.offline.validate.results import RULES_NOT_CHECKED
+from crdkit.offline.validate.rule_reads import Rule
+
+_Path: TypeAlias = tuple[str | int, ...]
+_CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
+_TEXTS: Final = ("a", "1", "1000", "1s", "10.0.0.1", "e30=", "{}")
+_SCALARS: Final = (1, 1000, True)
+_MAX_SEARCHED: Final = 40
+"""The number of unknown values for which more than one guess is tried."""
+_ALL_CHECKS_RAN, _RULES_DID_NOT_RUN, _NOT_DECODED = range(3)
+
+
+class Send(Protocol):
+    """Sends a manifest to the server. Only the ``final`` one may be stored."""
+
+    async def __call__(self, manifest: JsonObject, *, final: bool) -> ValidationResult:
+        """Return the server's response."""
+
+
+class Target(NamedTuple):
+    """The server for one object, and the CEL rules that may apply to the object."""
+
+    send: Send
+    rules: Callable[[], Iterable[Rule]]
+
+
+class _Trial(NamedTuple):
+    """The response to one set of guesses. ``blamed`` are the errors that are evidently due to them."""
+
+    guesses: dict[_Path, Json]
+    result: ValidationResult
+    blamed: list[ValidationError]
+
+    @property
+    def depth(self) -> int:
+        """How early the server stopped. A bad guess can keep it from finding other errors."""
+        if self.result.code in (400, 500):
+            return _NOT_DECODED
+        is_cut_short = any(RULES_NOT_CHECKED in error.message for error in self.result.errors)
+        return _RULES_DID_NOT_RUN if is_cut_short else _ALL_CHECKS_RAN
+
+    @property
+    def rank(self) -> tuple[int, ...]:
+        """Lower for better guesses. A null is a last resort, because the field does have a value."""
+        nulls = sum(guess is None for guess in self.guesses.values())
+        return self.depth, nulls, len(self.blamed), len(self.result.errors)
+
+
+class Search:
+    """Looks for the best guesses for the variables ``names`` in a manifest, and for its encrypted values."""
+
+    def __init__(
+        self, manifest: JsonObject, names: frozenset[str], target: Target, *, is_encrypted: bool = False
+    ) -> None:
+        self._names, self._target, self._is_encrypted = names, target, is_encrypted
+        self._manifest: JsonObject = self._with_guessed_keys(manifest)
+        self._candidates = dict(self._find_unknowns(self._manifest, ()))
+        self._rules: list[Rule] = []
+        self._trials: list[_Trial] = []
+        self.fields = list(map(_field_path, self._candidates))
+        """The paths of the unknown values."""
+
+    async def run(self) -> ValidationResult:
+        """Return the response to the best guesses, with only the errors that do not depend on them."""
+        self._rules = list(self._target.rules())
+        await self._try({path: guesses[0] for path, guesses in self._candidates.items()})
+        if self._best.depth == _NOT_DECODED:
+            without = await self._try(dict.fromkeys(self._candidates))  # A null can be decoded as any type.
+            if without.depth == _NOT_DECODED:
+                return without.result
+        for path in list(self._candidates)[:_MAX_SEARCHED]:
+            await self._improve(path)
+        best = await self._without_unguessable(self._best)
+        await self._target.send(self._filled(best.guesses), final=True)
+        # Other warnings may be about a guess.
+        warnings = [warning for warning in best.result.warnings if "deprecated" in warning]
+        return replace(best.result, errors=self._certain_errors(best), warnings=warnings)
+
+    @property
+    def _best(self) -> _Trial:
+        return min(self._trials, key=lambda trial: trial.rank)
+
+    async def _improve(self, path: _Path) -> None:
+        """Try the guesses for one field, until the object is accepted with one of them."""
+        guesses = list(self._candidates[path])
+        for guess in guesses:  # The list grows by the values of an enum.
+            best = self._best
+            if best.result.accepted and best.guesses[path] is not None:
+                return
+            trial = await self._try(best.guesses | {path: guess})
+            guesses += (value for value in _supported_values(trial, path) if value not in guesses)
+
+    async def _without_unguessable(self, best: _Trial) -> _Trial:
+        """Leave out the fields that no guess fits, if that lets the server run more of its checks."""
+        if best.result.code == 403 and not self._certain_errors(best):  # A guessed class is missing, for example.
+            words = best.result.message.replace('"', " ").split()
+            named = [path for path, guess in best.guesses.items() if guess in words]
+            best = await self._try(best.guesses | dict.fromkeys(named))
+        if not (unfit := [path for path in best.guesses if any(_is_within(error, path) for error in best.blamed)]):
+            return best
+        trial = await self._try(best.guesses | dict.fromkeys(unfit))
+        reaches_policies = best.blamed == best.result.errors and not any(error.path for error in trial.result.errors)
+        return trial if trial.depth < best.depth or (trial.depth == best.depth and reaches_policies) else best
+
+    def _certain_errors(self, best: _Trial) -> list[ValidationError]:
+        as_good = (set(map(_identity, trial.result.errors)) for trial in self._trials if trial.rank == best.rank)
+        constant = set.intersection(*as_good)
+        errors = [error for error in best.result.errors if error not in best.blamed and _identity(error) in constant]
+        return [] if all(RULES_NOT_CHECKED in error.message for error in errors) else errors
+
+    async def _try(self, guesses: dict[_Path, Json]) -> _Trial:
+        result = await self._target.send(self._filled(guesses), final=False)
+        blamed = [error for error in result.errors if self._is_blamed(error, guesses)]
+        self._trials.append(_Trial(guesses, result, blamed))
+        return self._trials[-1]
+
+    def _is_blamed(self, error: ValidationError, guesses: dict[_Path, Json]) -> bool:
+        rules = [rule for rule in self._rules if rule.may_have_caused(error)]
+        return any(
+            _is_within(error, path) or any(rule.reads(path, is_present=guess is not None) for rule in rules)
+            for path, guess in guesses.items()
+        )
+
+    def _filled(self, guesses: dict[_Path, Json]) -> JsonObject:
+        result: JsonObject = deep_copy(self._manifest)
+        for path, value in guesses.items():
+            parent: Json = result
+            for part in path[:-1]:
+                parent = parent[part]
+            parent[path[-1]] = value
+        return result
+
+    def _guess(self, text: str, guess: str) -> str:
+        return variables.VARIABLE.sub(lambda match: guess if match["name"] in self._names else match[0], text)
+
+    def _with_guessed_keys(self, value: Json) -> Json:
+        if isinstance(value, dict):
+            return {self._guess(key, _TEXTS[0]): self._with_guessed_keys(item) for key, item in value.items()}
+        return [self._with_guessed_keys(item) for item in value] if isinstance(value, list) else value
+
+    def _find_unknowns(self, value: Json, path: _Path) -> Iterator[tuple[_Path, list[Json]]]:
+        """Yield each string that is unknown in whole or in part, with the values to try in its place."""
+        if isinstance(value, dict | list):
+            for key, item in value.items() if isinstance(value, dict) else enumerate(value):
+                yield from self._find_unknowns(item, (*path, key))
+        elif isinstance(value, str) and path not in (("apiVersion",), ("kind",)):
+            texts = _TEXTS[::-1][1:] if path[0] == "data" else _TEXTS  # A Secret's data must be base64.
+            if self._is_encrypted and _CIPHERTEXT.fullmatch(value):
+                yield path, [*texts, *_SCALARS]
+            elif (rest := self._guess(value, "")) != value:
+                # The text itself is what an existing object has, and what an immutable field must keep.
+                guesses = [self._guess(value, text) if rest else text for text in texts]
+                yield path, [*guesses, value, *(() if rest else _SCALARS)]
+
+
+def _field_path(path: _Path) -> str:
+    return "".join(f"[{part}]" if isinstance(part, int) else f".{part}" for part in path).lstrip(".")
+
+
+def _supported_values(trial: _Trial, path: _Path) -> list[str]:
+    listings = [it.message.partition("supported values: ")[2] for it in trial.blamed if _is_within(it, path)]
+    return re.findall(r'"([^"]*+)"', "".join(listings))[:_MAX_SEARCHED]
+
+
+def _is_within(error: ValidationError, path: _Path) -> bool:
+    """Return whether an error is in a field or below it."""
+    own = ".".join(map(str, path)).replace("stringData.", "data.", 1) + "."
+    reported = re.sub(r"\]?\.|\]?\[", ".", lines.error_path(error.path, error.message)).removesuffix("]") + "."
+    return reported.startswith(own)
+
+
+def _identity(error: ValidationError) -> tuple[str, str]:
+    """Return the path and the message of an error, without a list or object that it prints, which may have a guess."""
+    value = error.message.partition(" value: ")[2]
+    is_composite = not value.startswith('"') and any(bracket in value.partition(":")[0] for bracket in "{[")
+    end = max(error.message.rfind("}: "), error.message.rfind("]: ")) if is_composite else -1
+    return error.path, error.message[end + 1 :]
