@@ -135,9 +135,3 @@ def test_byte_order_mark_selects_the_encoding(text: str, encoding: str) -> None:
 def test_content_after_a_separator_is_not_dropped_silently() -> None:
     (error,) = documents.scan_bytes(b"kind: A\n--- {kind: B}\n", "a")
     assert (str(error), error.line) == ("invalid Yaml document separator: {kind: B}", 2)
-
-
-def test_exclude_patterns_match_whole_components() -> None:
-    matching = ["b", "./a/b/", "*.yaml", "**/a", "a/b/**/crd.yaml", "a/**"]
-    patterns = [*matching, "crd", "*.json", "b/a"]
-    assert [pattern for pattern in patterns if files.is_excluded("a/b/crd.yaml", [pattern])] == matching

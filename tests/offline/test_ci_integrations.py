@@ -13,7 +13,7 @@ import pytest
 import yaml
 
 from tests.cli.commands.test_manifest_commands import crdkit
-from tests.cli.commands.test_validate import write
+from tests.manifests.repository import write
 
 ROOT = Path(__file__).parents[2]
 

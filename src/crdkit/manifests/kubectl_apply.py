@@ -86,11 +86,11 @@ class _Merge(NamedTuple):
         if isinstance(desired, list) and isinstance(live, list) and path in self.keys:
             old, last, new = (_by_merge_key(items, self.keys[path]) for items in (live, previous, desired))
             merged = [
-                self.maps(old.get(key, {}), last.get(key), item, path) if isinstance(item, dict) else item
+                self.maps(old[key], last.get(key), item, path) if key in old and isinstance(item, dict) else item
                 for key, item in new.items()
             ]
             return merged + [item for key, item in old.items() if key not in last and key not in new]
-        return desired if isinstance(desired, list) and isinstance(live, list) else created(desired)
+        return created(desired)
 
 
 def _by_merge_key(items: Json, key: str) -> dict[tuple[str, int], Json]:

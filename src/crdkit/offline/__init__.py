@@ -1,4 +1,1 @@
-"""Tools that check CRDs and custom resources without a server.
-
-They share `manifests` (reading files), `dry_run` (the server's write pipeline) and `report` (output).
-"""
+"""Tools that check CRDs and custom resources without a server. `dry_run` gives them its write pipeline."""

@@ -25,8 +25,8 @@ _KEYS: Final = ("object", "severity", "rule", "field", "message")
 class Baseline:
     """The accepted findings of any command that produces `Finding` objects.
 
-    Files, lines, overlays and list indexes are not compared, so moving an object does not bring its findings back. An entry
-    accepts one finding, or any number if its ``object`` is ``*``.
+    Files, lines, overlays and list indexes are not compared, so moving an object does not bring its findings back. An
+    entry accepts one finding, or any number if its ``object`` is ``*``.
     """
 
     def __init__(self, data: bytes) -> None:

@@ -10,9 +10,10 @@ from typing import Any
 import pytest
 
 from crdkit.testing import Server
-from tests.cli.commands.test_inputs import HOST_POD, namespace, needs_kustomize, obj, project, validate
+from tests.cli.commands.test_inputs import validate
 from tests.cli.commands.test_manifest_commands import crdkit
-from tests.cli.commands.test_validate import url, write
+from tests.cli.commands.test_validate import url
+from tests.manifests.repository import HOST_POD, deployment, flux, namespace, needs_kustomize, obj, project, write
 from tests.offline.crontabs import crontab, make_crd
 
 __all__ = ["project", "url"]
@@ -24,19 +25,6 @@ CATALOG = "catalog/{group}/{kind}.yaml"
 
 def fields(*arguments: str, severity: str = "error") -> list[str]:
     return [it["field"] or it["message"] for it in validate(*arguments)["findings"] if it["severity"] == severity]
-
-
-def deployment(replicas: object = 1, app: str = "a", **container: Any) -> dict[str, Any]:
-    template = {
-        "metadata": {"labels": {"app": app}},
-        "spec": {"containers": [{"name": "a", "image": "a", **container}]},
-    }
-    spec = {"replicas": replicas, "selector": {"matchLabels": {"app": app}}, "template": template}
-    return obj("Deployment", "a", "apps/v1", spec=spec)
-
-
-def flux(path: str, **spec: Any) -> dict[str, Any]:
-    return obj("Kustomization", path.replace("/", "-"), "kustomize.toolkit.fluxcd.io/v1", spec={"path": path, **spec})
 
 
 def block(text: str) -> str:

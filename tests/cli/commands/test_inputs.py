@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import json
 import shutil
 import subprocess
@@ -14,12 +15,21 @@ import pytest
 from crdkit.manifests import documents
 from crdkit.testing import ManifestError, Server
 from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
-from tests.cli.commands.test_validate import write
+from tests.manifests.repository import (
+    HOST_POD,
+    commit,
+    namespace,
+    needs_helm,
+    needs_kustomize,
+    needs_links,
+    obj,
+    project,
+    stream,
+    write,
+)
 from tests.offline.crontabs import crontab, make_crd
 
-needs_kustomize = pytest.mark.skipif(not (shutil.which("kubectl") or shutil.which("kustomize")), reason="needs kubectl")
-needs_helm = pytest.mark.skipif(not shutil.which("helm"), reason="needs helm")
-needs_links = pytest.mark.skipif(sys.platform == "win32", reason="needs symbolic links")
+__all__ = ["project"]
 
 CHART = {"chart/Chart.yaml": {"apiVersion": "v2", "name": "tabs", "version": "1.0.0"}}
 CRD_PATCH = {key: make_crd()[key] for key in ("apiVersion", "kind", "metadata")}
@@ -34,38 +44,12 @@ KUBEBUILDER = {
 }
 
 
-def obj(kind: str, name: str, api_version: str = "v1", **fields: Any) -> dict[str, Any]:
-    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name} | fields.pop("metadata", {}), **fields}
-
-
-def namespace(level: str) -> dict[str, Any]:
-    return obj("Namespace", "shop", metadata={"labels": {"pod-security.kubernetes.io/enforce": level}})
-
-
-HOST_POD = obj(
-    "Pod", "a", metadata={"namespace": "shop"}, spec={"hostNetwork": True, "containers": [{"name": "a", "image": "a"}]}
-)
-
-
 def validate(*arguments: str) -> dict[str, Any]:
     """Return the JSON report, with the files that have errors and the reason for each unchecked file."""
     result = crdkit("validate", *arguments, "-o", "json")
     report: dict[str, Any] = json.loads(result.stdout)
     errors = [finding["file"] for finding in report["findings"] if finding["severity"] == "error"]
     return report | {"errors": errors, "reasons": {entry["file"]: entry["reason"] for entry in report["unchecked"]}}
-
-
-def commit() -> None:
-    for command in ("init -q", "add -A", "-c user.name=a -c user.email=a@example.com commit -qm a", "tag -f old"):
-        subprocess.run(["git", *command.split()], check=True, capture_output=True)
-
-
-@pytest.fixture(autouse=True)
-def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    (tmp_path / "project").mkdir()
-    (tmp_path / "token").write_text("s3cret")
-    monkeypatch.chdir(tmp_path / "project")
-    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
 
 
 def test_every_file_is_used_or_skipped_with_a_reason() -> None:
@@ -345,3 +329,21 @@ def test_output_does_not_depend_on_the_number_of_processes() -> None:
     one, three = (subprocess.run([*command, jobs], capture_output=True, check=False).stdout for jobs in "13")
     assert one == three
     assert b'tests="703" failures="71"' in one
+
+
+@needs_kustomize
+def test_baseline_does_not_depend_on_paths_or_lines() -> None:
+    write({"k/good/kustomization.yaml": {"resources": ["a.yaml"]}, "k/good/a.yaml": obj("ConfigMap", "A")})
+    write({"k/bad/kustomization.yaml": {"resources": ["gone.yaml"]}, "k/broken.yaml": "kind: ["})
+    write({f"k/{name}.yaml": obj("Secret", "a") for name in "ab"})
+    assert len(validate("k")["findings"]) == 4
+    validate("k", "--write-baseline", "baseline.json")
+    write({"k/a.yaml": stream(obj("Secret", "a"))})
+    for path in ("k", "./k/", str(Path("k").absolute())):
+        assert validate(path, "--baseline", "baseline.json")["findings"] == []
+
+
+def test_garbage_collection_is_on_after_reading() -> None:
+    write({"a.yaml": obj("ConfigMap", "a")})
+    assert (crdkit("validate", "a.yaml").exit_code, gc.isenabled()) == (0, True)
+    assert (crdkit("validate", "gone.yaml").exit_code, gc.isenabled()) == (2, True)

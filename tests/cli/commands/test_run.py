@@ -103,3 +103,15 @@ def test_nothing_is_left_after_crdkit_is_killed() -> None:
         pid = daemon_pid()
         os.kill(process.pid, signal.SIGKILL)
     wait_until(lambda: not psutil.pid_exists(pid) and not any(Path("tmp").iterdir()))
+
+
+def test_webhook_configuration_is_applied_after_the_other_manifests() -> None:
+    rule = "{apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [configmaps]}"
+    Path("hook.yaml").write_text(
+        "{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: a},"
+        " webhooks: [{name: a.b.example, clientConfig: {service: {namespace: a, name: a}}, sideEffects: None,"
+        f" admissionReviewVersions: [v1], rules: [{rule}]}}]}}"
+    )
+    command = [*RUN, "hook.yaml", "in.yaml", "--", sys.executable, "client.py"]
+    result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=TIMEOUT)
+    assert (result.returncode, result.stdout.split()[0], result.stderr) == (7, "red", "")

@@ -14,6 +14,7 @@ import pytest
 from crdkit.manifests import documents
 from crdkit.testing import Server
 from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
+from tests.manifests.repository import write
 from tests.offline.crontabs import crontab, make_crd
 
 BAD = f"bad.yaml:9: error: CronTab default/a: {TOO_LOW}\n"
@@ -35,12 +36,6 @@ CHART = {
     "app/crds/crd.yaml": make_crd(),
     "app/templates/a.yaml": json.dumps(crontab(replicas=7), indent=1).replace("7", "{{ .Values.replicas }}"),
 }
-
-
-def write(files: dict[str, object]) -> None:
-    for name, content in files.items():
-        Path(name).parent.mkdir(parents=True, exist_ok=True)
-        Path(name).write_text(content if isinstance(content, str) else json.dumps(content, indent=1))
 
 
 @pytest.fixture(autouse=True)

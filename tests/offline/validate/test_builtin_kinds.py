@@ -3,16 +3,20 @@
 from __future__ import annotations
 
 from random import Random
+from typing import Any
 
 import pytest
 
+from crdkit.manifests import kubectl_apply
 from crdkit.manifests.sources import read_source
 from crdkit.meta.version import V1_34
 from crdkit.offline.dry_run.cluster import Deployer, Method
 from crdkit.offline.validate.validator import Settings, validate
 from tests.fuzz.mutations import mutate_json
+from tests.manifests import repository
 from tests.offline.crontabs import crontab, make_crd
 from tests.offline.public_crds import DIRECTORY
+from tests.offline.validate.manifests import placed
 from tests.offline.validate.test_validator import inputs, messages
 
 INSTALLS = DIRECTORY.parent / "installs"
@@ -147,3 +151,38 @@ def test_public_installs_are_valid(settings: Settings) -> None:
     manifests = read_source(str(INSTALLS))
     report = validate(manifests, settings)
     assert (messages(report), len(report.checked)) == ([], len(manifests))
+
+
+def exported(value: dict[str, Any]) -> dict[str, Any]:
+    return value | {"metadata": value["metadata"] | {"uid": "a"}}
+
+
+@pytest.mark.parametrize("method", [Method.CREATE_OR_UPDATE, Method.CLIENT_SIDE])
+def test_strategy_of_an_exported_deployment_can_change(method: Method) -> None:
+    new = repository.deployment()
+    new["spec"]["strategy"] = {"type": "Recreate"}
+    old = placed("old.yaml", exported(repository.deployment()))
+    assert validate(placed("a.yaml", new), Settings(deployer=Deployer(method)), against=old).findings == []
+
+
+@pytest.mark.parametrize(("method", "errors"), [(Method.CREATE_OR_UPDATE, 0), (Method.CLIENT_SIDE, 1)])
+def test_only_kubectl_keeps_stale_list_fields_and_defaults(method: Method, errors: int) -> None:
+    def stateful_set(**spec: Any) -> dict[str, Any]:
+        return repository.obj("StatefulSet", "a", "apps/v1", spec=repository.deployment()["spec"] | spec)
+
+    old, new = (
+        repository.deployment(env=[{"name": "A", **source}])
+        for source in ({"value": "a"}, {"valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}})
+    )
+    for before, after in ((exported(old), new), (stateful_set(), stateful_set(updateStrategy={"type": "OnDelete"}))):
+        report = validate(
+            placed("a.yaml", after), Settings(deployer=Deployer(method)), against=placed("b.yaml", before)
+        )
+        assert len(report.findings) == errors
+
+
+def test_pod_that_kubectl_applied_keeps_what_was_added_to_it() -> None:
+    pod = repository.obj("Pod", "a", spec={"containers": [{"name": "a", "image": "a"}]})
+    old = exported(kubectl_apply.annotated(pod, "default"))
+    old["spec"] = {"containers": [*pod["spec"]["containers"], {"name": "sidecar", "image": "b"}]}
+    assert validate(placed("a.yaml", pod), Settings(), against=placed("old.yaml", old)).findings == []

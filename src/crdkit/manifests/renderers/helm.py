@@ -9,6 +9,7 @@ import re
 import shutil
 import tempfile
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -167,7 +168,7 @@ class Chart:
         )
 
     def _render(self, values: Sequence[Path], apis: Iterable[str], missing: Sequence[str]) -> list[Document]:
-        """Run ``helm template``, without the ``missing`` dependencies. Raises `DocumentError`."""
+        """Run ``helm template`` without the ``missing`` dependencies. The objects' files are relative paths."""
         options = self._tree.options
         served = {*apis, *(f"{kind.api_version}/{kind.kind}" for kind in all_kinds(options.kube))}
         flags = [f"--api-versions={api}" for api in sorted(served | {api.rpartition("/")[0] for api in served})]
@@ -175,7 +176,11 @@ class Chart:
         with tempfile.TemporaryDirectory(prefix="crdkit-") as temporary:
             directory = self._copy_without(missing, Path(temporary, "chart")) if missing else self.directory
             command = ["helm", "template", str(directory), *flags, *options.helm_option]
-            return programs.run(command, allow_remote=options.allow_remote, hint="--helm-values or --helm-option")
+            output = programs.run(command, allow_remote=options.allow_remote, hint="--helm-values or --helm-option")
+        templates, template = {}, CHART
+        for text, line in documents.split(output):  # A file in crds/ is named only once, maybe before a separator.
+            templates[line] = template = os.fsdecode(match[1]) if (match := _SOURCE.search(text)) else template
+        return [replace(it, file=templates.get(it.source.first_line, CHART)) for it in programs.parse(command, output)]
 
     def _copy_without(self, missing: Sequence[str], copy: Path) -> Path:
         try:
@@ -188,10 +193,8 @@ class Chart:
 
     def _trace(self, rendered: Sequence[Document]) -> Iterator[Input]:
         """Attribute each rendered object to its template."""
-        template = self.file
         for document in rendered:
-            if match := _SOURCE.search(document.source.data):  # A file in crds/ names itself only once.
-                template = self.directory / os.fsdecode(match[1])
+            template = self.directory / document.file
             self._tree.used.add(template)
             yield at_start_of(self._tree.name(template), document)
 

@@ -223,7 +223,7 @@ def _command() -> list[str]:
 
 def _run(directory: Path, options: ReadOptions, *flags: str) -> list[Document]:
     command = [*_command(), str(directory), *options.kustomize_option, *flags]
-    return programs.run(command, allow_remote=options.allow_remote, hint="--kustomize-option")
+    return programs.parse(command, programs.run(command, allow_remote=options.allow_remote, hint="--kustomize-option"))
 
 
 def _build(directory: Path, own: JsonObject, options: ReadOptions) -> list[Document]:

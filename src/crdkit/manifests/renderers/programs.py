@@ -21,8 +21,8 @@ _OFFLINE: Final = {
 """An environment in which downloads fail, such as that of a ``$ref`` in a chart's values.schema.json."""
 
 
-def run(command: Sequence[str], *, allow_remote: bool, hint: str) -> list[Document]:
-    """Run a command and return the objects that it prints.
+def run(command: Sequence[str], *, allow_remote: bool, hint: str) -> bytes:
+    """Run a command and return its output.
 
     Raises `DocumentError` on failure. ``hint`` names the options of crdkit that pass flags to the command.
     """
@@ -46,8 +46,13 @@ def run(command: Sequence[str], *, allow_remote: bool, hint: str) -> list[Docume
         raise DocumentError(f"'{name}' failed: {reason} (if it needs options, use {hint})", 1)
     if len(process.stdout) > documents.MAX_BYTES:
         raise DocumentError(f"the output of '{name}' is larger than {documents.MAX_BYTES} bytes", 1)
-    rendered = []
-    for document in documents.scan_bytes(process.stdout, name):
+    return process.stdout
+
+
+def parse(command: Sequence[str], output: bytes) -> list[Document]:
+    """Return the objects in the output of a command. Raises `DocumentError` if it is malformed."""
+    rendered, name = [], " ".join(command[:2])
+    for document in documents.scan_bytes(output, name):
         if isinstance(document, DocumentError):
             raise DocumentError(f"line {document.line} of the output of '{name}': {document}", 1)
         rendered.append(document)

@@ -15,7 +15,7 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult
 from crdkit.offline.validate.results import RULES_NOT_CHECKED
-from crdkit.offline.validate.rule_reads import Rule
+from crdkit.offline.validate.rule_reads import Rule, suspects
 
 _Path: TypeAlias = tuple[str | int, ...]
 _CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
@@ -41,11 +41,11 @@ class Target(NamedTuple):
 
 
 class _Trial(NamedTuple):
-    """The response to one set of guesses. ``blamed`` are the errors that are evidently due to them."""
+    """The response to one set of guesses. ``blamed`` has the errors that are evidently due to each guess."""
 
     guesses: dict[_Path, Json]
     result: ValidationResult
-    blamed: list[ValidationError]
+    blamed: dict[_Path, list[ValidationError]]
 
     @property
     def depth(self) -> int:
@@ -56,10 +56,21 @@ class _Trial(NamedTuple):
         return _RULES_DID_NOT_RUN if is_cut_short else _ALL_CHECKS_RAN
 
     @property
-    def rank(self) -> tuple[int, ...]:
-        """Lower for better guesses. A null is a last resort, because the field does have a value."""
-        nulls = sum(guess is None for guess in self.guesses.values())
-        return self.depth, nulls, len(self.blamed), len(self.result.errors)
+    def other_errors(self) -> list[ValidationError]:
+        """The errors that are not blamed on a guess."""
+        return [error for error in self.result.errors if not any(error in errors for errors in self.blamed.values())]
+
+    def rank(self, path: _Path) -> tuple[int, ...]:
+        """Return a key that is lower for a better guess at ``path``. A null is a last resort."""
+        return self.depth, self.guesses[path] is None, path in self.blamed, len(self.blamed), len(self.other_errors)
+
+    def is_like(self, other: _Trial) -> bool:
+        """Return whether two trials have the same faults, so that neither can have stopped earlier than the other."""
+        left, right = (
+            (it.depth, it.blamed.keys(), len(it.other_errors), [guess is None for guess in it.guesses.values()])
+            for it in (self, other)
+        )
+        return left == right
 
 
 class Search:
@@ -79,32 +90,29 @@ class Search:
     async def run(self) -> ValidationResult:
         """Return the response to the best guesses, with only the errors that do not depend on them."""
         self._rules = list(self._target.rules())
-        await self._try({path: guesses[0] for path, guesses in self._candidates.items()})
-        if self._best.depth == _NOT_DECODED:
-            without = await self._try(dict.fromkeys(self._candidates))  # A null can be decoded as any type.
-            if without.depth == _NOT_DECODED:
-                return without.result
+        best = await self._try({path: guesses[0] for path, guesses in self._candidates.items()})
+        if best.depth == _NOT_DECODED:
+            best = await self._try(dict.fromkeys(self._candidates))  # A null can be decoded as any type.
+            if best.depth == _NOT_DECODED:
+                return best.result
         for path in list(self._candidates)[:_MAX_SEARCHED]:
-            await self._improve(path)
-        best = await self._without_unguessable(self._best)
+            best = await self._improved(best, path)
+        best = await self._without_unguessable(best)
         await self._target.send(self._filled(best.guesses), final=True)
         # Other warnings may be about a guess.
         warnings = [warning for warning in best.result.warnings if "deprecated" in warning]
         return replace(best.result, errors=self._certain_errors(best), warnings=warnings)
 
-    @property
-    def _best(self) -> _Trial:
-        return min(self._trials, key=lambda trial: trial.rank)
-
-    async def _improve(self, path: _Path) -> None:
-        """Try the guesses for one field, until the object is accepted with one of them."""
+    async def _improved(self, best: _Trial, path: _Path) -> _Trial:
+        """Try the guesses for one field until the object is accepted with one of them, and return the best trial."""
         guesses = list(self._candidates[path])
         for guess in guesses:  # The list grows by the values of an enum.
-            best = self._best
             if best.result.accepted and best.guesses[path] is not None:
-                return
+                break
             trial = await self._try(best.guesses | {path: guess})
+            best = trial if trial.rank(path) < best.rank(path) else best
             guesses += (value for value in _supported_values(trial, path) if value not in guesses)
+        return best
 
     async def _without_unguessable(self, best: _Trial) -> _Trial:
         """Leave out the fields that no guess fits, if that lets the server run more of its checks."""
@@ -112,30 +120,28 @@ class Search:
             words = best.result.message.replace('"', " ").split()
             named = [path for path, guess in best.guesses.items() if guess in words]
             best = await self._try(best.guesses | dict.fromkeys(named))
-        if not (unfit := [path for path in best.guesses if any(_is_within(error, path) for error in best.blamed)]):
+        if not (unfit := [path for path, errors in best.blamed.items() if any(_is_about(it, path) for it in errors)]):
             return best
         trial = await self._try(best.guesses | dict.fromkeys(unfit))
-        reaches_policies = best.blamed == best.result.errors and not any(error.path for error in trial.result.errors)
+        reaches_policies = not best.other_errors and not any(error.path for error in trial.result.errors)
         return trial if trial.depth < best.depth or (trial.depth == best.depth and reaches_policies) else best
 
     def _certain_errors(self, best: _Trial) -> list[ValidationError]:
-        as_good = (set(map(_identity, trial.result.errors)) for trial in self._trials if trial.rank == best.rank)
-        constant = set.intersection(*as_good)
-        errors = [error for error in best.result.errors if error not in best.blamed and _identity(error) in constant]
+        alike = (set(map(_identity, trial.result.errors)) for trial in self._trials if trial.is_like(best))
+        constant = set.intersection(*alike)
+        errors = [error for error in best.other_errors if _identity(error) in constant]
         return [] if all(RULES_NOT_CHECKED in error.message for error in errors) else errors
 
     async def _try(self, guesses: dict[_Path, Json]) -> _Trial:
         result = await self._target.send(self._filled(guesses), final=False)
-        blamed = [error for error in result.errors if self._is_blamed(error, guesses)]
+        blamed: dict[_Path, list[ValidationError]] = {}
+        for error in result.errors:
+            rules = suspects(self._rules, error)
+            for path, guess in guesses.items():
+                if _is_about(error, path, guess) or any(it.reads(path, is_present=guess is not None) for it in rules):
+                    blamed.setdefault(path, []).append(error)
         self._trials.append(_Trial(guesses, result, blamed))
         return self._trials[-1]
-
-    def _is_blamed(self, error: ValidationError, guesses: dict[_Path, Json]) -> bool:
-        rules = [rule for rule in self._rules if rule.may_have_caused(error)]
-        return any(
-            _is_within(error, path) or any(rule.reads(path, is_present=guess is not None) for rule in rules)
-            for path, guess in guesses.items()
-        )
 
     def _filled(self, guesses: dict[_Path, Json]) -> JsonObject:
         result: JsonObject = deep_copy(self._manifest)
@@ -174,15 +180,15 @@ def _field_path(path: _Path) -> str:
 
 
 def _supported_values(trial: _Trial, path: _Path) -> list[str]:
-    listings = [it.message.partition("supported values: ")[2] for it in trial.blamed if _is_within(it, path)]
+    listings = [it.message.partition("supported values: ")[2] for it in trial.blamed.get(path, ())]
     return re.findall(r'"([^"]*+)"', "".join(listings))[:_MAX_SEARCHED]
 
 
-def _is_within(error: ValidationError, path: _Path) -> bool:
-    """Return whether an error is in a field or below it."""
+def _is_about(error: ValidationError, path: _Path, guess: Json = None) -> bool:
+    """Return whether an error is in a field or below it, or in an enclosing map and names the field's ``guess``."""
     own = ".".join(map(str, path)).replace("stringData.", "data.", 1) + "."
     reported = re.sub(r"\]?\.|\]?\[", ".", lines.error_path(error.path, error.message)).removesuffix("]") + "."
-    return reported.startswith(own)
+    return reported.startswith(own) or (own.startswith(reported) and f'Invalid value: "{guess}"' in error.message)
 
 
 def _identity(error: ValidationError) -> tuple[str, str]:

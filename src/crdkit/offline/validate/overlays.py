@@ -95,7 +95,7 @@ def clusters(steps: Sequence[Step]) -> Iterator[Contents]:
         first = members[0]
         own_old = existing.get(NO_OVERLAY, []) + (existing.get(first, []) if first != NO_OVERLAY else [])
         if first.is_plain:  # A plain manifest can update an object of any overlay.
-            own_old = [step for step in old if not step.is_context] + own_old
+            own_old = [it for it in old if not it.is_context and it.overlay not in (first, NO_OVERLAY)] + own_old
         borrowed = _agreed_context(candidates, {step.key for step in own_old}, is_plain=first.is_plain) | shared
         yield Contents(
             [step for member in members for step in checked[member]],

@@ -7,7 +7,6 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.values import string_at
 from crdkit.offline.dry_run.result import ValidationError
 
 _WORD: Final = re.compile(r"[A-Za-z0-9]++")
@@ -22,12 +21,11 @@ class Rule(NamedTuple):
     location: tuple[str, ...]
     """The path of the value that the expression starts from, with ``*`` for any index or key."""
     expression: str
-    phrases: tuple[str, ...]
-    """An error that this rule causes has one of these in its message."""
-
-    def may_have_caused(self, error: ValidationError) -> bool:
-        """Return whether an error looks like this rule's."""
-        return any(phrase in str(error) for phrase in self.phrases)
+    message: str
+    """The end of the message of an error that the rule causes, unless it is ``is_computed``."""
+    start: str
+    """A pattern for the start of such an error: its field path, or the name of its policy."""
+    is_computed: bool
 
     def reads(self, path: Sequence[str | int], *, is_present: bool) -> bool:
         """Return whether the rule names every field on the way to a value. ``has()`` counts only for an absent one."""
@@ -40,15 +38,23 @@ class Rule(NamedTuple):
         return len(unnamed) <= len(_ANY_KEY.findall(text))
 
 
+def suspects(rules: Sequence[Rule], error: ValidationError) -> list[Rule]:
+    """Return the rules that may have caused an error."""
+    text = str(error)
+    nearby = [rule for rule in rules if re.match(rule.start, text)]
+    named = [rule for rule in nearby if text.endswith(f": {rule.message}") or f"'{rule.message}'" in text]
+    return named or [rule for rule in nearby if rule.is_computed]
+
+
 def schema_rules(schema: Json, location: tuple[str, ...] = ()) -> Iterator[Rule]:
     """Yield the validation rules in a valid CRD schema."""
     if not isinstance(schema, dict):
         return
     for rule in schema.get("x-kubernetes-validations") or ():
-        phrases = [(rule.get("message") or rule["rule"]).strip()]
-        if rule.get("messageExpression"):  # The message is computed, so only the error's path is known.
-            phrases.append(next((name for name in reversed(location) if name != "*"), ""))
-        yield Rule(location, rule["rule"], tuple(phrases))
+        fields = r"\.?".join(r"\[[^\]]*+\]" if name == "*" else re.escape(name) for name in location)
+        start = fields + r"[^ ]*: " if rule.get("fieldPath") else f"{fields or '(<nil>)?'}: "
+        is_computed = bool(rule.get("messageExpression")) or rule.get("reason") == "FieldValueDuplicate"
+        yield Rule(location, rule["rule"], (rule.get("message") or rule["rule"]).strip(), start, is_computed)
     for name, child in (schema.get("properties") or {}).items():
         yield from schema_rules(child, (*location, name))
     for keyword in ("items", "additionalProperties"):
@@ -57,12 +63,10 @@ def schema_rules(schema: Json, location: tuple[str, ...] = ()) -> Iterator[Rule]
 
 def policy_rules(policy: JsonObject) -> Iterator[Rule]:
     """Yield the validations of a valid ValidatingAdmissionPolicy, each with the variables that it uses."""
-    spec = policy["spec"]
+    spec, start = policy["spec"], f".*ValidatingAdmissionPolicy '{re.escape(policy['metadata']['name'])}'"
     for validation in spec.get("validations") or ():
         text = validation["expression"]
-        phrases = [text.strip(), (validation.get("message") or text).strip()]
-        if validation.get("messageExpression"):
-            phrases.append(f"ValidatingAdmissionPolicy '{string_at(policy, 'metadata', 'name')}'")
         for variable in reversed(spec.get("variables") or ()):  # A variable can use only earlier ones.
             text += f" {variable['expression']}" if f"variables.{variable['name']}" in text else ""
-        yield Rule((), text, tuple(phrases))
+        message = (validation.get("message") or validation["expression"]).strip()
+        yield Rule((), text, message, start, bool(validation.get("messageExpression")))
