@@ -8,7 +8,7 @@ from crdkit.meta.errors import FieldError, invalid
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import V1_33
-from crdkit.schema.checks import RuleSite, Step
+from crdkit.schema.checks import Position, RuleSite
 from crdkit.schema.structural import Structural
 from tests.schema.checks.helpers import field, schema_errors, spec
 
@@ -105,12 +105,16 @@ def test_children_are_compiled_first() -> None:
     ]
     assert recorder.sites
     inner, outer = recorder.sites
-    assert (inner.step, str(inner.uncorrelatable), inner.parent and inner.parent.parent) == (
-        Step.ITEMS,
+    assert (inner.position, str(inner.uncorrelatable), inner.parent and inner.parent.parent) == (
+        Position.ITEMS,
         "S.properties[spec].properties[l]",
         outer,
     )
-    assert (outer.step, outer.uncorrelatable, outer.parent and outer.parent.step) == (Step.PROPERTY, None, Step.ROOT)
+    assert (outer.position, outer.uncorrelatable, outer.parent and outer.parent.position) == (
+        Position.PROPERTY,
+        None,
+        Position.ROOT,
+    )
 
 
 def test_only_errors_at_or_below_a_node_skip_its_rules() -> None:

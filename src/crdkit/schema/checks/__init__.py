@@ -10,12 +10,12 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.checks.defaults import check_defaults
 from crdkit.schema.checks.keywords import KeywordChecks
-from crdkit.schema.checks.rule_sites import NO_EXISTING_RULES, ExistingRules, RuleChecks, RuleSite, Step
+from crdkit.schema.checks.rule_sites import NO_EXISTING_RULES, ExistingRules, Position, RuleChecks, RuleSite
 from crdkit.schema.checks.status_root import check_status_root
 from crdkit.schema.checks.structure import check_structure
 from crdkit.schema.structural import NotStructural, build
 
-__all__ = ["NO_EXISTING_RULES", "ExistingRules", "RuleChecks", "RuleSite", "Step", "check_schema"]
+__all__ = ["NO_EXISTING_RULES", "ExistingRules", "Position", "RuleChecks", "RuleSite", "check_schema"]
 
 
 def check_schema(

@@ -13,7 +13,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.schema.checks.list_types import check_list_and_map_types
 from crdkit.schema.checks.rule_fields import check_rule_fields
-from crdkit.schema.checks.rule_sites import RuleSite, Step
+from crdkit.schema.checks.rule_sites import Position, RuleSite
 from crdkit.schema.error_limits import limit_errors
 from crdkit.schema.structural import RESOURCE_FIELDS, Structural, is_unconstrained_scalar
 
@@ -57,7 +57,7 @@ class KeywordChecks:
         self._error_count = 0
         self.sites: list[RuleSite] = []
         self._kube = kube
-        root = RuleSite(structural, at, Step.ROOT, None, None) if structural else None
+        root = RuleSite(structural, at, Position.ROOT, None, None) if structural else None
         self.errors = limit_errors(map(self._count, self._visit(schema, at, _Context(), root, is_root=True)), kube)
 
     def _count(self, error: FieldError) -> FieldError:
@@ -97,7 +97,7 @@ class KeywordChecks:
             )
         child_at = at / "additionalProperties"
         node = site.node.values if site else None
-        yield from self._visit(values, child_at, context, _child_site(node, child_at, Step.VALUES, site, context))
+        yield from self._visit(values, child_at, context, _child_site(node, child_at, Position.VALUES, site, context))
 
     def _visit_properties(
         self, schema: JsonObject, at: FieldPath, context: _Context, site: RuleSite | None, *, is_root: bool
@@ -115,7 +115,7 @@ class KeywordChecks:
             child_at = properties_at.key(name)
             node = site.node.properties.get(name) if site else None
             yield from self._visit(
-                child or {}, child_at, inner, _child_site(node, child_at, Step.PROPERTY, site, inner)
+                child or {}, child_at, inner, _child_site(node, child_at, Position.PROPERTY, site, inner)
             )
 
     def _visit_items(
@@ -129,16 +129,16 @@ class KeywordChecks:
         child_at = at / "items"
         if isinstance(items, dict):
             node = site.node.items if site else None
-            yield from self._visit(items, child_at, context, _child_site(node, child_at, Step.ITEMS, site, context))
+            yield from self._visit(items, child_at, context, _child_site(node, child_at, Position.ITEMS, site, context))
         elif isinstance(items, list):
             for index, item in enumerate(items):
                 yield from self._visit(item or {}, child_at.index(index), context, None)
 
 
 def _child_site(
-    node: Structural | None, at: FieldPath, step: Step, parent: RuleSite | None, context: _Context
+    node: Structural | None, at: FieldPath, position: Position, parent: RuleSite | None, context: _Context
 ) -> RuleSite | None:
-    return RuleSite(node, at, step, parent, context.uncorrelatable) if node and node.contains_rules else None
+    return RuleSite(node, at, position, parent, context.uncorrelatable) if node and node.contains_rules else None
 
 
 def _other_schemas(schema: JsonObject, at: FieldPath) -> Iterator[tuple[JsonObject, FieldPath]]:

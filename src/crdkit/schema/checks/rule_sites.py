@@ -16,7 +16,7 @@ from crdkit.meta.types import Json
 from crdkit.schema.structural import Structural
 
 
-class Step(enum.Enum):
+class Position(enum.Enum):
     """Whether a schema node is the root, a property, a list's items or a map's values (additionalProperties)."""
 
     ROOT = enum.auto()
@@ -31,7 +31,7 @@ class RuleSite:
 
     node: Structural
     at: FieldPath
-    step: Step
+    position: Position
     parent: RuleSite | None
     uncorrelatable: FieldPath | None
     """The outermost ancestor whose children cannot be matched with old values. If set, rules may not use oldSelf."""

@@ -10,7 +10,7 @@ from crdkit.meta.errors import FieldError, internal, invalid
 from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.schema.checks.rule_sites import NO_EXISTING_RULES, ExistingRules, RuleSite, Step
+from crdkit.schema.checks.rule_sites import NO_EXISTING_RULES, ExistingRules, Position, RuleSite
 from crdkit.schema.error_limits import limit_errors
 from crdkit.schema.go_structs import rule_struct
 from crdkit.schema.rules import costs
@@ -128,9 +128,9 @@ def _child_view(parent: Structural, site: RuleSite) -> Structural | None:
 
     Returns None if there is no such subschema, or if the property's name cannot be written in CEL.
     """
-    if site.step is Step.ITEMS:
+    if site.position is Position.ITEMS:
         return parent.items
-    if site.step is Step.VALUES:
+    if site.position is Position.VALUES:
         return parent.values
     name = site.at.part[1:-1]
     return None if escape(name) is None else parent.properties.get(name)
@@ -138,4 +138,9 @@ def _child_view(parent: Structural, site: RuleSite) -> Structural | None:
 
 def _is_item_of_non_list(site: RuleSite) -> bool:
     parent = site.parent
-    return site.step is Step.ITEMS and parent is not None and parent.node.type != "array" and not parent.node.values
+    return (
+        site.position is Position.ITEMS
+        and parent is not None
+        and parent.node.type != "array"
+        and not parent.node.values
+    )

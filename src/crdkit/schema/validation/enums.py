@@ -9,7 +9,7 @@ from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.types import Json
 from crdkit.schema.validation.go_numbers import to_int64
-from crdkit.schema.validation.report import Location, Report
+from crdkit.schema.validation.report import Location, SchemaReport
 
 
 class EnumConstraint:
@@ -31,7 +31,7 @@ class EnumConstraint:
             return _key(float(value)) in self._keys or _rune(value) in self._keys
         return type(value) is float and _key(to_int64(value)) in self._keys
 
-    def validate(self, value: Json, location: Location, report: Report) -> None:
+    def validate(self, value: Json, location: Location, report: SchemaReport) -> None:
         """Add an "Unsupported value" error to ``report`` if the value is not in the enum."""
         if not self.allows(value):
             report.add(location, lambda at, _: errors.not_supported(at, value, self._supported))

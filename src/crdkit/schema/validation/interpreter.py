@@ -18,11 +18,11 @@ from crdkit.schema.structural import INT_OR_STRING, TYPE_FIELDS, Structural
 from crdkit.schema.validation.enums import EnumConstraint
 from crdkit.schema.validation.junctors import validate_junctors
 from crdkit.schema.validation.numbers import NumberConstraint
-from crdkit.schema.validation.report import Location, Report, ReportFull
+from crdkit.schema.validation.report import Location, ReportFull, SchemaReport
 from crdkit.schema.validation.types import TypeConstraint
 
 _MATCH_STEPS_PER_VISIT: Final = 1000
-# What a value adds to `Report.score` for the checks that all nodes share, with and without a declared type or format.
+# What a value adds to `SchemaReport.score` for the checks that all nodes share, with and without a declared type or format.
 _TYPED_SCORE: Final = 6
 _UNTYPED_SCORE: Final = 4
 
@@ -60,21 +60,21 @@ class NodeValidator:
 
     def run(
         self, value: Json, location: Location = None, correlated: Correlated | None = None, *, inline: bool = False
-    ) -> Report:
+    ) -> SchemaReport:
         """Validate a value against this schema node, and return a report of the violations.
 
         On update, ``correlated`` supplies the old value, so that unchanged parts can be skipped. Pass
         ``inline=True`` when running on the event loop: a slow check then raises `BudgetExceeded` instead of blocking
         other requests.
         """
-        report = Report(inline=inline)
+        report = SchemaReport(inline=inline)
         try:
             self.validate(value, location, correlated, report)
         except ReportFull:
             return report
         return report
 
-    def validate(self, value: Json, location: Location, correlated: Correlated | None, report: Report) -> None:
+    def validate(self, value: Json, location: Location, correlated: Correlated | None, report: SchemaReport) -> None:
         """Validate a value and everything inside it against this schema node, adding violations to ``report``.
 
         On update, ``correlated`` pairs the value with its old value, and unchanged parts are skipped.
@@ -100,15 +100,15 @@ class NodeValidator:
         if self.enum is not None:
             self.enum.validate(value, location, report)
 
-    def _validate_junctors(self, value: Json, location: Location, report: Report) -> None:
-        def run_branch(branch: Structural) -> Report:
+    def _validate_junctors(self, value: Json, location: Location, report: SchemaReport) -> None:
+        def run_branch(branch: Structural) -> SchemaReport:
             result = self.child(branch).run(value, location, inline=report.inline)
             report.count_visits(1 + result.visits)
             return result
 
         validate_junctors(self.schema, run_branch, location, report)
 
-    def _validate_string(self, value: str, location: Location, report: Report) -> None:
+    def _validate_string(self, value: str, location: Location, report: SchemaReport) -> None:
         schema = self.schema
         report.score += 1
         if self.pattern is not None:  # A match cannot be interrupted, so charge for it in advance.
@@ -131,7 +131,7 @@ class NodeValidator:
         return f"should match '{self.schema.pattern}'"
 
     def _validate_list(
-        self, items: list[Json], location: Location, correlated: Correlated | None, report: Report
+        self, items: list[Json], location: Location, correlated: Correlated | None, report: SchemaReport
     ) -> None:
         schema = self.schema
         report.score += 2
@@ -146,7 +146,7 @@ class NodeValidator:
             report.add_invalid(location, "", "shouldn't contain duplicates")
 
     def _validate_object(
-        self, obj: JsonObject, location: Location, correlated: Correlated | None, report: Report
+        self, obj: JsonObject, location: Location, correlated: Correlated | None, report: SchemaReport
     ) -> None:
         schema = self.schema
         report.score += 1
@@ -171,7 +171,7 @@ class NodeValidator:
                 report.add((location, name), lambda at, _: errors.required(at))
 
     def _validate_size(
-        self, size: int, minimum: int | None, maximum: int | None, unit: str, location: Location, report: Report
+        self, size: int, minimum: int | None, maximum: int | None, unit: str, location: Location, report: SchemaReport
     ) -> None:
         if minimum is not None and size < minimum:
             report.add_invalid(location, size, f"should have at least {minimum} {unit}")

@@ -6,11 +6,11 @@ from collections.abc import Callable, Iterable
 
 from crdkit.gocompat.fmt import quote
 from crdkit.schema.structural import Structural
-from crdkit.schema.validation.report import Location, Report
+from crdkit.schema.validation.report import Location, SchemaReport
 
 
 def validate_junctors(
-    schema: Structural, run_branch: Callable[[Structural], Report], location: Location, report: Report
+    schema: Structural, run_branch: Callable[[Structural], SchemaReport], location: Location, report: SchemaReport
 ) -> None:
     """Check a value against a schema's anyOf, oneOf, allOf and not, adding violations to ``report``.
 
@@ -42,7 +42,7 @@ def validate_junctors(
         fail("must not validate the schema (not)")
 
 
-def _best_branch(branches: Iterable[Report], *, stop_at_valid: bool) -> tuple[int, Report]:
+def _best_branch(branches: Iterable[SchemaReport], *, stop_at_valid: bool) -> tuple[int, SchemaReport]:
     """Given the results for the branches of an anyOf or oneOf, return how many matched and the result to report.
 
     That is a matching branch if there is one, and otherwise the one that passed the most checks. ``stop_at_valid``

@@ -11,7 +11,7 @@ from crdkit.meta.version import KubeVersion
 from crdkit.schema.formats.recognized import NUMBER_FORMATS
 from crdkit.schema.structural import Structural
 from crdkit.schema.validation.go_numbers import FLOAT32_OVERFLOW, INT32, INT64, counts_as_integer, is_int64, to_int64
-from crdkit.schema.validation.report import Location, Report
+from crdkit.schema.validation.report import Location, SchemaReport
 
 
 class NumberConstraint:
@@ -40,7 +40,7 @@ class NumberConstraint:
             high = to_int64(float(schema.maximum)) - schema.exclusive_maximum
         return range(low, high + 1)
 
-    def validate(self, value: float, location: Location, report: Report) -> None:
+    def validate(self, value: float, location: Location, report: SchemaReport) -> None:
         """Add an error to ``report`` for each of format, multipleOf, minimum and maximum that a number violates."""
         if type(value) is int and value in self.valid_integers:
             return
@@ -65,7 +65,7 @@ class NumberConstraint:
             return is_int64(value) and (self._format != "int32" or int(value) in INT32)
         return self._format != "float" or abs(value) < FLOAT32_OVERFLOW
 
-    def _check_fits(self, value: float, subject: str, location: Location, report: Report) -> bool:
+    def _check_fits(self, value: float, subject: str, location: Location, report: SchemaReport) -> bool:
         if self._fits(value):
             return True
         format_ = f"with format {self._format}" if self._format else "(default format)"
@@ -73,7 +73,7 @@ class NumberConstraint:
         return False
 
     def _operands(
-        self, value: float, bound: float, subject: str, location: Location, report: Report
+        self, value: float, bound: float, subject: str, location: Location, report: SchemaReport
     ) -> tuple[float, float]:
         """Convert a number and a schema's minimum, maximum or multipleOf (``bound``) to one type, for comparing them.
 
@@ -85,7 +85,7 @@ class NumberConstraint:
             return value, to_int64(float(bound))
         return float(value), float(bound)
 
-    def _check_multiple(self, value: float, factor: float, location: Location, report: Report) -> None:
+    def _check_multiple(self, value: float, factor: float, location: Location, report: SchemaReport) -> None:
         if factor <= 0:
             detail = f"must be positive: {_format(factor)}"
             report.add(

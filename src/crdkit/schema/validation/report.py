@@ -35,7 +35,7 @@ class _Violation(NamedTuple):
     at_root: bool
 
 
-class Report:
+class SchemaReport:
     """Collects the schema violations found while validating one value.
 
     ``score`` counts the checks that passed. When every branch of an anyOf or oneOf fails, the scores identify the
@@ -96,7 +96,7 @@ class Report:
         """
         self.add(location, lambda at, name: errors.invalid(at, "", detail(name)), at_root=True)
 
-    def merge(self, other: Report) -> None:
+    def merge(self, other: SchemaReport) -> None:
         """Add the violations and passed checks of another report, such as that of an allOf branch, to this one."""
         self.score += other.score
         for location, build, at_root in other.violations:

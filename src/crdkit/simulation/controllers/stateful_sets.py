@@ -41,7 +41,7 @@ from crdkit.simulation.objects import (
 from crdkit.simulation.reconciler import BATCH
 
 
-class Step(NamedTuple):
+class PodChanges(NamedTuple):
     """The ordinals of the pods to create, and the pods to delete."""
 
     create: Sequence[int] = ()
@@ -66,7 +66,7 @@ def first_updated(stateful_set: JsonObject) -> int:
     return ordinals(stateful_set).start + partition
 
 
-def next_step(stateful_set: JsonObject, pods: Mapping[int, JsonObject], latest: str, now: float) -> Step:
+def next_changes(stateful_set: JsonObject, pods: Mapping[int, JsonObject], latest: str, now: float) -> PodChanges:
     """Decide which pods of a StatefulSet to create or delete next. ``latest`` names the revision to update to."""
     spec, wanted = stateful_set["spec"], ordinals(stateful_set)
 
@@ -83,16 +83,18 @@ def next_step(stateful_set: JsonObject, pods: Mapping[int, JsonObject], latest: 
         is_blocked = bool(surplus) and not is_available(surplus[0]) and not all(map(is_available, surplus[1:]))
         considered = [] if is_blocked else surplus[:1]
     doomed = [pods[each] for each in considered if each in pods and (each not in wanted or is_finished(pods[each]))]
-    step = Step([each for each in considered if each not in pods], [pod for pod in doomed if not is_deleted(pod)])
+    changes = PodChanges(
+        [each for each in considered if each not in pods], [pod for pod in doomed if not is_deleted(pod)]
+    )
     is_waiting = spec["podManagementPolicy"] != "Parallel" and (considered or surplus)
-    if any(step) or is_waiting or spec["updateStrategy"]["type"] == "OnDelete":
-        return step
+    if any(changes) or is_waiting or spec["updateStrategy"]["type"] == "OnDelete":
+        return changes
     for ordinal in reversed(range(first_updated(stateful_set), wanted.stop)):
         if labels_of(pods[ordinal]).get(REVISION_LABEL) != latest and not is_deleted(pods[ordinal]):
-            return Step(delete=[pods[ordinal]])
+            return PodChanges(delete=[pods[ordinal]])
         if not is_available(ordinal):
             break
-    return Step()
+    return PodChanges()
 
 
 def build_pod(stateful_set: JsonObject, ordinal: int, revision: JsonObject) -> JsonObject:
@@ -180,10 +182,10 @@ class StatefulSetController(RevisionController):
         pods = await self.claim(obj, POD, lambda pod: selects(selector, pod) and ordinal_of(obj, pod) >= 0)
         try:
             await self._apply_retention_policy(obj, pods)
-            step = next_step(obj, {ordinal_of(obj, pod): pod for pod in pods}, name_of(latest), self.clock.now())
-            await self.delete_pods(obj, step.delete)
-            if await self._prepare_claims(obj, step.create[:BATCH]):
-                revisions = ((each, current if each < first_updated(obj) else latest) for each in step.create)
+            changes = next_changes(obj, {ordinal_of(obj, pod): pod for pod in pods}, name_of(latest), self.clock.now())
+            await self.delete_pods(obj, changes.delete)
+            if await self._prepare_claims(obj, changes.create[:BATCH]):
+                revisions = ((each, current if each < first_updated(obj) else latest) for each in changes.create)
                 await self.create_pods(obj, (build_pod(obj, *each) for each in revisions))
         finally:
             now, pods = self.clock.now(), self.informers[POD].controlled_by(obj)
