@@ -11,7 +11,7 @@ import pytest
 from crdkit.controllers.manager import CRDControllers
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.version import V1_36
-from crdkit.resources.custom.conversion_batcher import ConversionBatcher
+from crdkit.resources.custom.conversion_calls import ConversionCalls
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
@@ -203,7 +203,7 @@ async def test_failed_batch_is_retried_for_other_readers(webhook, monkeypatch):
         webhook.held["good"] = asyncio.Event()
         listing = asyncio.create_task(api.request("list"))
         await eventually(lambda: "good" in webhook.converted)
-        calls = threads_of(monkeypatch, ConversionBatcher, "_convert_batch")
+        calls = threads_of(monkeypatch, ConversionCalls, "_convert_batch")
         getting = asyncio.create_task(api.request("get", "good"))
         await eventually(calls.copy)  # the get has joined the list's pending conversion
         webhook.held["good"].set()

@@ -19,7 +19,7 @@ from crdkit.registry.encoding.serialization import Encoded, Serialization
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.resource import Endpoint, Resource, ResourceChanged
 from crdkit.resources.custom.codec import CustomCodec
-from crdkit.resources.custom.conversion_batcher import ConversionBatcher
+from crdkit.resources.custom.conversion_calls import ConversionCalls
 from crdkit.resources.custom.scale import CustomScaleEndpoint
 from crdkit.resources.custom.strategy import CustomStatusStrategy, CustomStrategy, FindCRD
 from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
@@ -52,7 +52,7 @@ class CustomResource(Resource):
         self._find_crd = find_crd
         self._converter = converter or NoneConverter()
         self.uses_webhook = not isinstance(self._converter, NoneConverter)
-        self._batcher = ConversionBatcher(self._serialize_batch, self.serializations, self._converter.batch_size)
+        self._batcher = ConversionCalls(self._serialize_batch, self.serializations, self._converter.batch_size)
 
     @override
     def create_endpoints(self) -> Iterator[Endpoint]:

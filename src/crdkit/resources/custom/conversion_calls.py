@@ -22,7 +22,7 @@ class _Call(NamedTuple):
     size: int
 
 
-class ConversionBatcher:
+class ConversionCalls:
     """Converts stored custom resources to the requested API version with as few webhook calls as possible.
 
     ``serialize`` calls the webhook for up to ``batch_size`` objects, and its results are kept in ``cache``. Requests
