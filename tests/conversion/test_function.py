@@ -10,9 +10,9 @@ from crdkit.meta.version import V1_36
 from tests.conversion.doubles import V1, ferry, hostport
 
 
-def test_converts_a_copy():
+async def test_converts_a_copy():
     obj = ferry(hostPort="a:1")
-    assert FunctionConverter(hostport, kube=V1_36).convert_one(obj, V1) == ferry(version=V1, host="a", port="1")
+    assert await FunctionConverter(hostport, kube=V1_36).convert(obj, V1) == ferry(version=V1, host="a", port="1")
     assert obj == ferry(hostPort="a:1")
 
 
@@ -45,16 +45,16 @@ def test_converts_a_copy():
         (lambda obj, api_version: {"b": 1}, """Object 'Kind' is missing in '{"b":1}'"""),
     ],
 )
-def test_invalid_results(function, message):
+async def test_invalid_results(function, message):
     with pytest.raises(ConversionFailed) as failed:
-        FunctionConverter(function, kube=V1_36).convert_one(ferry(), V1)
+        await FunctionConverter(function, kube=V1_36).convert(ferry(), V1)
     assert str(failed.value).partition(f" ({__file__}:")[0] == message
 
 
-def test_exception_names_the_innermost_line_of_the_functions_file():
+async def test_exception_names_the_innermost_line_of_the_functions_file():
     def convert(obj, api_version):
         return hostport(None, api_version)
 
     with pytest.raises(ConversionFailed) as failed:
-        FunctionConverter(lambda obj, _: convert(obj, V1), kube=V1_36).convert_one(ferry(), V1)
+        await FunctionConverter(lambda obj, _: convert(obj, V1), kube=V1_36).convert(ferry(), V1)
     assert str(failed.value).endswith(f" ({__file__}:{convert.__code__.co_firstlineno + 1})")

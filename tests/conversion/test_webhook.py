@@ -23,21 +23,21 @@ RETURNED = "conversion webhook for example.com/v1beta1, Kind=Ferry returned "
 
 async def error_message(change: Any, *reviews: str) -> str:
     with pytest.raises(ConversionFailed) as failed:
-        await converter(FakeWebhook(change), *reviews).convert([ferry(hostPort="a:1", labels={"old": "1"})], V1)
+        await converter(FakeWebhook(change), *reviews).convert(ferry(hostPort="a:1", labels={"old": "1"}), V1)
     return str(failed.value)
 
 
 async def test_round_trip():
     webhook_converter = converter(FakeWebhook())
-    (forward,) = await webhook_converter.convert([ferry(hostPort="a:1")], V1)
+    forward = await webhook_converter.convert(ferry(hostPort="a:1"), V1)
     assert forward == ferry(version=V1, host="a", port="1")
-    assert await webhook_converter.convert([forward], V1BETA1) == [ferry(hostPort="a:1")]
+    assert await webhook_converter.convert(forward, V1BETA1) == ferry(hostPort="a:1")
 
 
 async def test_request_body():
     webhook = FakeWebhook()
     obj = ferry(hostPort="a:1")
-    await converter(webhook).convert([obj], V1)
+    await converter(webhook).convert(obj, V1)
     (review,) = webhook.reviews
     assert review["request"].pop("uid")
     assert review == {
@@ -54,7 +54,7 @@ async def test_request_body():
 )
 async def test_first_supported_review_version_is_used(reviews, sent):
     webhook = FakeWebhook()
-    await converter(webhook, *reviews).convert([ferry()], V1)
+    await converter(webhook, *reviews).convert(ferry(), V1)
     assert webhook.reviews[0]["apiVersion"] == f"apiextensions.k8s.io/{sent}"
 
 
@@ -253,9 +253,9 @@ async def test_v1beta1_responses_are_not_verified():
         del original["apiVersion"], original["kind"], original["response"]["uid"]
         return original
 
-    assert await converter(FakeWebhook(change), "v1beta1").convert([ferry(hostPort="a:1")], V1) == [
-        ferry(version=V1, host="a", port="1")
-    ]
+    assert await converter(FakeWebhook(change), "v1beta1").convert(ferry(hostPort="a:1"), V1) == ferry(
+        version=V1, host="a", port="1"
+    )
     assert await error_message(review(response=None), "v1beta1") == FAILED + "no response provided"
 
 
@@ -265,7 +265,7 @@ async def test_only_labels_and_annotations_may_change():
     )
     obj = ferry(labels={"old": "1"})
     obj["metadata"]["annotations"] = {"old": "1"}
-    (after,) = await converter(FakeWebhook(change)).convert([obj], V1)
+    after = await converter(FakeWebhook(change)).convert(obj, V1)
     assert after["metadata"] == {
         "name": "a",
         "namespace": "default",
@@ -276,14 +276,14 @@ async def test_only_labels_and_annotations_may_change():
 
 
 async def test_unchanged_invalid_labels_are_accepted():
-    (after,) = await converter(FakeWebhook()).convert([ferry(labels={"bad label": "!"})], V1)
+    after = await converter(FakeWebhook()).convert(ferry(labels={"bad label": "!"}), V1)
     assert after["metadata"]["labels"] == {"bad label": "!"}
 
 
 async def test_inputs_are_not_modified():
     obj = ferry(hostPort="a:1", labels={"a": "b"})
     before = json.dumps(obj)
-    await converter(FakeWebhook(metadata(labels=None))).convert([obj], V1)
+    await converter(FakeWebhook(metadata(labels=None))).convert(obj, V1)
     assert json.dumps(obj) == before
 
 
@@ -293,9 +293,9 @@ async def test_yaml_response():
         prefix = f"apiVersion: {original['apiVersion']}\nkind: ConversionReview\nresponse: {{uid: {original['response']['uid']}, "
         return f"{prefix}result: {{status: Success}}, convertedObjects: [{json.dumps(obj)}]}}\n".encode()
 
-    assert await converter(FakeWebhook(change)).convert([ferry(hostPort="a:1")], V1) == [
-        ferry(version=V1, host="a", port="1")
-    ]
+    assert await converter(FakeWebhook(change)).convert(ferry(hostPort="a:1"), V1) == ferry(
+        version=V1, host="a", port="1"
+    )
 
 
 @pytest.mark.parametrize(
@@ -313,38 +313,20 @@ async def test_yaml_response():
 async def test_metrics_record_the_failure_type(change, failure):
     factory = ConverterFactory(FakeWebhook(change))
     with suppress(ConversionFailed):
-        await factory.converter("ferries.example.com", conversion(), V1_36).convert([ferry()], V1)
+        await factory.converter("ferries.example.com", conversion(), V1_36).convert(ferry(), V1)
     ((key, series),) = factory.metrics.series().items()
     assert key == ("ferries.example.com", "v1beta1", "v1", failure)
     assert series.count == sum(series.buckets) == 1
 
 
-async def test_batch():
-    webhook = FakeWebhook()
-    many = ConverterFactory(webhook, batch_size=10).converter("ferries.example.com", conversion(), V1_36)
-    after = await many.convert([ferry(name, hostPort="h:1") for name in "abc"], V1)
-    assert [obj["metadata"]["name"] for obj in after] == ["a", "b", "c"]
-    assert len(webhook.reviews) == 1
-
-
-async def test_batch_error_names_the_index():
-    def change(original: Json) -> Json:
-        original["response"]["convertedObjects"][1]["metadata"]["name"] = "z"
-        return original
-
-    with pytest.raises(ConversionFailed) as failed:
-        await converter(FakeWebhook(change)).convert([ferry("a"), ferry("b")], V1)
-    assert str(failed.value) == RETURNED + "invalid converted object at index 1: must have the same name: b != z"
-
-
 async def test_none_strategy():
     none = ConverterFactory(FakeWebhook()).converter("ferries.example.com", {"strategy": "None"}, V1_36)
-    assert await none.convert([ferry(hostPort="a:1")], V1) == [ferry(version=V1, hostPort="a:1")]
+    assert await none.convert(ferry(hostPort="a:1"), V1) == ferry(version=V1, hostPort="a:1")
 
 
 async def test_large_response_is_decoded_in_a_thread(monkeypatch: pytest.MonkeyPatch) -> None:
     threads = threads_of(monkeypatch, review_module, "decode_document")
     for host in ("a", "a" * SMALL_JSON):
         obj = ferry(hostPort=f"{host}:1")
-        assert await converter(FakeWebhook()).convert([obj], V1) == [ferry(version=V1, host=host, port="1")]
+        assert await converter(FakeWebhook()).convert(obj, V1) == ferry(version=V1, host=host, port="1")
     assert threads == [True, False]

@@ -122,13 +122,6 @@ _SECTIONS: Final = (
             is_flag=True,
             help="Skip, with a warning to the client, the admission webhooks whose Service has no --service-resolver.",
         ),
-        click.option(
-            "--conversion-batch-size",
-            default=1,
-            show_default=True,
-            type=click.IntRange(1, 10_000),
-            help="Number of objects per conversion webhook call. kube-apiserver sends one.",
-        ),
     ),
     options.section(
         "Authentication and authorization",
@@ -294,7 +287,6 @@ def settings(flags: SimpleNamespace, directory: Path) -> Settings:
         simulate=flags.simulate,
         publish_root_ca=flags.publish_root_ca,
         services=replace(services, skip_unresolved=flags.skip_unresolved_webhooks),
-        conversion_batch_size=flags.conversion_batch_size,
         cluster=cluster,
         shutdown_timeout=flags.shutdown_timeout,
         fault_injection=flags.fault_injection,

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import Protocol
 
 from crdkit.meta.errors import ConversionFailed
@@ -12,13 +11,10 @@ from crdkit.meta.types import JsonObject
 class Converter(Protocol):
     """Converts between the versions of one CRD. It knows no schemas, so the caller must prune the results."""
 
-    batch_size: int
-    """The preferred number of objects per call."""
+    async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
+        """Convert an object to another apiVersion. Raises `ConversionFailed`.
 
-    async def convert(self, objects: Sequence[JsonObject], api_version: str) -> list[JsonObject]:
-        """Convert objects that share one apiVersion to another. Raises `ConversionFailed` if any of them fails.
-
-        The inputs are not modified, but the results may share values with them.
+        The input is not modified, but the result may share values with it.
         """
 
 

@@ -19,7 +19,6 @@ class ConverterFactory:
     """Creates the version converter for each CRD. Webhook converters share one HTTP client and one set of metrics."""
 
     caller: Caller = field(default_factory=HttpCaller)
-    batch_size: int = 1
     metrics: ConversionMetrics = field(default_factory=ConversionMetrics)
 
     def converter(self, crd_name: str, conversion: JsonObject, kube: KubeVersion) -> Converter:
@@ -27,7 +26,5 @@ class ConverterFactory:
         if conversion.get("strategy") == "Webhook":
             from crdkit.conversion.webhook import WebhookConverter  # noqa: PLC0415 (few CRDs have a webhook)
 
-            return WebhookConverter(
-                crd_name, conversion, self.caller, self.metrics, kube=kube, batch_size=self.batch_size
-            )
+            return WebhookConverter(crd_name, conversion, self.caller, self.metrics, kube=kube)
         return NoneConverter()

@@ -6,7 +6,7 @@ The function's results are validated like those of a webhook.
 from __future__ import annotations
 
 import traceback
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 
 from crdkit.conversion.validation import validate_converted
 from crdkit.gocompat import json
@@ -36,17 +36,11 @@ def _location(error: BaseException) -> str:
 class FunctionConverter:
     """Converts custom resources between API versions by calling a user's Python function instead of a webhook."""
 
-    batch_size = 1
-
     def __init__(self, function: ConversionFunction, *, kube: KubeVersion) -> None:
         self._function = function
         self._kube = kube
 
-    async def convert(self, objects: Sequence[JsonObject], api_version: str) -> list[JsonObject]:
-        """Convert each object to ``api_version`` with the user's Python function. Raises `ConversionFailed`."""
-        return [self.convert_one(obj, api_version) for obj in objects]
-
-    def convert_one(self, obj: JsonObject, api_version: str) -> JsonObject:
+    async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
         """Call the user's conversion function on a copy of ``obj``, and return the object in ``api_version``.
 
         Raises `ConversionFailed` if the function raises an exception, or if its result fails the checks that apply

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
 from json import JSONDecoder
 from typing import Final
 
@@ -29,13 +28,13 @@ class InvalidReview(ValueError):
     """Raised when a conversion webhook's response is malformed or reports a failure, with kube-apiserver's message."""
 
 
-def encode_request(version: str, uid: str, objects: Sequence[JsonObject], api_version: str) -> bytes:
-    """Encode a ConversionReview that asks a webhook to convert ``objects`` to ``api_version``.
+def encode_request(version: str, uid: str, obj: JsonObject, api_version: str) -> bytes:
+    """Encode a ConversionReview that asks a webhook to convert ``obj`` to ``api_version``.
 
     ``version`` is the review's own version, ``v1`` or ``v1beta1``. As in kube-apiserver, the request includes an
     empty ``response`` field.
     """
-    request = {"uid": uid, "desiredAPIVersion": api_version, "objects": list(objects)}
+    request = {"uid": uid, "desiredAPIVersion": api_version, "objects": [obj]}
     response: JsonObject = {"uid": "", "convertedObjects": None, "result": {"metadata": {}}}
     return json.encode({"kind": _KIND, "apiVersion": f"{_GROUP}/{version}", "request": request, "response": response})
 
@@ -77,13 +76,13 @@ class ReviewResponse:
             raise InvalidReview(result.get("message") or f"response.result.status was '{status}', not 'Success'")
         return response["convertedObjects"] or []
 
-    def raw_object(self, index: int) -> str:
-        """Return a converted object exactly as the webhook wrote it, for error messages."""
+    def raw_object(self) -> str:
+        """Return the converted object exactly as the webhook wrote it, for error messages."""
         source = self._document.raw.decode(errors="replace").lstrip()
         for name in ("response", "convertedObjects"):
             parts = _split_container(source)
             source = dict(zip(map(JSONDecoder().decode, parts[::2]), parts[1::2], strict=True))[name]
-        return _split_container(source)[index]
+        return _split_container(source)[0]
 
 
 def _split_container(source: str) -> list[str]:

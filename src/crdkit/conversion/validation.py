@@ -27,27 +27,19 @@ class _InvalidMetadata(ValueError):
 
 
 def validate_converted(
-    original: JsonObject,
-    converted: Json,
-    api_version: str,
-    *,
-    raw_json: Callable[[], str],
-    kube: KubeVersion,
-    index: int | None = None,
+    original: JsonObject, converted: Json, api_version: str, *, raw_json: Callable[[], str], kube: KubeVersion
 ) -> JsonObject:
     """Check an object returned by a conversion webhook, and return it with the metadata of ``original`` restored.
 
     Only changes to labels and annotations are kept. Raises `ConversionFailed` if, for example, the kind or name
-    changed. Two arguments only affect messages: ``raw_json`` returns the object as the webhook sent it, and
-    ``index`` is its position in a batch, or None if it was converted alone.
+    changed. ``raw_json`` returns the object as the webhook sent it, for error messages.
     """
 
-    def invalid(detail: str, subject: str, batch_subject: str = "converted object") -> ConversionFailed:
-        subject = subject if index is None else f"{batch_subject} at index {index}"
+    def invalid(detail: str, subject: str) -> ConversionFailed:
         return webhook_error(original, f"returned invalid {subject}: {detail}")
 
     if detail := _decoding_error(converted, raw_json):
-        raise ConversionFailed(detail) if index is None else invalid(detail, "object")
+        raise ConversionFailed(detail)
     if detail := _type_error(converted, api_version, original["kind"]):
         raise invalid(detail, "object at index 0")
     for field, label in _IDENTITY_FIELDS.items():
@@ -57,7 +49,7 @@ def validate_converted(
     try:
         return {**converted, "metadata": _restore_metadata(original, converted, kube)}
     except _InvalidMetadata as error:
-        raise invalid(str(error), "metadata", "metadata in object") from error
+        raise invalid(str(error), "metadata") from error
 
 
 def _decoding_error(value: Json, raw_json: Callable[[], str]) -> str:

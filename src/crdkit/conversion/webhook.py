@@ -1,4 +1,4 @@
-"""The ``Webhook`` conversion strategy of CRDs: sends a ConversionReview and validates the returned objects.
+"""The ``Webhook`` conversion strategy of CRDs: sends a ConversionReview and validates the returned object.
 
 See https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/.
 """
@@ -6,7 +6,6 @@ See https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-r
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
 from functools import cached_property, partial
 from typing import Final
 
@@ -24,7 +23,7 @@ from crdkit.conversion.review import InvalidReview, ReviewResponse, encode_reque
 from crdkit.conversion.validation import validate_converted
 from crdkit.meta.errors import ConversionFailed
 from crdkit.meta.offload import run_in_thread_if, run_on_event_loop
-from crdkit.meta.types import Json, JsonObject
+from crdkit.meta.types import JsonObject
 from crdkit.meta.uids import new_uid
 from crdkit.meta.version import KubeVersion
 from crdkit.webhooks.caller import Caller, CallFailed
@@ -39,16 +38,8 @@ class WebhookConverter:
     """Converts objects by calling the webhook in a CRD's ``spec.conversion``."""
 
     def __init__(
-        self,
-        crd_name: str,
-        conversion: JsonObject,
-        caller: Caller,
-        metrics: ConversionMetrics,
-        *,
-        kube: KubeVersion,
-        batch_size: int = 1,
+        self, crd_name: str, conversion: JsonObject, caller: Caller, metrics: ConversionMetrics, *, kube: KubeVersion
     ) -> None:
-        self.batch_size = batch_size
         self._crd_name = crd_name
         self._webhook: JsonObject = conversion["webhook"]
         self._caller, self._metrics = caller, metrics
@@ -58,47 +49,33 @@ class WebhookConverter:
     def _client_config(self) -> ClientConfig:
         return ClientConfig.parse(self._webhook["clientConfig"])
 
-    async def convert(self, objects: Sequence[JsonObject], api_version: str) -> list[JsonObject]:
-        """Convert the objects in one webhook call and record it in the metrics. Raises `ConversionFailed`."""
-        return await run_on_event_loop(partial(self._convert, objects, api_version))
+    async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
+        """Convert the object by webhook and record the call in the metrics. Raises `ConversionFailed`."""
+        return await run_on_event_loop(partial(self._convert, obj, api_version))
 
-    async def _convert(self, objects: Sequence[JsonObject], api_version: str) -> list[JsonObject]:
+    async def _convert(self, obj: JsonObject, api_version: str) -> JsonObject:
         version = select_review_version(self._webhook["conversionReviewVersions"])
         if version is None:
             raise ConversionFailed("no supported conversion review versions")
-        first, uid, started = objects[0], new_uid(), time.perf_counter()
+        uid, started = new_uid(), time.perf_counter()
         failure = CALL_FAILED  # the metric label to use if the next step fails
         try:
-            body = encode_request(version, uid, objects, api_version)
+            body = encode_request(version, uid, obj, api_version)
             data = await call_webhook(self._caller, self._client_config, body, timeout_seconds=_TIMEOUT_SECONDS)
             large = is_large_document(data)
             response = await run_in_thread_if(large, ReviewResponse, data, version, self._kube)
             failure = MALFORMED
             returned = response.objects(uid)
             failure = PARTIAL
-            if len(returned) != len(objects):
-                raise webhook_error(first, f"returned {len(returned)} objects, expected {len(objects)}")
+            if len(returned) != 1:
+                raise webhook_error(obj, f"returned {len(returned)} objects, expected 1")
             failure = INVALID_OBJECT
-            converted = await run_in_thread_if(large, self._validate, objects, returned, api_version, response)
+            validate = partial(validate_converted, raw_json=response.raw_object, kube=self._kube)
+            converted = await run_in_thread_if(large, validate, obj, returned[0], api_version)
             failure = SUCCESS
         except (CallFailed, InvalidReview) as error:
-            raise webhook_error(first, f"failed: {error}") from error
+            raise webhook_error(obj, f"failed: {error}") from error
         finally:
-            source, target = first["apiVersion"].rpartition("/")[2], api_version.rpartition("/")[2]
+            source, target = obj["apiVersion"].rpartition("/")[2], api_version.rpartition("/")[2]
             self._metrics.observe(CallLabels(self._crd_name, source, target, failure), time.perf_counter() - started)
         return converted
-
-    def _validate(
-        self, originals: Sequence[JsonObject], returned: Sequence[Json], api_version: str, response: ReviewResponse
-    ) -> list[JsonObject]:
-        return [
-            validate_converted(
-                original,
-                returned[index],
-                api_version,
-                raw_json=partial(response.raw_object, index),
-                kube=self._kube,
-                index=index if len(originals) > 1 else None,
-            )
-            for index, original in enumerate(originals)
-        ]

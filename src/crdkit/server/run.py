@@ -170,7 +170,7 @@ class Server:
             settings.kube,
             controllers=settings.controllers,
             access_control=AccessControl(authorizer, authenticator, EscalationChecker(rules, authorizer)),
-            conversion=ConverterFactory(self._wrap_caller(caller), settings.conversion_batch_size),
+            conversion=ConverterFactory(self._wrap_caller(caller)),
             options=settings.cluster,
         )
         self._crd_controllers = CRDControllers(self.registry)

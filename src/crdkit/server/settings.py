@@ -57,8 +57,6 @@ class Settings:
     """Seconds before a deleted namespace is emptied."""
     services: ServiceResolver = field(default_factory=ServiceResolver)
     """Maps the Services that webhooks refer to onto addresses."""
-    conversion_batch_size: int = 1
-    """The number of objects sent to a conversion webhook per call."""
     shutdown_timeout: float = SHUTDOWN_GRACE_SECONDS
     """Seconds that requests may take to finish after a signal."""
     fault_injection: bool = False

@@ -11,7 +11,6 @@ import pytest
 from crdkit.controllers.manager import CRDControllers
 from crdkit.conversion.factory import ConverterFactory
 from crdkit.meta.version import V1_36
-from crdkit.resources.custom.conversion_calls import ConversionCalls
 from crdkit.resources.registry import Registry
 from crdkit.storage.cache import Cache
 from crdkit.storage.memory import MemoryDriver
@@ -19,7 +18,6 @@ from crdkit.webhooks import transport
 from crdkit.webhooks.client import HttpCaller
 from tests.conversion.doubles import FakeWebhook, conversion, review_response
 from tests.registry.conftest import CRDS, MERGE, Api, kiln, kiln_crd
-from tests.support.threads import threads_of
 from tests.support.waiting import TIMEOUT, eventually
 from tests.webhooks.servers import CertificateAuthority, ReceivedRequest, WebhookServer, http_response, webhook_server
 
@@ -94,14 +92,6 @@ async def test_concurrent_lists_convert_each_object_once(api, webhook):
     assert [len(response.body["items"]) for response in lists] == [100] * 5
     assert len(webhook.converted) == len(set(webhook.converted)) == 100
     assert webhook.max_in_flight == 32
-
-
-async def test_lists_are_converted_in_batches(webhook):
-    async for api in serving(ConverterFactory(webhook, batch_size=40)):
-        await api.create_crd(versions=VERSIONS, conversion=conversion())
-        await create_objects(api, *(f"k{number:03}" for number in range(100)))
-        assert len((await api.request("list")).body["items"]) == 100
-    assert sorted(len(webhook.names(review)) for review in webhook.reviews) == [20, 40, 40]
 
 
 async def test_new_revision_is_converted_again(api, webhook):
@@ -195,36 +185,18 @@ async def test_unconvertible_object_fails_only_requests_that_include_it(api, web
     assert len((await api.request("list")).body["items"]) == 3
 
 
-async def test_failed_batch_is_retried_for_other_readers(webhook, monkeypatch):
-    async for api in serving(ConverterFactory(webhook, batch_size=10)):
-        await api.create_crd(versions=VERSIONS, conversion=conversion())
-        await create_objects(api, "bad", "good")
-        webhook.change = corrupt
-        webhook.held["good"] = asyncio.Event()
-        listing = asyncio.create_task(api.request("list"))
-        await eventually(lambda: "good" in webhook.converted)
-        calls = threads_of(monkeypatch, ConversionCalls, "_convert_batch")
-        getting = asyncio.create_task(api.request("get", "good"))
-        await eventually(calls.copy)  # the get has joined the list's pending conversion
-        webhook.held["good"].set()
-        assert (await listing).message == FAILED + "spoiled: bad"
-        assert (await getting).code == 200
-
-
-async def test_batch_reuses_results_of_other_readers(webhook):
-    async for api in serving(ConverterFactory(webhook, batch_size=10)):
-        await api.create_crd(versions=VERSIONS, conversion=conversion())
-        await create_objects(api, "a", "b")
-        webhook.held = {"a": asyncio.Event(), "b": asyncio.Event()}
-        getting = asyncio.create_task(api.request("get", "a"))
-        await eventually(lambda: "a" in webhook.converted)
-        listing = asyncio.create_task(api.request("list"))
-        await eventually(lambda: "b" in webhook.converted)
-        webhook.held["a"].set()
-        assert (await getting).code == 200
-        webhook.held["b"].set()
-        assert len((await listing).body["items"]) == 2
-        assert webhook.converted == ["a", "b"]
+async def test_list_shares_the_call_of_another_reader(api, webhook):
+    await create_objects(api, "a", "b")
+    webhook.held = {"a": asyncio.Event(), "b": asyncio.Event()}
+    getting = asyncio.create_task(api.request("get", "a"))
+    await eventually(lambda: "a" in webhook.converted)
+    listing = asyncio.create_task(api.request("list"))
+    await eventually(lambda: "b" in webhook.converted)
+    webhook.held["a"].set()
+    assert (await getting).code == 200
+    webhook.held["b"].set()
+    assert len((await listing).body["items"]) == 2
+    assert webhook.converted == ["a", "b"]
 
 
 async def test_cancelled_list_starts_no_more_calls(api, webhook):

@@ -37,7 +37,7 @@ async def convert(
     source.compiled.apply_defaults(obj)
     if source is target:
         return obj
-    (converted,) = await converter.convert([obj], target.api_version)
+    converted = await converter.convert(obj, target.api_version)
     try:
         _prune(target, converted, losses)
     except ValueError as error:

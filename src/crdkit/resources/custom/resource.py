@@ -52,7 +52,7 @@ class CustomResource(Resource):
         self._find_crd = find_crd
         self._converter = converter or NoneConverter()
         self.uses_webhook = not isinstance(self._converter, NoneConverter)
-        self._batcher = ConversionCalls(self._serialize_batch, self.serializations, self._converter.batch_size)
+        self._calls = ConversionCalls(self._serialize_converted, self.serializations)
 
     @override
     def create_endpoints(self) -> Iterator[Endpoint]:
@@ -87,15 +87,14 @@ class CustomResource(Resource):
 
     @override
     async def decode(self, value: bytes) -> JsonObject:
-        (obj,) = await self._convert_and_prune([self._decode_stored(value)], self.served)
-        return obj
+        return await self._convert_and_prune(self._decode_stored(value), self.served)
 
     @override
     async def encode(self, obj: JsonObject) -> Encoded:
         if not self.served.storage:
             copy: JsonObject = json.decode(json.encode(obj))
             copy["metadata"].pop("resourceVersion", None)
-            (obj,) = await self._convert_and_prune([copy], self.crd.storage_version)
+            obj = await self._convert_and_prune(copy, self.crd.storage_version)
         return self.serializations.encode(obj)
 
     @override
@@ -117,8 +116,7 @@ class CustomResource(Resource):
             )
         if self.crd.version(name) is None:
             raise ConversionFailed(f"request to convert CR from an invalid group/version: {obj['apiVersion']}")
-        (converted,) = await self._converter.convert([obj], api_version)
-        return converted
+        return await self._converter.convert(obj, api_version)
 
     @override
     def needs_webhook(self, entry: Entry) -> bool:
@@ -129,11 +127,11 @@ class CustomResource(Resource):
         if not self.uses_webhook:
             return {}
         pending = [entry for entry in entries if self.needs_webhook(entry) and not self.serializations.get(entry)]
-        return await self._batcher.convert_all(pending)
+        return await self._calls.convert_all(pending)
 
     @override
     async def serialize(self, entry: Entry) -> Serialization:
-        return await (self._batcher.convert(entry) if self.needs_webhook(entry) else super().serialize(entry))
+        return await (self._calls.convert(entry) if self.needs_webhook(entry) else super().serialize(entry))
 
     def _decode_stored(self, value: bytes) -> JsonObject:
         """Parse a stored custom resource, then prune and default it by the schema of its own apiVersion."""
@@ -147,17 +145,16 @@ class CustomResource(Resource):
         obj["metadata"].setdefault("generation", 1)
         return obj
 
-    async def _convert_and_prune(self, objects: list[JsonObject], version: CRDVersion) -> list[JsonObject]:
-        """Convert custom resources that share an apiVersion to ``version``, and prune them by that version's schema.
+    async def _convert_and_prune(self, obj: JsonObject, version: CRDVersion) -> JsonObject:
+        """Convert a custom resource to ``version``, and prune it by that version's schema.
 
-        The input objects may be modified. Raises `StatusError` if the conversion fails.
+        The input may be modified. Raises `StatusError` if the conversion fails.
         """
-        if objects[0]["apiVersion"] == version.api_version:
-            return objects
+        if obj["apiVersion"] == version.api_version:
+            return obj
         try:
-            converted = await self._converter.convert(objects, version.api_version)
-            for obj in converted:
-                version.compiled.coerce(obj)
+            converted = await self._converter.convert(obj, version.api_version)
+            version.compiled.coerce(converted)
         except (ConversionFailed, ValueError) as error:
             raise unknown(str(error)) from error
         return converted
@@ -165,22 +162,10 @@ class CustomResource(Resource):
     async def _convert_for_managed_fields(self, obj: JsonObject, api_version: str) -> JsonObject:
         if obj.keys() == {"apiVersion", "kind"}:  # Apply has pruned everything else; webhooks never get such an object.
             return obj | {"apiVersion": api_version}
-        (converted,) = await self._converter.convert([obj], api_version)
-        return converted
+        return await self._converter.convert(obj, api_version)
 
-    async def _serialize_batch(self, entries: Sequence[Entry]) -> list[Encoded]:
-        return await self._run(self._convert_batch(entries), b"".join(entry.value for entry in entries))
+    async def _serialize_converted(self, entry: Entry) -> Encoded:
+        async def convert() -> Encoded:
+            return self.serializations.encode(await self.decode(entry.value))
 
-    async def _convert_batch(self, entries: Sequence[Entry]) -> list[Encoded]:
-        """Return the JSON of each stored custom resource in ``entries``, converted to the API version served here.
-
-        The objects are grouped by their stored apiVersion, so that each group needs at most one webhook call.
-        """
-        by_version: dict[str, dict[int, JsonObject]] = {}
-        for index, entry in enumerate(entries):
-            obj = self._decode_stored(entry.value)
-            by_version.setdefault(obj["apiVersion"], {})[index] = obj
-        converted: dict[int, JsonObject] = {}
-        for objects in by_version.values():
-            converted |= zip(objects, await self._convert_and_prune(list(objects.values()), self.served), strict=True)
-        return [self.serializations.encode(converted[index]) for index in range(len(entries))]
+        return await self._run(convert(), entry.value)
