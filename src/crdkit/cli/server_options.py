@@ -11,15 +11,18 @@ import re
 from collections.abc import Callable
 from dataclasses import fields, replace
 from pathlib import Path
-from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any, Final
 
 import click
 
 from crdkit.cli import options
 from crdkit.cli.etcd import etcd_options
+from crdkit.meta.records import record
+from crdkit.meta.version import KubeVersion
+from crdkit.registry.cluster_options import ClusterOptions
 from crdkit.server.directories import CERTIFICATES
 from crdkit.server.malloc import tune_malloc
+from crdkit.storage.etcd.settings import EtcdSettings
 
 if TYPE_CHECKING:
     from crdkit.server.http.tls import ServingCertificate
@@ -220,6 +223,38 @@ _SECTIONS: Final = (
 )
 
 
+@record(frozen=False, kw_only=True)
+class ServerFlags:
+    """The values of the server options, under the names of their parameters."""
+
+    cluster: ClusterOptions
+    kube_version: KubeVersion
+    simulate: bool
+    controllers: bool | None
+    publish_root_ca: bool
+    event_ttl: str
+    services: tuple[str, ...]
+    skip_unresolved_webhooks: bool
+    authorization_mode: str
+    token_file: Path | None
+    client_ca_file: Path | None
+    access_log: bool
+    audit_log_path: Path | None
+    audit_policy_file: AuditPolicy | None
+    fault_injection: bool
+    host: str
+    port: int | None
+    http: bool
+    tls_cert_file: Path | None
+    tls_private_key_file: Path | None
+    shutdown_timeout: int
+    data_dir: Path | None
+    memory: bool
+    unsafe_no_fsync: bool
+    etcd: EtcdSettings | None
+    etcd_shared: bool
+
+
 def server_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add the server options to a command, which receives them together as ``flags``, for use with `settings`.
 
@@ -229,7 +264,9 @@ def server_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
     @functools.wraps(command)
     def wrapper(**values: Any) -> Any:
-        flags = SimpleNamespace(**values)
+        given = {field.name: values[field.name] for field in fields(ClusterOptions)}
+        values["cluster"] = ClusterOptions(**{name: value for name, value in given.items() if value not in (None, ())})
+        flags = ServerFlags(**{field.name: values[field.name] for field in fields(ServerFlags)})
         _check_combinations(flags)
         return command(flags=flags, **{name: value for name, value in values.items() if name in own})
 
@@ -238,7 +275,7 @@ def server_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return wrapper
 
 
-def _check_combinations(flags: SimpleNamespace) -> None:
+def _check_combinations(flags: ServerFlags) -> None:
     if flags.memory and flags.etcd:
         raise click.UsageError("--memory and --etcd-endpoints are mutually exclusive")
     if flags.etcd_shared and not flags.etcd:
@@ -251,21 +288,18 @@ def _check_combinations(flags: SimpleNamespace) -> None:
         raise click.UsageError("--http cannot be used with --tls-cert-file or --client-ca-file")
 
 
-def settings(flags: SimpleNamespace, directory: Path) -> Settings:
+def settings(flags: ServerFlags, directory: Path) -> Settings:
     """Return the settings that the options describe, for a server that keeps its files in ``directory``."""
     shared_directory = bool(flags.memory or flags.etcd) and not _try_lock(directory)
     certificate = _certificate(flags, directory)  # first, so that it is generated during the imports below
     from crdkit.auth.authentication import TokenFileError, read_token_file
-    from crdkit.registry.cluster_options import ClusterOptions
     from crdkit.resources.admission_plugins.plugins import PluginNameError, check_plugin_names
     from crdkit.server.settings import Settings
     from crdkit.webhooks.services import ServiceResolver
 
-    given = {field.name: getattr(flags, field.name) for field in fields(ClusterOptions)}
-    cluster = ClusterOptions(**{name: value for name, value in given.items() if value not in (None, ())})
     try:
         tokens = read_token_file(flags.token_file) if flags.token_file else {}
-        check_plugin_names(cluster)
+        check_plugin_names(flags.cluster)
     except (TokenFileError, PluginNameError) as error:
         raise click.ClickException(str(error)) from error
     services = options.parsed("--service-resolver", ServiceResolver.parse, flags.services)
@@ -273,7 +307,7 @@ def settings(flags: SimpleNamespace, directory: Path) -> Settings:
         directory=directory,
         shared_directory=shared_directory,
         host=flags.host,
-        port=flags.port,
+        port=flags.port or 0,
         certificate=certificate,
         client_ca_file=flags.client_ca_file,
         tokens=tokens,
@@ -287,7 +321,7 @@ def settings(flags: SimpleNamespace, directory: Path) -> Settings:
         simulate=flags.simulate,
         publish_root_ca=flags.publish_root_ca,
         services=replace(services, skip_unresolved=flags.skip_unresolved_webhooks),
-        cluster=cluster,
+        cluster=flags.cluster,
         shutdown_timeout=flags.shutdown_timeout,
         fault_injection=flags.fault_injection,
         access_log=flags.access_log,
@@ -320,12 +354,12 @@ def _try_lock(directory: Path) -> bool:
     return True
 
 
-def _certificate(flags: SimpleNamespace, directory: Path) -> ServingCertificate | None:
+def _certificate(flags: ServerFlags, directory: Path) -> ServingCertificate | None:
     from crdkit.server.http.tls import GeneratedCertificate, ProvidedCertificate
 
     if flags.http:
         return None
-    if flags.tls_cert_file:
+    if flags.tls_cert_file and flags.tls_private_key_file:
         return ProvidedCertificate(flags.tls_cert_file, flags.tls_private_key_file)
     certificate = GeneratedCertificate(directory / CERTIFICATES, flags.host)
     tune_malloc()  # before the next line starts a thread

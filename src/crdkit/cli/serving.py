@@ -9,7 +9,6 @@ import gc
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
-from types import SimpleNamespace
 from typing import TYPE_CHECKING, Final
 
 import click
@@ -30,7 +29,7 @@ ui_port: Final = click.option(
 
 
 @contextlib.contextmanager
-def configured(flags: SimpleNamespace, *, temporary: bool = False) -> Iterator[Settings]:
+def configured(flags: server_options.ServerFlags, *, temporary: bool = False) -> Iterator[Settings]:
     """Provide the settings for the server that a ``with`` block runs, and report its errors in one line.
 
     Unless the options say otherwise, a ``temporary`` server takes a free port and leaves no objects or files behind.

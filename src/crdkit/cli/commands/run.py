@@ -6,12 +6,11 @@ import asyncio
 import os
 from collections.abc import Sequence
 from pathlib import Path
-from types import SimpleNamespace
 
 import click
 
 from crdkit.cli import inputs, options, reporting, serving
-from crdkit.cli.server_options import server_options
+from crdkit.cli.server_options import ServerFlags, server_options
 from crdkit.console.manifests import Applier
 from crdkit.manifests.documents import Input
 from crdkit.manifests.options import ReadOptions
@@ -48,7 +47,7 @@ def run(
     paths: tuple[str, ...],
     reading: ReadOptions,
     in_cluster: bool | None,
-    flags: SimpleNamespace,
+    flags: ServerFlags,
     command: Sequence[str],
 ) -> None:
     """Start a temporary API server, apply MANIFESTS, and run COMMAND with KUBECONFIG set.

@@ -7,13 +7,12 @@ import json
 import shlex
 from collections.abc import Iterator
 from pathlib import Path
-from types import SimpleNamespace
 from typing import TYPE_CHECKING, Final
 
 import click
 
 from crdkit.cli import options, serving, shell
-from crdkit.cli.server_options import server_options
+from crdkit.cli.server_options import ServerFlags, server_options
 from crdkit.server.directories import ADMIN_TOKEN, write_private
 
 if TYPE_CHECKING:
@@ -34,7 +33,7 @@ _EXAMPLES: Final = options.examples(
 @options.output("json")
 @click.option("--ready-file", type=options.FILE, help="Write the JSON output to this file when the server is ready.")
 @server_options
-def serve(*, flags: SimpleNamespace, ui: bool, ui_port: int | None, output: str, ready_file: Path | None) -> None:
+def serve(*, flags: ServerFlags, ui: bool, ui_port: int | None, output: str, ready_file: Path | None) -> None:
     """Run a Kubernetes API server for CRDs, custom resources and the built-in kinds.
 
     With -o json, it prints its URL, token and kubeconfig path as one line when it is ready.

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import threading
 import webbrowser
-from types import SimpleNamespace
 
 import click
 
 from crdkit.cli import inputs, options, reporting, serving, shell
-from crdkit.cli.server_options import server_options
+from crdkit.cli.server_options import ServerFlags, server_options
 from crdkit.console.run import Console
 from crdkit.console.watched_files import WatchedFiles
 from crdkit.manifests.options import ReadOptions
@@ -30,7 +29,7 @@ from crdkit.server.settings import Settings
 @inputs.read_options
 @reporting.input_errors()
 def ui(
-    *, paths: tuple[str, ...], reading: ReadOptions, ui_port: int | None, no_browser: bool, flags: SimpleNamespace
+    *, paths: tuple[str, ...], reading: ReadOptions, ui_port: int | None, no_browser: bool, flags: ServerFlags
 ) -> None:
     """Start a temporary API server with the given manifests, and open its web console.
 
