@@ -47,7 +47,9 @@ def test_the_commands_that_start_a_server_share_their_options() -> None:
     )
     admission = re.search(r"Admission and webhooks:\n.*?\n\n", serve, re.DOTALL)[0]
     assert all(admission in output for output in (ui, run, envtest))
-    assert ("Network:" in run, "Network:" in envtest) == (True, False)
+    for heading in ("Network:", "Storage:"):
+        assert [heading in output for output in (serve, ui, run, envtest)] == [True, False, False, False]
+    assert all("crdkit serve --help" in output for output in (ui, run))
 
 
 def test_top_level_help_groups_the_commands() -> None:

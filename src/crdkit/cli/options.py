@@ -167,8 +167,7 @@ class _DataDirOption(click.Option):
     """The ``--data-dir`` option. To keep start-up fast, the default in its help text is looked up only on demand."""
 
     def get_help_record(self, ctx: click.Context) -> tuple[str, str] | None:
-        temporary = ctx.command.name in ("run", "ui")
-        self.help = f"{_DATA_DIR_HELP}  [default: {'a temporary one' if temporary else default_data_directory()}]"
+        self.help = f"{_DATA_DIR_HELP}  [default: {default_data_directory()}]"
         return super().get_help_record(ctx)
 
 

@@ -275,6 +275,15 @@ def server_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return wrapper
 
 
+def temporary_server_options(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add the options like `server_options`, but leave the network and storage sections out of the help."""
+    command = server_options(command)
+    for param in getattr(command, "__click_params__", ()):
+        if options.heading_of(param) in (NETWORK, STORAGE):
+            param.hidden = True
+    return command
+
+
 def _check_combinations(flags: ServerFlags) -> None:
     if flags.memory and flags.etcd:
         raise click.UsageError("--memory and --etcd-endpoints are mutually exclusive")

@@ -10,7 +10,7 @@ from pathlib import Path
 import click
 
 from crdkit.cli import inputs, options, reporting, serving
-from crdkit.cli.server_options import ServerFlags, server_options
+from crdkit.cli.server_options import ServerFlags, temporary_server_options
 from crdkit.console.manifests import Applier
 from crdkit.manifests.documents import Input
 from crdkit.manifests.options import ReadOptions
@@ -39,7 +39,7 @@ from crdkit.supervision.python_site.sitecustomize import write_service_account
     help="Give COMMAND a pod's variables and ServiceAccount files. Needs Linux user namespaces.  "
     "[default: only Python's load_incluster_config() works]",
 )
-@server_options
+@temporary_server_options
 @inputs.read_options
 @reporting.input_errors()
 def run(
@@ -54,6 +54,8 @@ def run(
 
     The exit status is that of COMMAND, or 2 if a manifest cannot be applied. When COMMAND ends, the server and every
     process that COMMAND started are stopped.
+
+    The network and storage options in `crdkit serve --help` also work here.
     """
     if os.name != "posix":
         raise click.ClickException("crdkit run needs Linux or macOS; on Windows, use WSL")

@@ -8,7 +8,7 @@ import webbrowser
 import click
 
 from crdkit.cli import inputs, options, reporting, serving, shell
-from crdkit.cli.server_options import ServerFlags, server_options
+from crdkit.cli.server_options import ServerFlags, temporary_server_options
 from crdkit.console.run import Console
 from crdkit.console.watched_files import WatchedFiles
 from crdkit.manifests.options import ReadOptions
@@ -25,7 +25,7 @@ from crdkit.server.settings import Settings
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
 @serving.ui_port
 @click.option("--no-browser", is_flag=True, help="Print the console's link without opening it.")
-@server_options
+@temporary_server_options
 @inputs.read_options
 @reporting.input_errors()
 def ui(
@@ -36,6 +36,8 @@ def ui(
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, - for standard input, or
     cluster:[CONTEXT] for a cluster's CRDs. Objects that cannot be applied are reported, and the console opens anyway.
     Files are applied again when they are saved.
+
+    The network and storage options in `crdkit serve --help` also work here.
     """
     found = _read(paths, reading) if paths else None
     console = serving.create_console(ui_port, found)
