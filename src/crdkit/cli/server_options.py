@@ -54,11 +54,13 @@ def _port_range(value: str) -> range:
     return range(int(match[1]), int(match[2]) + 1)
 
 
-def _audit_policy(value: str) -> AuditPolicy:
+def _audit_policy(_ctx: click.Context, _option: click.Parameter, path: Path | None) -> AuditPolicy | None:
+    if path is None:
+        return None
     from crdkit.server.observability.audit_policy import AuditPolicy
 
     try:
-        return AuditPolicy.load(Path(value))
+        return AuditPolicy.load(path)
     except (OSError, ValueError) as error:
         raise click.BadParameter(str(error)) from error
 
@@ -172,8 +174,8 @@ _SECTIONS: Final = (
         ),
         click.option(
             "--audit-policy-file",
-            type=_audit_policy,
-            metavar="FILE",
+            type=options.INPUT_FILE,
+            callback=_audit_policy,
             help="Audit policy that says what to log.  [default: one event per request, at the Metadata level]",
         ),
         click.option(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import signal
 import subprocess
 import sys
@@ -52,10 +53,15 @@ def test_an_older_version_is_served_as_the_oldest_with_one_warning(pinned: str, 
     assert "--kube-version=1.33 --no-controllers --" in script.read_text()
 
 
-def test_server_options_are_passed_on_with_absolute_paths(tmp_path: Path) -> None:
-    (tmp_path / "users.csv").touch()
-    script = (assets("--token-file", "users.csv", "--audit-log-path=audit.log") / "kube-apiserver").read_text()
-    assert f"--token-file {tmp_path}/users.csv --audit-log-path={tmp_path}/audit.log" in script
+FILE_OPTIONS = re.findall(r"^  (--\S+) (?:FILE|DIRECTORY|PATH)\b", envtest("--help").output, re.MULTILINE)
+
+
+@pytest.mark.parametrize("separator", [" ", "="])
+@pytest.mark.parametrize("option", sorted({"--audit-policy-file", "--token-file", *FILE_OPTIONS}))
+def test_server_options_are_passed_on_with_absolute_paths(option: str, separator: str, tmp_path: Path) -> None:
+    (tmp_path / "a=b").write_text("{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None}]}")
+    script = (assets(*f"{option}{separator}a=b".split(), "--api-audiences", "a=b") / "kube-apiserver").read_text()
+    assert f"{option}={tmp_path}/a=b --api-audiences a=b " in script
 
 
 @pytest.mark.parametrize(

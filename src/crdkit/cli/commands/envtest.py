@@ -73,7 +73,7 @@ def envtest(
     if print_path == bool(command):
         raise click.UsageError("expected either --path or a command after --, as in: crdkit envtest -- go test ./...")
     given = [argument for argument in click.get_current_context().meta["arguments"] if argument not in _OWN_FLAGS]
-    arguments = [*_with_absolute_paths(given, values), *_version_options(kube_version)]
+    arguments = [*_with_absolute_paths(given), *_version_options(kube_version)]
     if controllers is None:
         arguments.append("--controllers" if values["simulate"] else "--no-controllers")
     stand_ins = assets.Assets(kube_version, arguments)
@@ -106,9 +106,10 @@ def _version_options(pinned: str) -> list[str]:
         raise click.BadParameter(str(error), param_hint="--kube-version") from error
 
 
-def _with_absolute_paths(arguments: Sequence[str], parsed: dict[str, Any]) -> Iterator[str]:
+def _with_absolute_paths(arguments: Sequence[str]) -> Iterator[str]:
     """Yield the arguments with file names made absolute, since Go runs each package's tests in its own directory."""
-    values = [item for value in parsed.values() for item in (value if isinstance(value, tuple) else [value])]
-    for argument in arguments:
-        name, equals, value = argument.partition("=") if argument.startswith("--") else ("", "", argument)
-        yield f"{name}{equals}{Path(value).absolute()}" if value and Path(value) in values else argument
+    names = {name for option in _SERVER_OPTIONS if isinstance(option.type, click.Path) for name in option.opts}
+    remaining = iter(arguments)
+    for argument in remaining:
+        name, equals, value = argument.partition("=")
+        yield f"{name}={Path(value if equals else next(remaining)).absolute()}" if name in names else argument
