@@ -22,7 +22,7 @@ from crdkit.schema.validation.report import Location, ReportFull, SchemaReport
 from crdkit.schema.validation.types import TypeConstraint
 
 _MATCH_STEPS_PER_VISIT: Final = 1000
-# What a value adds to `SchemaReport.score` for the checks that all nodes share, with and without a declared type or format.
+# What a value adds to the score for the checks that all nodes share, with and without a declared type or format.
 _TYPED_SCORE: Final = 6
 _UNTYPED_SCORE: Final = 4
 
