@@ -66,6 +66,10 @@ test-newest: $(STAMP) ## Run the unit tests on the newest dependency versions; t
 fuzz: $(STAMP) ## Send mutated requests for five minutes; pass options as FUZZ="--seconds 60 --seed 1"
 	$(BIN)/python -m tests.fuzz $(FUZZ)
 
+.PHONY: differential
+differential: $(STAMP) tools ## Send random requests to crdkit and a real kube-apiserver; pass options as DIFFERENTIAL="--seed 1"
+	$(BIN)/python -m tests.differential $(DIFFERENTIAL)
+
 soak: $(STAMP) ## Run the long memory, watch and failover tests (about an hour)
 	CRDKIT_SOAK=long $(BIN)/pytest -s tests/soak tests/e2e/test_two_servers.py tests/e2e/test_migration_takeover.py tests/e2e/history
 

@@ -1,0 +1,44 @@
+"""Compare crdkit with the kube-apiserver on the PATH. Exit with 1 if a status code or stored object differs."""
+
+import argparse
+import sys
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from random import Random
+
+from tests.differential import builtin, custom
+from tests.differential.comparison import Outcome, play, shrink
+from tests.differential.servers import crdkit_server, kube_apiserver
+
+THREADS = 8
+"""kube-apiserver delays creates by two seconds while their CRD is new, so histories run concurrently."""
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="python -m tests.differential", description=__doc__)
+    parser.add_argument("--seed", type=int, default=Random().randrange(10**9), help="seed of the first history")
+    parser.add_argument("--histories", type=int, default=1200, help="number of histories, with consecutive seeds")
+    parser.add_argument("--shrink", type=float, default=60, help="seconds to spend on shortening each reproduction")
+    options = parser.parse_args()
+    with kube_apiserver() as real, crdkit_server(real.kube) as ours, ThreadPoolExecutor(THREADS) as pool:
+        print(f"Kubernetes {real.kube}, {options.histories} histories from seed {options.seed}")
+
+        def run(seed: int) -> Outcome:
+            history = builtin.history(Random(seed), real.kube) if seed % 4 else custom.history(Random(seed))
+            outcome = play(history, real, ours)
+            if outcome.difference:
+                short = shrink(outcome, real, ours, options.shrink)
+                repeat = f'Repeat with: make differential DIFFERENTIAL="--seed {seed} --histories 1"'
+                print("\n".join([f"\n--- Different {short.difference}", *map(str, short.sent), short.details, repeat]))
+            return outcome
+
+        outcomes = list(pool.map(run, range(options.seed, options.seed + options.histories)))
+    codes = Counter(code for outcome in outcomes for code in outcome.codes)
+    found = Counter(outcome.difference for outcome in outcomes if outcome.difference)
+    print(f"\n{codes.total()} requests; status codes of kube-apiserver: {dict(sorted(codes.items()))}")
+    print(f"{found['status']} differences in status, {found['object']} in the returned or stored object")
+    return int(bool(found))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
