@@ -36,7 +36,9 @@ def main() -> int:
     codes = Counter(code for outcome in outcomes for code in outcome.codes)
     found = Counter(outcome.difference for outcome in outcomes if outcome.difference)
     print(f"\n{codes.total()} requests; status codes of kube-apiserver: {dict(sorted(codes.items()))}")
-    print(f"{found['status']} differences in status, {found['object']} in the returned or stored object")
+    print(
+        f"Differences: {found['status']} in status, {found['stored']} in the stored object, {found['returned']} in the response"
+    )
     return int(bool(found))
 
 

@@ -9,6 +9,7 @@ from contextlib import closing
 from itertools import islice
 from typing import Any, NamedTuple
 
+from crdkit.gocompat import json as json_codec
 from crdkit.scheme.protobuf import envelope
 from tests.compat.comparison import Mismatch, Normalizer
 from tests.differential.histories import CRD_NAME, NAME, PROTOBUF, Request
@@ -45,7 +46,7 @@ class Player:
         for version in body["spec"]["versions"] if path.startswith(CRDS) else ():
             version |= {"deprecated": True, "deprecationWarning": secrets.token_hex()}
         is_protobuf = request.media_type == PROTOBUF
-        content = envelope.encode(body, self._kube) if is_protobuf else json.dumps(body).encode()
+        content = envelope.encode(body, self._kube) if is_protobuf else json_codec.encode(body)
         headers = {"Content-Type": request.media_type} | ({"Accept": PROTOBUF} if is_protobuf else {})
         status, _, returned = self._client.request(request.method, path, content, headers)
         returned = envelope.decode(returned, self._kube) if is_protobuf else returned
@@ -84,9 +85,10 @@ def play(history: list[Request], real: Server, ours: Server) -> Outcome:
             expected, actual = first.play(request), second.play(request)
             codes.append(expected["status"])
             if actual["status"] != codes[-1] or (codes[-1] < 300 and actual != expected):
-                difference = "object" if actual["status"] == codes[-1] else "status"
-                details = Mismatch(0, expected, actual).diff()[:30]
-                return Outcome(history[: len(codes)], codes, difference, "\n".join(details))
+                parts = ["status", "message"] if actual["status"] != codes[-1] else ["stored"]
+                parts = parts if expected.get(parts[0]) != actual.get(parts[0]) else ["returned"]
+                diff = Mismatch(0, *({part: each.get(part) for part in parts} for each in (expected, actual))).diff()
+                return Outcome(history[: len(codes)], codes, parts[0], "\n".join(diff[:30]))
             if request.path == CRDS and codes[-1] >= 300:
                 break
     return Outcome(history[: len(codes)], codes)
@@ -103,8 +105,8 @@ def shrink(outcome: Outcome, real: Server, ours: Server, seconds: float) -> Outc
 
 
 def _shorter(history: list[Request]) -> Iterator[list[Request]]:
-    for index in reversed(range(len(history) - 1)):
-        yield history[:index] + history[index + 1 :]
+    for size in (16, 4, 1):
+        yield from (history[: end - size] + history[end:] for end in range(len(history) - 1, size - 1, -size))
     for index, request in reversed(list(enumerate(history))):
         for body in _smaller(request.body, is_crd=request.path.startswith(CRDS)):
             yield [*history[:index], request._replace(body=body), *history[index + 1 :]]

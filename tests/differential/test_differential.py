@@ -18,5 +18,5 @@ def test_only_differences_between_the_servers_are_reported():
             outcome = play(history, first, second)
             assert (outcome.details, outcome.sent, 200 in outcome.codes) == ("", history, True)
         short = shrink(play([*history[:3], claim], first, second), first, second, seconds=60)
-    assert (short.difference, short.sent) == ("object", [claim])
+    assert (short.difference, short.sent) == ("stored", [claim])
     assert "kubernetes.io/pvc-protection" in short.details

@@ -95,3 +95,8 @@ def test_long_lists_are_merged_in_linear_time() -> None:
 def test_merge_key_cannot_be_repeated_without_limit() -> None:
     with pytest.raises(BadPatch, match="more than 16 items of the patch have the same name"):
         apply_patch({"items": []}, {"items": [{"name": "x"}] * 17}, KEYS)
+
+
+def test_existing_item_needs_its_merge_key() -> None:
+    with pytest.raises(BadPatch, match=r"^map: map\[\] does not contain declared merge key: name$"):
+        apply_patch({"items": [{}]}, {"items": [{"name": "x"}]}, KEYS)

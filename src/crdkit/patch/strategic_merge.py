@@ -182,7 +182,7 @@ def _reorder(items: list[Json], order: list[Json], old: list[Json], key: str) ->
     def old_position(item: Json) -> int:
         return old_positions.get(_identity(item, key), -1)
 
-    listed = [item for item in items if _identity(item, key) in new_positions]
+    listed = [item for item in items if _required_identity(item, key) in new_positions]
     others = deque(sorted((item for item in items if _identity(item, key) not in new_positions), key=old_position))
     result: list[Json] = []
     for item in sorted(listed, key=lambda item: new_positions[_identity(item, key)]):

@@ -30,7 +30,7 @@ async def track_write(ctx: WriteContext, endpoint: Endpoint, new: JsonObject, ol
 async def update_managed_fields(endpoint: Endpoint, new: JsonObject, old: JsonObject | None, manager: str) -> None:
     """Set the managedFields of ``new``, attributing its differences from ``old`` to the field manager ``manager``."""
     field_manager = endpoint.codec.field_manager
-    view = new if endpoint.has_own_kind else endpoint.view(new)
+    view = new if endpoint.has_own_kind else endpoint.codec.to_tracked(new)
     # ``managedFields: []`` requests a reset, but converting the object may have dropped the empty list.
     copy_field(view["metadata"], new["metadata"], "managedFields")
     if old is None:

@@ -17,6 +17,9 @@ from crdkit.scheme.decode_errors import DecodeError
 from crdkit.scheme.decode_state import Decoder, DecodeState, FieldStep
 from crdkit.scheme.types import Field
 
+_EMPTY: Final[tuple[Json, ...]] = ([], {}, "")
+"""An empty list, map and byte slice."""
+
 
 def number_literal(value: float) -> str:
     """Format a number for a decoding error as a Go client would have sent it: ``1e-05`` gives ``0.00001``.
@@ -186,7 +189,7 @@ class StructDecoder(Decoder):
                 path.append(step)
                 decoded = decode(item, state)
                 path.pop()
-                if decoded or (decoded is not None and (not omit_empty or (state.keep_empty and decoded in ([], {})))):
+                if decoded or (decoded is not None and (not omit_empty or (state.keep_empty and decoded in _EMPTY))):
                     result[name] = decoded
             if position < previous:
                 ordered = False

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from tests.managedfields.scenarios import STRING, TAGS, Conflict, Scenario, obj
 
 ATOMIC: Any = {"type": "array", "items": STRING}
@@ -57,3 +59,13 @@ def test_updating_a_mismatched_object_drops_managed_fields() -> None:
         scenario.change_schema(obj(size={"type": "integer"}, color=STRING))
         scenario.update("upd", spec)
         assert scenario.entries == []
+
+
+@pytest.mark.parametrize("values", [{"x-kubernetes-int-or-string": True}, STRING | {"format": "date"}])
+def test_map_of_untyped_values_keeps_its_owners_when_it_becomes_atomic(values: Any) -> None:
+    scenario = Scenario(obj(bag=BAG))
+    scenario.apply("ann", {"bag": {"a": "1"}})
+    atomic = BAG | {"additionalProperties": values, "x-kubernetes-map-type": "atomic"}
+    scenario.change_schema(obj(bag=atomic, other=STRING))
+    scenario.update("upd", {"bag": {"a": "1"}, "other": "x"})
+    assert scenario.ownership == {"ann": {".bag.a"}, "upd": {".other"}}

@@ -1,5 +1,7 @@
 """The plugins for priority, runtime classes and nodes."""
 
+import pytest
+
 from tests.support.objects import pod_spec
 
 
@@ -36,3 +38,12 @@ async def test_pods_get_the_zone_of_their_node(objects):
     binding = {"metadata": {"name": "a"}, "target": {"kind": "Node", "name": "a"}}
     await objects.request("create", "Pod", "a", binding, subresource="binding")
     assert (await objects.get("Pod"))["metadata"]["labels"] == zone
+
+
+@pytest.mark.parametrize(
+    ("name", "message"),
+    [("", "resource name may not be empty"), ("a/b", "invalid resource name \"a/b\": [may not contain '/']")],
+)
+async def test_runtime_class_name_that_cannot_be_looked_up(objects, name, message):
+    response = await objects.dry_run("Pod", spec=pod_spec(runtimeClassName=name))
+    assert (response.code, response.message) == (500, message)

@@ -9,6 +9,7 @@ import pytest
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.resources.builtin.strategies import STRATEGIES
 from tests.resources.helpers import create_errors, decoded, resource_of, update_errors
+from tests.support.objects import Objects
 
 RULE = {"operations": ["*"], "apiGroups": ["g"], "apiVersions": ["v1"], "resources": ["parcels"]}
 WEBHOOK = {
@@ -257,3 +258,18 @@ def test_reserved_name_warning(kind: str) -> None:
         == resource_of(HOOKS, V1_33).strategy.warnings(reserved, None)
         == []
     )
+
+
+@pytest.mark.parametrize(
+    ("reference", "code"),
+    [
+        *((valid, 200) for valid in ("spec.validations[0].expression", ".spec", "1", "'a'")),
+        *((invalid, 422) for invalid in ("*", "/a", "../a", "10.1.0.1", "spec[0", " ")),
+    ],
+)
+async def test_field_ref_is_a_json_path(objects: Objects, reference: str, code: int) -> None:
+    rule = {"operations": ["CREATE"], "apiGroups": ["a"], "apiVersions": ["v1"], "resources": ["a"]}
+    spec = {"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": "true"}]}
+    await objects.create("ValidatingAdmissionPolicy", spec=spec)
+    status = {"typeChecking": {"expressionWarnings": [{"fieldRef": reference, "warning": "a"}]}}
+    assert (await objects.patch("ValidatingAdmissionPolicy", status=status)).code == code

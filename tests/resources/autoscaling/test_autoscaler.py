@@ -8,6 +8,7 @@ from crdkit.meta.version import V1_36, V1_37, KubeVersion
 from tests.registry.conftest import Api
 from tests.resources.helpers import create_errors
 from tests.resources.workloads import ObjectClient
+from tests.support.objects import Objects
 
 V1, V2 = (f"autoscaling/{version}/horizontalpodautoscalers" for version in ("v1", "v2"))
 TARGET = {"kind": "Deployment", "name": "shop", "apiVersion": "apps/v1"}
@@ -47,3 +48,11 @@ async def test_drops_malformed_annotations(api: Api, name: str, value: str) -> N
 def test_scaling_to_zero_depends_on_the_release(kube: KubeVersion, valid: bool) -> None:
     obj = {"spec": SPEC | {"minReplicas": 0, "metrics": METRICS}}
     assert (create_errors("autoscaling/v2/HorizontalPodAutoscaler", obj, kube) == []) is valid
+
+
+async def test_only_empty_metrics_get_a_default(objects: Objects) -> None:
+    kind = "HorizontalPodAutoscaler"
+    created = await objects.create(kind, spec=SPEC | {"metrics": [], "behavior": {}})
+    assert [metric["resource"]["name"] for metric in created["spec"]["metrics"]] == ["cpu"]
+    response = await objects.patch(kind, spec={"behavior": {"scaleUp": {"policies": []}}})
+    assert response.causes == ["spec.behavior.scaleUp.policies: Required value: must specify at least one Policy"]

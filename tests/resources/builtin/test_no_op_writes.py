@@ -6,9 +6,11 @@ import pytest
 
 from crdkit.meta import time
 from crdkit.meta.version import V1_34
+from tests.registry.conftest import MERGE
 from tests.support.objects import Objects, pod_spec
 
 APPLY = {"type": "application/apply-patch+yaml", "query": "fieldManager=operator"}
+EMPTY_BUNDLE = {"url": "https://example.com", "caBundle": ""}
 WEBHOOK = {
     "name": "check.example.com",
     "sideEffects": "None",
@@ -29,6 +31,7 @@ WEBHOOK = {
         ("NetworkPolicy", {"spec": {"ingress": [{"from": []}]}}, True),
         ("MutatingWebhookConfiguration", {"webhooks": [WEBHOOK]}, False),
         ("MutatingWebhookConfiguration", {"webhooks": [WEBHOOK | {"rules": []}]}, True),
+        ("MutatingWebhookConfiguration", {"webhooks": [WEBHOOK | {"clientConfig": EMPTY_BUNDLE}]}, True),
     ],
 )
 async def test_repeated_apply(objects: Objects, monkeypatch, kind, fields, is_change) -> None:
@@ -63,6 +66,37 @@ async def test_empty_map_changes_an_immutable_field(objects: Objects, kind, fiel
 async def test_empty_egress_does_not_restrict_egress(objects: Objects) -> None:
     policy = await objects.create("NetworkPolicy", spec={"egress": [], "policyTypes": []})
     assert policy["spec"] == {"podSelector": {}, "policyTypes": ["Ingress"]}
+
+
+@pytest.mark.parametrize(
+    ("kind", "path", "item", "empty"),
+    [
+        ("ClusterRole", "rules", {"verbs": ["get"], "apiGroups": [""], "resources": ["pods"]}, {"resourceNames": []}),
+        ("Endpoints", "subsets", {"addresses": [{"ip": "192.0.2.1"}]}, {"notReadyAddresses": []}),
+        ("LimitRange", "spec.limits", {"type": "Container"}, {"max": {}}),
+        ("NetworkPolicy", "spec.ingress", {}, {"from": []}),
+    ],
+)
+async def test_empty_field_in_an_atomic_list_takes_ownership(objects: Objects, kind, path, item, empty) -> None:
+    def fields(value):
+        return {"spec": {path.removeprefix("spec."): [value]}} if "." in path else {path: [value]}
+
+    await objects.create(kind, **fields(item))
+    patched = await objects.request("patch", kind, "a", fields(item | empty), type=MERGE, query="fieldManager=other")
+    assert "other" in [entry["manager"] for entry in patched.body["metadata"]["managedFields"]]
+
+
+async def test_empty_field_in_an_atomic_struct_takes_no_ownership(objects: Objects) -> None:
+    created = await objects.create("NetworkPolicy", spec={})
+    patched = await objects.patch("NetworkPolicy", spec={"podSelector": {"matchExpressions": []}})
+    assert patched.body["metadata"]["managedFields"] == created["metadata"]["managedFields"]
+
+
+async def test_default_phase_of_a_namespace_keeps_its_owner(objects: Objects) -> None:
+    await objects.create("Namespace")
+    config = {"apiVersion": "v1", "kind": "Namespace", "status": {"phase": "Active"}}
+    applied = await objects.request("patch", "Namespace", "a", config, subresource="status", **APPLY)
+    assert (await objects.patch("Namespace", status=None)).body == applied.body
 
 
 async def test_empty_rules_have_an_owner(objects: Objects) -> None:

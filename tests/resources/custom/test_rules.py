@@ -123,3 +123,13 @@ async def test_slow_rules_do_not_delay_another_crd(api: Api, monkeypatch: pytest
     finally:
         release.set()
     assert {response.code for response in await slow} == {201}
+
+
+@pytest.mark.parametrize(("metadata", "code"), [({"name": "a"}, 200), ({"name": "a", "labels": {}}, 422)])
+async def test_rule_sees_empty_metadata_applied_to_an_embedded_resource(api: Api, metadata: Json, code: int) -> None:
+    embedded = {"type": "object", "x-kubernetes-embedded-resource": True, "x-kubernetes-preserve-unknown-fields": True}
+    embedded["x-kubernetes-validations"] = [{"rule": "self == oldSelf"}]
+    await api.create_crd(schema={"type": "object", "properties": {"spec": embedded}})
+    config = kiln("a", spec={"apiVersion": "a/v1", "kind": "A", "metadata": metadata})
+    options = {"type": "application/apply-patch+yaml", "query": "fieldManager=ann"}
+    assert [(await api.request("patch", "a", config, **options)).code for _ in range(2)] == [201, code]

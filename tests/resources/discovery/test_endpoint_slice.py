@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.resources.helpers import create_errors
+from tests.support.objects import Objects
 
 
 @pytest.mark.parametrize(
@@ -19,3 +20,10 @@ from tests.resources.helpers import create_errors
 def test_invalid_address(address_type: str, address: str, detail: str) -> None:
     [error] = create_errors("EndpointSlice", {"addressType": address_type, "endpoints": [{"addresses": [address]}]})
     assert error.endswith(detail)
+
+
+async def test_dropped_topology_increments_the_generation(objects: Objects) -> None:
+    endpoint = {"addresses": ["10.1.0.1"]}
+    created = await objects.create("EndpointSlice", addressType="IPv4", endpoints=[endpoint])
+    patched = (await objects.patch("EndpointSlice", endpoints=[endpoint | {"deprecatedTopology": {"a": "b"}}])).body
+    assert (patched["endpoints"], patched["metadata"]["generation"]) == (created["endpoints"], 2)

@@ -10,6 +10,7 @@ from crdkit.meta.version import V1_33, V1_36, KubeVersion
 from crdkit.registry.encoding.patch_types import APPLY_PATCH
 from tests.registry.conftest import Api
 from tests.resources.helpers import create_errors, decoded, resource_of, update_errors
+from tests.support.objects import Objects
 
 KIND = "events.k8s.io/v1/Event"
 STRATEGY = resource_of(KIND).strategy
@@ -127,3 +128,10 @@ async def test_managed_fields_span_both_groups(api: Api) -> None:
         query="fieldManager=second",
     )
     assert response.message.endswith('conflict with "first" using events.k8s.io/v1: .note')
+
+
+@pytest.mark.parametrize("policy", ["Orphan", "Foreground"])
+async def test_deletion_ignores_the_propagation_policy(objects: Objects, policy: str) -> None:
+    await objects.create("Event", involvedObject={"namespace": "default"})
+    await objects.request("delete", "Event", "a", {"propagationPolicy": policy})
+    assert await objects.get("Event") is None

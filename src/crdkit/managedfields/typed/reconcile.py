@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from crdkit.managedfields.fieldpath.sets import LEAF, FieldSet
-from crdkit.managedfields.typed.schema import DEDUCED, Type
+from crdkit.managedfields.typed.schema import Scalar, Type
 
 
 def reconcile(type_: Type, fields: FieldSet) -> FieldSet:
@@ -21,8 +21,8 @@ def reconcile(type_: Type, fields: FieldSet) -> FieldSet:
         if child is None:
             continue
         if child.map:
-            if child.map.values is DEDUCED and not child.map.fields:  # no schema
-                continue
+            if child.map.values and child.map.values.scalar is Scalar.UNTYPED and not child.map.fields:
+                continue  # kube-apiserver takes any map of untyped values, such as int-or-strings, for schemaless.
             is_atomic = child.map.atomic
         else:
             is_atomic = child.scalar is None and child.list is not None and child.list.atomic

@@ -93,6 +93,10 @@ class Codec(ABC):
         """
         return obj
 
+    def to_tracked(self, obj: JsonObject) -> JsonObject:
+        """Convert an object to the form that is compared with the stored one, to find the fields that a write owns."""
+        return self.to_external(obj)
+
     # Objects that a mutating webhook or policy has changed
 
     def default_mutated(self, obj: JsonObject) -> JsonObject:

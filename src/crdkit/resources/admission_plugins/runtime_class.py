@@ -8,8 +8,10 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.gocompat import fmt, json
+from crdkit.meta.status import unknown
 from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
+from crdkit.meta.validation import names
 from crdkit.registry.admission import AdmissionPlugin
 from crdkit.registry.context import WriteContext
 from crdkit.resources.admission_plugins.common import get_object, rejection
@@ -54,6 +56,10 @@ class RuntimeClass(AdmissionPlugin):
         """Return the RuntimeClass that a pod names, or {} if it names none. Raises `StatusError` if it is not found."""
         if (name := pod["spec"].get("runtimeClassName")) is None:
             return {}
+        if not name:
+            raise unknown("resource name may not be empty")
+        if problems := names.path_segment(name):
+            raise unknown(f"invalid resource name {fmt.quote(name)}: {fmt.format_value(problems)}")
         if (runtime_class := get_object(self.cluster, _RUNTIME_CLASS, name)) is None:
             raise rejection(ctx, pod, f"pod rejected: RuntimeClass {fmt.quote(name)} not found")
         return runtime_class

@@ -13,6 +13,7 @@ from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.meta.version import KubeVersion
+from crdkit.registry.tables.jsonpath import JSONPath, JSONPathError
 from crdkit.resources.admissionregistration import matching
 from crdkit.resources.builtin.checks import QUALIFIED_NAME, invalid_if, one_of
 from crdkit.resources.builtin.field_types.conditions import validate_conditions
@@ -175,9 +176,13 @@ def _validate_mutation(mutation: JsonObject, path: FieldPath, scope: _PolicyScop
             yield errors.invalid(path / other, f"{{{other}}}", f"must not be specified when patchType is {patch_type}")
 
 
-def _validate_not_blank(value: str, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    if not value.strip():
+def _validate_field_ref(value: str, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if not (value := value.strip()):
         yield errors.required(path)
+    try:  # Unlike the paths in a CRD, this one may start with a number, a string or a name.
+        JSONPath(re.sub(r"""^(?:[+-]?\d+(?:\.\d*)?(?![\d.])|'[^']?'|"[^"]*"|(?=[^\W\d]))""", ".", value))
+    except JSONPathError as error:
+        yield errors.invalid(path, value, f"invalid JSONPath: {error}")
 
 
 _COMMON: Final = struct(
@@ -208,6 +213,6 @@ _MUTATING_SPEC: Final = all_of(
     ),
 )
 POLICY_STATUS: Final = struct(
-    typeChecking=struct(expressionWarnings=each(struct(warning=Required(), fieldRef=_validate_not_blank))),
+    typeChecking=struct(expressionWarnings=each(struct(warning=Required(), fieldRef=_validate_field_ref))),
     conditions=validate_conditions,
 )

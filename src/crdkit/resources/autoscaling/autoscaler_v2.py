@@ -37,9 +37,14 @@ class HorizontalPodAutoscalerStrategy(BuiltinStrategy):
         self.tracks_generation = self.kube.has(Feature.HPA_GENERATION)
 
     @override
+    def keeps_empty_values(self, obj: JsonObject) -> bool:
+        return "behavior" in obj["spec"]  # An empty list of policies gets no default.
+
+    @override
     def set_defaults(self, obj: JsonObject) -> None:
         obj["metadata"] = without_conversion_annotations(obj["metadata"])
-        set_missing(obj["spec"], minReplicas=1, metrics=[metrics.cpu_metric(_DEFAULT_CPU_UTILIZATION)])
+        set_missing(obj["spec"], minReplicas=1)
+        obj["spec"]["metrics"] = obj["spec"].get("metrics") or [metrics.cpu_metric(_DEFAULT_CPU_UTILIZATION)]
         if "behavior" in obj["spec"]:
             set_behavior_defaults(obj["spec"]["behavior"])
 

@@ -8,7 +8,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.resources.builtin.checks import POSITIVE, invalid_if, one_of
 from crdkit.resources.builtin.field_types.resource_lists import NON_NEGATIVE_QUANTITY
 from crdkit.resources.builtin.fields import set_missing
-from crdkit.resources.builtin.rules import Check, all_of, each, struct
+from crdkit.resources.builtin.rules import Check, all_of, each, not_empty, struct
 
 _DEFAULT_POLICIES: Final = {"scaleUp": {"Pods": 4, "Percent": 100}, "scaleDown": {"Percent": 100}}
 
@@ -34,7 +34,7 @@ _RULES: Final = struct(
         invalid_if(lambda seconds: seconds < 0, "must be greater than or equal to zero"), _at_most(3600)
     ),
     selectPolicy=one_of("Disabled", "Max", "Min"),
-    policies=each(_POLICY),
+    policies=not_empty(each(_POLICY), detail="must specify at least one Policy"),
     tolerance=NON_NEGATIVE_QUANTITY,
 )
 BEHAVIOR: Final = struct(scaleUp=_RULES, scaleDown=_RULES)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import partial
 
 from typing_extensions import override
 
@@ -11,7 +12,7 @@ from crdkit.managedfields import type_converter
 from crdkit.managedfields.manager import FieldManager
 from crdkit.managedfields.typed.schema import Type
 from crdkit.managedfields.versions import Versions
-from crdkit.meta.types import JsonObject
+from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.encoding import bodies
 from crdkit.registry.encoding.codec import Codec, ObjectDecodeError, type_of
@@ -28,6 +29,15 @@ def internal_package(group: str) -> str:
     Some error messages include it in type names such as ``core.Pod``.
     """
     return "core" if group in ("", "events.k8s.io") else group.partition(".")[0]
+
+
+def _with_atomic_lists(type_: Type | None, value: Json, sent: Json) -> Json:
+    """Return ``value`` with each atomic list as it was ``sent``. In those, even an empty field counts as a change."""
+    if type_ and type_.map and type(value) is dict:
+        return {key: _with_atomic_lists(type_.map.fields.get(key), value[key], sent.get(key)) for key in value}
+    if type_ and type_.list and type(value) is list:
+        return sent if type_.list.atomic else list(map(partial(_with_atomic_lists, type_.list.items), value, sent))
+    return value
 
 
 class BuiltinCodec(Codec):
@@ -109,6 +119,11 @@ class BuiltinCodec(Codec):
         if self._keeps_empty_values(obj):
             obj = decode(self.type_name, obj, kube=self.kube).value
         return obj
+
+    @override
+    def to_tracked(self, obj: JsonObject) -> JsonObject:
+        external = self.to_external(obj)
+        return obj if external is obj else _with_atomic_lists(self.merge_type(self.api_version), external, obj)
 
     def decode_fields(self, value: JsonObject, duplicates: Sequence[str]) -> Decoded:
         """Check a parsed object's field types and drop its unknown fields. Raises `DecodeError` for a wrong type.

@@ -16,6 +16,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.validation import names
+from crdkit.registry.delete_options import DeleteOptions
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import build_table, column, object_name
 from crdkit.registry.tables.durations import elapsed
@@ -43,6 +44,10 @@ class EventStrategy(BuiltinStrategy):
     allow_create_on_update = True
     controller_field = "reportingComponent"
     """This API version's name for the reporting controller."""
+
+    @override
+    def deletion_finalizers(self, finalizers: list[str], options: DeleteOptions) -> list[str]:
+        return finalizers  # The garbage collector ignores Events.
 
     @override
     def validate_name(self, name: str) -> list[str]:

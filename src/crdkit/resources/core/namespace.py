@@ -47,6 +47,7 @@ class NamespaceStrategy(BuiltinStrategy):
     def set_defaults(self, obj: JsonObject) -> None:
         if name := obj["metadata"].get("name"):
             obj["metadata"].setdefault("labels", {})["kubernetes.io/metadata.name"] = name
+        obj["status"].setdefault("phase", ACTIVE)
 
     @override
     def prepare_for_create(self, obj: JsonObject) -> None:
@@ -66,10 +67,6 @@ class NamespaceStrategy(BuiltinStrategy):
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
         return _SPEC(obj["spec"], SPEC, self.scope)
-
-    @override
-    def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
-        new["status"].setdefault("phase", ACTIVE)
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:

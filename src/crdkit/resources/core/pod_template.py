@@ -31,7 +31,7 @@ class PodTemplateStrategy(BuiltinStrategy):
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
-        set_spec_defaults(obj["template"]["spec"])
+        set_spec_defaults(obj["template"]["spec"], self.kube)
 
     @override
     def prepare_for_create(self, obj: JsonObject) -> None:

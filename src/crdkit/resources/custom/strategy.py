@@ -137,7 +137,7 @@ class CustomStrategy(Strategy):
         if schema.rules is None:
             return []
         results = schema.rules.validate(
-            new,
+            ctx.applied.restore(new) if ctx.applied else new,
             old,
             inline_budget=INLINE_COST_BUDGET if ctx.on_event_loop else None,
             uid="" if ctx.options.dry_run else (old or new)["metadata"].get("uid", ""),

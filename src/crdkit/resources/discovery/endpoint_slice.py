@@ -14,6 +14,7 @@ from crdkit.meta.features import Feature
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
+from crdkit.registry.context import WriteContext
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.cells import abbreviate
@@ -107,8 +108,9 @@ class EndpointSliceStrategy(BuiltinStrategy):
                 endpoint.get("hints", {}).pop("forNodes", None)
 
     @override
-    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
-        if new.get("endpoints") != old.get("endpoints"):
+    def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        super().prepare(ctx, new, old)  # A field that is dropped below still increments the generation.
+        if old is not None and new.get("endpoints") != old.get("endpoints"):
             self.prepare_for_create(new)
 
     @override

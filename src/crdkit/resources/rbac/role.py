@@ -24,6 +24,10 @@ class RoleStrategy(RbacStrategy):
     """Validates Roles on create and update."""
 
     @override
+    def keeps_empty_values(self, obj: JsonObject) -> bool:
+        return True
+
+    @override
     async def check_escalation(
         self, checker: EscalationChecker, request: Request, new: JsonObject, old: JsonObject | None
     ) -> None:

@@ -9,8 +9,9 @@ import pytest
 from crdkit.meta.types import Json
 from crdkit.meta.version import V1_33, V1_34
 from crdkit.registry.encoding.patch_types import APPLY_PATCH
-from tests.registry.conftest import Api
+from tests.registry.conftest import MERGE, Api
 from tests.resources.core.pod.helpers import PODS, create, patch, pod_spec
+from tests.support.objects import Objects
 
 
 async def delete(api: Api, **options: Json) -> Json:
@@ -101,3 +102,25 @@ async def test_terminating_pod_without_a_grace_period_is_removed_at_once(api: Ap
     await create_by_apply(api, deletionTimestamp="2030-01-01T00:00:00Z")
     await delete(api, gracePeriodSeconds=5)
     assert (await api.request("get", "a", **PODS)).code == 404
+
+
+async def test_create_keeps_only_the_qos_class_of_the_status(objects: Objects) -> None:
+    pod = await objects.create("Pod", spec=pod_spec(""), status={"phase": "Running", "qosClass": "Guaranteed"})
+    assert pod["status"] == {"phase": "Pending", "qosClass": "Guaranteed"}
+
+
+@pytest.mark.parametrize("kube", [V1_34])
+@pytest.mark.parametrize("subresource", ["resize", "ephemeralcontainers"])
+async def test_spec_subresource_ignores_the_status_but_owns_it(objects: Objects, subresource: str) -> None:
+    created = await objects.create("Pod", spec=pod_spec(""))
+    patch = {"status": {"message": "a"}}
+    pod = (await objects.request("patch", "Pod", "a", patch, type=MERGE, subresource=subresource)).body
+    assert pod["status"] == created["status"]
+    assert {"f:status": {"f:message": {}}} in [entry["fieldsV1"] for entry in pod["metadata"]["managedFields"]]
+
+
+@pytest.mark.parametrize("kube", [V1_34])
+async def test_disabled_image_volume_gets_no_default(objects: Objects) -> None:
+    spec = pod_spec("volumes: [{name: a, emptyDir: {}, image: {reference: a}}]")
+    (entry,) = (await objects.create("Pod", spec=spec))["metadata"]["managedFields"]
+    assert entry["fieldsV1"]["f:spec"]["f:volumes"]['k:{"name":"a"}']["f:image"] == {".": {}, "f:reference": {}}

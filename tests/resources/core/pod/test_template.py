@@ -93,7 +93,7 @@ def test_update_keeps_values_that_an_earlier_release_accepted() -> None:
 
 
 def test_drops_gated_fields_unless_in_use() -> None:
-    fragment = "container: {restartPolicy: Never}, volumes: [{name: a, image: {reference: a}}]"
+    fragment = "container: {restartPolicy: Never}, volumes: [{name: a, image: {reference: a, pullPolicy: Never}}]"
     assert template(fragment, V1_34) == template("", V1_34)
     assert template(fragment, V1_34, old=template(fragment)) == template(fragment) != template("")
     assert errors_of(fragment, V1_33) == [

@@ -49,14 +49,14 @@ _IMAGE: Final = re.compile(
 _MAX_IMAGE_PATH: Final = 255
 
 
-def set_spec_defaults(spec: JsonObject) -> None:
+def set_spec_defaults(spec: JsonObject, kube: KubeVersion) -> None:
     """Apply the defaults that Pods and pod templates share, in place."""
     _fill(spec, _SPEC)
     spec.setdefault("securityContext", {})
     if account := spec.get("serviceAccountName") or spec.get("serviceAccount"):
         spec["serviceAccountName"] = spec["serviceAccount"] = account
     for volume in spec.get("volumes", ()):
-        _set_volume_defaults(volume)
+        _set_volume_defaults(volume, kube)
     for container in all_containers(spec):
         _set_container_defaults(container)
     round_up(spec.get("overhead"))
@@ -66,7 +66,7 @@ def set_spec_defaults(spec: JsonObject) -> None:
 def set_pod_defaults(pod: JsonObject, kube: KubeVersion) -> None:
     """Apply the defaults of a Pod in place."""
     spec = pod["spec"]
-    set_spec_defaults(spec)
+    set_spec_defaults(spec, kube)
     spec.setdefault("enableServiceLinks", True)
     if spec["terminationGracePeriodSeconds"] < 0:
         spec["terminationGracePeriodSeconds"] = 1
@@ -149,7 +149,7 @@ def _set_container_defaults(container: JsonObject) -> None:
         _fill_members(container["lifecycle"][name])
 
 
-def _set_volume_defaults(volume: JsonObject) -> None:
+def _set_volume_defaults(volume: JsonObject, kube: KubeVersion) -> None:
     if len(volume) == 1:
         volume["emptyDir"] = {}
     set_source_defaults(volume)
@@ -157,7 +157,7 @@ def _set_volume_defaults(volume: JsonObject) -> None:
         _fill_members(holder)
         for item in holder.get("downwardAPI", {}).get("items", ()):
             _fill_members(item)
-    if (image := volume.get("image")) is not None:
+    if (image := volume.get("image")) is not None and kube.has(Feature.IMAGE_VOLUMES):
         image.setdefault("pullPolicy", _pull_policy(image.get("reference", "")))
     if claim := volume.get("ephemeral", {}).get("volumeClaimTemplate"):
         set_claim_spec_defaults(claim["spec"])

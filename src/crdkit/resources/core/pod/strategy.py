@@ -49,6 +49,7 @@ class PodStrategy(BuiltinStrategy):
     metadata_rules = CORE_METADATA_RULES
     tracks_generation = True
     return_deleted_object = True
+    keeps_status_on_create = True  # Only qosClass is kept.
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -64,7 +65,7 @@ class PodStrategy(BuiltinStrategy):
     def prepare_for_create(self, obj: JsonObject) -> None:
         spec = obj["spec"]
         drop_disabled_spec_fields(spec, {}, self.kube)
-        obj["status"] = {"phase": "Pending", "qosClass": qos_class(spec)}
+        obj["status"] = {"phase": "Pending", "qosClass": obj["status"].get("qosClass") or qos_class(spec)}
         if "schedulingGates" in spec:
             message = "Scheduling is blocked due to non-empty scheduling gates"
             set_condition(obj, "PodScheduled", "False", reason="SchedulingGated", message=message)

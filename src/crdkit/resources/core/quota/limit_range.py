@@ -47,13 +47,17 @@ class LimitRangeStrategy(BuiltinStrategy):
     metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)
 
     @override
+    def keeps_empty_values(self, obj: JsonObject) -> bool:
+        return True
+
+    @override
     def set_defaults(self, obj: JsonObject) -> None:
         for limit in obj["spec"]["limits"] or ():
             for section in _SECTIONS:
                 round_up(limit.get(section))
             if limit["type"] == "Container":
                 for target, source in (("default", "max"), ("defaultRequest", "default"), ("defaultRequest", "min")):
-                    if source in limit:
+                    if limit.get(source):
                         limit[target] = limit[source] | limit.get(target, {})
 
     @override

@@ -27,7 +27,7 @@ _PATH: Final = ROOT / "subsets"
 
 
 def _require_addresses(subset: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
-    if subset.keys().isdisjoint(_ADDRESS_LISTS):
+    if not any(map(subset.get, _ADDRESS_LISTS)):
         yield errors.required(path, "must specify `addresses` or `notReadyAddresses`")
 
 
@@ -49,6 +49,10 @@ class EndpointsStrategy(BuiltinStrategy):
     @override
     def deprecation_warning(self) -> str:
         return "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice"
+
+    @override
+    def keeps_empty_values(self, obj: JsonObject) -> bool:
+        return True
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:

@@ -62,7 +62,7 @@ class WorkloadStrategy(BuiltinStrategy):
     @override
     def set_defaults(self, obj: JsonObject) -> None:
         if template := self.pod_template(obj):
-            set_spec_defaults(template["spec"])
+            set_spec_defaults(template["spec"], self.kube)
 
     @override
     def prepare_for_create(self, obj: JsonObject) -> None:

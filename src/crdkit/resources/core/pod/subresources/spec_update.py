@@ -12,6 +12,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.registry.metadata import reset_metadata
+from crdkit.registry.strategy import copy_field
 from crdkit.resources.builtin.strategy import SubresourceStrategy
 from crdkit.resources.core.pod.validation.spec import validate_pod
 
@@ -21,6 +22,8 @@ WHOLE_POD: Final = "[]"
 
 class SpecUpdateStrategy(SubresourceStrategy, ABC):
     """The base for Pod subresources, such as /resize, that update a few spec fields and ignore all other changes."""
+
+    reset_fields = ()  # As in kube-apiserver, a writer comes to own the status that it sends.
 
     @abstractmethod
     def copy_changes(self, spec: JsonObject, requested: JsonObject) -> None:
@@ -32,6 +35,7 @@ class SpecUpdateStrategy(SubresourceStrategy, ABC):
     @override
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
         reset_metadata(new, old)
+        copy_field(new, old, "status")
         requested, new["spec"] = new["spec"], deep_copy(old["spec"])
         self.copy_changes(new["spec"], requested)
         self.parent.prepare_for_update(new, old)
