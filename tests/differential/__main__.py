@@ -10,9 +10,6 @@ from tests.differential import builtin, custom
 from tests.differential.comparison import Outcome, play, shrink
 from tests.differential.servers import crdkit_server, kube_apiserver
 
-THREADS = 8
-"""kube-apiserver delays creates by two seconds while their CRD is new, so histories run concurrently."""
-
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.differential", description=__doc__)
@@ -20,7 +17,8 @@ def main() -> int:
     parser.add_argument("--histories", type=int, default=1200, help="number of histories, with consecutive seeds")
     parser.add_argument("--shrink", type=float, default=60, help="seconds to spend on shortening each reproduction")
     options = parser.parse_args()
-    with kube_apiserver() as real, crdkit_server(real.kube) as ours, ThreadPoolExecutor(THREADS) as pool:
+    # kube-apiserver delays creates by two seconds while their CRD is new, so histories run concurrently.
+    with kube_apiserver() as real, crdkit_server(real.kube) as ours, ThreadPoolExecutor(8) as pool:
         print(f"Kubernetes {real.kube}, {options.histories} histories from seed {options.seed}")
 
         def run(seed: int) -> Outcome:
@@ -34,12 +32,10 @@ def main() -> int:
 
         outcomes = list(pool.map(run, range(options.seed, options.seed + options.histories)))
     codes = Counter(code for outcome in outcomes for code in outcome.codes)
-    found = Counter(outcome.difference for outcome in outcomes if outcome.difference)
+    found = [sum(each.difference == part for each in outcomes) for part in ("status", "stored", "returned")]
     print(f"\n{codes.total()} requests; status codes of kube-apiserver: {dict(sorted(codes.items()))}")
-    print(
-        f"Differences: {found['status']} in status, {found['stored']} in the stored object, {found['returned']} in the response"
-    )
-    return int(bool(found))
+    print("Differences: {} in status, {} in the stored object, {} in the returned object".format(*found))
+    return int(any(found))
 
 
 if __name__ == "__main__":

@@ -14,8 +14,7 @@ from crdkit.scheme.kinds import find_kind
 from tests.differential.histories import NAME, Request, Resource, requests
 
 DATA = yaml.safe_load(Path(__file__).with_suffix(".yaml").read_text())
-AFFECT_OTHER_OBJECTS = ("MutatingWebhookConfiguration", "ValidatingWebhookConfiguration", "PriorityClass")
-"""The kinds that are changed only in dry runs, because histories share the servers."""
+AFFECT_OTHER_HISTORIES = ("MutatingWebhookConfiguration", "ValidatingWebhookConfiguration", "PriorityClass")
 
 
 def _fields(go_type: str, kube: KubeVersion) -> dict[str, types.Field]:
@@ -69,7 +68,7 @@ def history(rng: Random, kube: KubeVersion) -> list[Request]:
     namespace = f"/namespaces/{NAME}" if kind.namespaced else ""
     path = f"/{'apis' if kind.group else 'api'}/{kind.api_version}{namespace}/{kind.plural}"
     subresources = [each.name for each in kind.subresources if "patch" in each.verbs and each.name != "proxy"]
-    resource = Resource(path, valid, subresources, builtin=True, dry_run=kind.kind in AFFECT_OTHER_OBJECTS)
+    resource = Resource(path, valid, subresources, builtin=True, dry_run=kind.kind in AFFECT_OTHER_HISTORIES)
     result = [Request("POST", "/api/v1/namespaces", {"metadata": {"name": NAME}})] if namespace else []
     for step in range(10):
         obj = copy.deepcopy(valid)

@@ -9,7 +9,6 @@ from contextlib import closing
 from itertools import islice
 from typing import Any, NamedTuple
 
-from crdkit.gocompat import json as json_codec
 from crdkit.scheme.protobuf import envelope
 from tests.compat.comparison import Mismatch, Normalizer
 from tests.differential.histories import CRD_NAME, NAME, PROTOBUF, Request
@@ -45,8 +44,8 @@ class Player:
             body = current.body | body | {"metadata": current.body["metadata"] | body.get("metadata", {})}
         for version in body["spec"]["versions"] if path.startswith(CRDS) else ():
             version |= {"deprecated": True, "deprecationWarning": secrets.token_hex()}
-        is_protobuf = request.media_type == PROTOBUF
-        content = envelope.encode(body, self._kube) if is_protobuf else json_codec.encode(body)
+        is_protobuf, compact = request.media_type == PROTOBUF, json.dumps(body, separators=(",", ":")).encode()
+        content = envelope.encode(body, self._kube) if is_protobuf else compact
         headers = {"Content-Type": request.media_type} | ({"Accept": PROTOBUF} if is_protobuf else {})
         status, _, returned = self._client.request(request.method, path, content, headers)
         returned = envelope.decode(returned, self._kube) if is_protobuf else returned

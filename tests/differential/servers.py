@@ -54,13 +54,13 @@ def kube_apiserver() -> Iterator[Server]:
     kube = KubeVersion.parse(subprocess.check_output(["kube-apiserver", "--version"], text=True).split()[-1])
     with etcd.running() as store, (store.directory / "apiserver.log").open("w") as log:
         (port,), key = etcd.free_ports(1), store.directory / "sa.key"
+        server = Server(f"https://127.0.0.1:{port}", kube)
         subprocess.run(["openssl", "genrsa", "-out", key, "2048"], check=True, capture_output=True)
         flags = f"""--etcd-servers={store.endpoint} --cert-dir={store.directory} --secure-port={port}
             --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --endpoint-reconciler-type=none
             --token-auth-file=tokens.csv --authorization-mode=RBAC --service-cluster-ip-range=10.0.0.0/16
             --service-account-key-file={key} --service-account-signing-key-file={key} --allow-privileged
             --service-account-issuer=https://kubernetes.default.svc --disable-admission-plugins=ServiceAccount"""
-        server = Server(f"https://127.0.0.1:{port}", kube)
 
         def is_ready() -> bool:
             assert process.poll() is None, Path(log.name).read_text()[-2000:]

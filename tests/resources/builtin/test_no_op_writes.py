@@ -99,6 +99,14 @@ async def test_default_phase_of_a_namespace_keeps_its_owner(objects: Objects) ->
     assert (await objects.patch("Namespace", status=None)).body == applied.body
 
 
+@pytest.mark.parametrize("kube", [V1_34])
+async def test_status_of_a_resource_claim_ignores_metadata_but_owns_it(objects: Objects) -> None:
+    await objects.create("ResourceClaim", spec={})
+    metadata = (await objects.patch("ResourceClaim", metadata={"labels": {"a": "b"}}, status={})).body["metadata"]
+    assert "labels" not in metadata
+    assert metadata["managedFields"][0]["fieldsV1"] == {"f:metadata": {"f:labels": {".": {}, "f:a": {}}}}
+
+
 async def test_empty_rules_have_an_owner(objects: Objects) -> None:
     role = await objects.create("ClusterRole", rules=[])
     assert role["rules"] is None

@@ -15,6 +15,7 @@ from crdkit.meta.offload import BudgetExceeded
 from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
+from crdkit.registry.metadata import reset_metadata
 from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
 from crdkit.registry.tables.table import Table
@@ -137,7 +138,6 @@ class ResourceClaimStrategy(ResourceClaimTemplateStrategy):
     """Defaults and validates ResourceClaims and their allocation."""
 
     validate_spec = staticmethod(claims.validate_spec)
-    status_resets_metadata = True
 
     @override
     def subresource_strategies(self) -> Mapping[str, SubresourceStrategy]:
@@ -145,6 +145,7 @@ class ResourceClaimStrategy(ResourceClaimTemplateStrategy):
 
     @override
     def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
+        reset_metadata(new, old)  # The writer still owns the metadata that it sent.
         released = claims.allocated_devices(old["status"]) - claims.allocated_devices(new["status"])
         if kept := [device for device in new["status"].pop("devices", ()) if claims.device_id(device) not in released]:
             new["status"]["devices"] = kept
