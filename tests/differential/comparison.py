@@ -16,8 +16,7 @@ from tests.differential.servers import Server
 from tests.support.crds import CRDS, MERGE
 from tests.support.waiting import wait_until
 
-ALLOCATED = re.compile(r'"10\.0\.\d+\.\d+"|(?<=odePort": )3[0-2]\d{3}\b')
-"""The cluster IPs and node ports that a server chooses at random."""
+ALLOCATED = re.compile(r'"10\.0\.\d+\.\d+"|(?<=odePort": )3[0-2]\d{3}\b')  # random cluster IPs and node ports
 
 
 class Outcome(NamedTuple):

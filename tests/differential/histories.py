@@ -7,8 +7,7 @@ from typing import Any, NamedTuple
 
 from tests.support.crds import MERGE
 
-NAME = "unique-name"
-"""Stands for a name that is new each time the history is played."""
+NAME = "unique-name"  # replaced by a new name each time a history is played
 CRD_NAME = f"items.{NAME}.example.com"
 JSON, PROTOBUF = "application/json", "application/vnd.kubernetes.protobuf"
 APPLY, STRATEGIC = "application/apply-patch+yaml", "application/strategic-merge-patch+json"
