@@ -101,10 +101,13 @@ async def test_default_phase_of_a_namespace_keeps_its_owner(objects: Objects) ->
 
 @pytest.mark.parametrize("kube", [V1_34])
 async def test_status_of_a_resource_claim_ignores_metadata_but_owns_it(objects: Objects) -> None:
-    await objects.create("ResourceClaim", spec={})
+    exactly = {"deviceClassName": "a"}
+    await objects.create("ResourceClaim", spec={"devices": {"requests": [{"name": "a", "exactly": exactly}]}})
     metadata = (await objects.patch("ResourceClaim", metadata={"labels": {"a": "b"}}, status={})).body["metadata"]
     assert "labels" not in metadata
-    assert metadata["managedFields"][0]["fieldsV1"] == {"f:metadata": {"f:labels": {".": {}, "f:a": {}}}}
+    assert {"f:metadata": {"f:labels": {".": {}, "f:a": {}}}} in [
+        each["fieldsV1"] for each in metadata["managedFields"]
+    ]
 
 
 async def test_empty_rules_have_an_owner(objects: Objects) -> None:
