@@ -11,15 +11,18 @@ import re
 from collections.abc import Callable
 from dataclasses import fields, replace
 from pathlib import Path
-from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any, Final
 
 import click
 
 from crdkit.cli import options
 from crdkit.cli.etcd import etcd_options
+from crdkit.meta.records import record
+from crdkit.meta.version import KubeVersion
+from crdkit.registry.cluster_options import ClusterOptions
 from crdkit.server.directories import CERTIFICATES
 from crdkit.server.malloc import tune_malloc
+from crdkit.storage.etcd.settings import EtcdSettings
 
 if TYPE_CHECKING:
     from crdkit.server.http.tls import ServingCertificate
@@ -51,11 +54,13 @@ def _port_range(value: str) -> range:
     return range(int(match[1]), int(match[2]) + 1)
 
 
-def _audit_policy(value: str) -> AuditPolicy:
+def _audit_policy(_ctx: click.Context, _option: click.Parameter, path: Path | None) -> AuditPolicy | None:
+    if path is None:
+        return None
     from crdkit.server.observability.audit_policy import AuditPolicy
 
     try:
-        return AuditPolicy.load(Path(value))
+        return AuditPolicy.load(path)
     except (OSError, ValueError) as error:
         raise click.BadParameter(str(error)) from error
 
@@ -122,13 +127,6 @@ _SECTIONS: Final = (
             is_flag=True,
             help="Skip, with a warning to the client, the admission webhooks whose Service has no --service-resolver.",
         ),
-        click.option(
-            "--conversion-batch-size",
-            default=1,
-            show_default=True,
-            type=click.IntRange(1, 10_000),
-            help="Number of objects per conversion webhook call. kube-apiserver sends one.",
-        ),
     ),
     options.section(
         "Authentication and authorization",
@@ -176,8 +174,8 @@ _SECTIONS: Final = (
         ),
         click.option(
             "--audit-policy-file",
-            type=_audit_policy,
-            metavar="FILE",
+            type=options.INPUT_FILE,
+            callback=_audit_policy,
             help="Audit policy that says what to log.  [default: one event per request, at the Metadata level]",
         ),
         click.option(
@@ -227,6 +225,38 @@ _SECTIONS: Final = (
 )
 
 
+@record(frozen=False, kw_only=True)
+class ServerFlags:
+    """The values of the server options, under the names of their parameters."""
+
+    cluster: ClusterOptions
+    kube_version: KubeVersion
+    simulate: bool
+    controllers: bool | None
+    publish_root_ca: bool
+    event_ttl: str
+    services: tuple[str, ...]
+    skip_unresolved_webhooks: bool
+    authorization_mode: str
+    token_file: Path | None
+    client_ca_file: Path | None
+    access_log: bool
+    audit_log_path: Path | None
+    audit_policy_file: AuditPolicy | None
+    fault_injection: bool
+    host: str
+    port: int | None
+    http: bool
+    tls_cert_file: Path | None
+    tls_private_key_file: Path | None
+    shutdown_timeout: int
+    data_dir: Path | None
+    memory: bool
+    unsafe_no_fsync: bool
+    etcd: EtcdSettings | None
+    etcd_shared: bool
+
+
 def server_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add the server options to a command, which receives them together as ``flags``, for use with `settings`.
 
@@ -236,7 +266,9 @@ def server_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
     @functools.wraps(command)
     def wrapper(**values: Any) -> Any:
-        flags = SimpleNamespace(**values)
+        given = {field.name: values[field.name] for field in fields(ClusterOptions)}
+        values["cluster"] = ClusterOptions(**{name: value for name, value in given.items() if value not in (None, ())})
+        flags = ServerFlags(**{field.name: values[field.name] for field in fields(ServerFlags)})
         _check_combinations(flags)
         return command(flags=flags, **{name: value for name, value in values.items() if name in own})
 
@@ -245,7 +277,16 @@ def server_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return wrapper
 
 
-def _check_combinations(flags: SimpleNamespace) -> None:
+def temporary_server_options(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add the options like `server_options`, but leave the network and storage sections out of the help."""
+    command = server_options(command)
+    for param in getattr(command, "__click_params__", ()):
+        if options.heading_of(param) in (NETWORK, STORAGE):
+            param.hidden = True
+    return command
+
+
+def _check_combinations(flags: ServerFlags) -> None:
     if flags.memory and flags.etcd:
         raise click.UsageError("--memory and --etcd-endpoints are mutually exclusive")
     if flags.etcd_shared and not flags.etcd:
@@ -258,21 +299,18 @@ def _check_combinations(flags: SimpleNamespace) -> None:
         raise click.UsageError("--http cannot be used with --tls-cert-file or --client-ca-file")
 
 
-def settings(flags: SimpleNamespace, directory: Path) -> Settings:
+def settings(flags: ServerFlags, directory: Path) -> Settings:
     """Return the settings that the options describe, for a server that keeps its files in ``directory``."""
     shared_directory = bool(flags.memory or flags.etcd) and not _try_lock(directory)
     certificate = _certificate(flags, directory)  # first, so that it is generated during the imports below
     from crdkit.auth.authentication import TokenFileError, read_token_file
-    from crdkit.registry.cluster_options import ClusterOptions
     from crdkit.resources.admission_plugins.plugins import PluginNameError, check_plugin_names
     from crdkit.server.settings import Settings
     from crdkit.webhooks.services import ServiceResolver
 
-    given = {field.name: getattr(flags, field.name) for field in fields(ClusterOptions)}
-    cluster = ClusterOptions(**{name: value for name, value in given.items() if value not in (None, ())})
     try:
         tokens = read_token_file(flags.token_file) if flags.token_file else {}
-        check_plugin_names(cluster)
+        check_plugin_names(flags.cluster)
     except (TokenFileError, PluginNameError) as error:
         raise click.ClickException(str(error)) from error
     services = options.parsed("--service-resolver", ServiceResolver.parse, flags.services)
@@ -280,7 +318,7 @@ def settings(flags: SimpleNamespace, directory: Path) -> Settings:
         directory=directory,
         shared_directory=shared_directory,
         host=flags.host,
-        port=flags.port,
+        port=flags.port or 0,
         certificate=certificate,
         client_ca_file=flags.client_ca_file,
         tokens=tokens,
@@ -294,8 +332,7 @@ def settings(flags: SimpleNamespace, directory: Path) -> Settings:
         simulate=flags.simulate,
         publish_root_ca=flags.publish_root_ca,
         services=replace(services, skip_unresolved=flags.skip_unresolved_webhooks),
-        conversion_batch_size=flags.conversion_batch_size,
-        cluster=cluster,
+        cluster=flags.cluster,
         shutdown_timeout=flags.shutdown_timeout,
         fault_injection=flags.fault_injection,
         access_log=flags.access_log,
@@ -328,12 +365,12 @@ def _try_lock(directory: Path) -> bool:
     return True
 
 
-def _certificate(flags: SimpleNamespace, directory: Path) -> ServingCertificate | None:
+def _certificate(flags: ServerFlags, directory: Path) -> ServingCertificate | None:
     from crdkit.server.http.tls import GeneratedCertificate, ProvidedCertificate
 
     if flags.http:
         return None
-    if flags.tls_cert_file:
+    if flags.tls_cert_file and flags.tls_private_key_file:
         return ProvidedCertificate(flags.tls_cert_file, flags.tls_private_key_file)
     certificate = GeneratedCertificate(directory / CERTIFICATES, flags.host)
     tune_malloc()  # before the next line starts a thread

@@ -6,12 +6,11 @@ import asyncio
 import os
 from collections.abc import Sequence
 from pathlib import Path
-from types import SimpleNamespace
 
 import click
 
 from crdkit.cli import inputs, options, reporting, serving
-from crdkit.cli.server_options import server_options
+from crdkit.cli.server_options import ServerFlags, temporary_server_options
 from crdkit.manifests.documents import Input
 from crdkit.manifests.options import ReadOptions
 from crdkit.offline.applier import Applier
@@ -40,7 +39,7 @@ from crdkit.supervision.python_site.sitecustomize import write_service_account
     help="Give COMMAND a pod's variables and ServiceAccount files. Needs Linux user namespaces.  "
     "[default: only Python's load_incluster_config() works]",
 )
-@server_options
+@temporary_server_options
 @inputs.read_options
 @reporting.input_errors()
 def run(
@@ -48,13 +47,15 @@ def run(
     paths: tuple[str, ...],
     reading: ReadOptions,
     in_cluster: bool | None,
-    flags: SimpleNamespace,
+    flags: ServerFlags,
     command: Sequence[str],
 ) -> None:
     """Start a temporary API server, apply MANIFESTS, and run COMMAND with KUBECONFIG set.
 
     The exit status is that of COMMAND, or 2 if a manifest cannot be applied. When COMMAND ends, the server and every
     process that COMMAND started are stopped.
+
+    The network and storage options in `crdkit serve --help` also work here.
     """
     if os.name != "posix":
         raise click.ClickException("crdkit run needs Linux or macOS; on Windows, use WSL")

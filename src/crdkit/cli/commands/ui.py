@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import threading
 import webbrowser
-from types import SimpleNamespace
 
 import click
 
 from crdkit.cli import inputs, options, reporting, serving, shell
-from crdkit.cli.server_options import server_options
+from crdkit.cli.server_options import ServerFlags, temporary_server_options
 from crdkit.console.run import Console
 from crdkit.console.watched_files import WatchedFiles
 from crdkit.manifests.options import ReadOptions
@@ -26,17 +25,19 @@ from crdkit.server.settings import Settings
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
 @serving.ui_port
 @click.option("--no-browser", is_flag=True, help="Print the console's link without opening it.")
-@server_options
+@temporary_server_options
 @inputs.read_options
 @reporting.input_errors()
 def ui(
-    *, paths: tuple[str, ...], reading: ReadOptions, ui_port: int | None, no_browser: bool, flags: SimpleNamespace
+    *, paths: tuple[str, ...], reading: ReadOptions, ui_port: int | None, no_browser: bool, flags: ServerFlags
 ) -> None:
     """Start a temporary API server with the given manifests, and open its web console.
 
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, - for standard input, or
     cluster:[CONTEXT] for a cluster's CRDs. Objects that cannot be applied are reported, and the console opens anyway.
     Files are applied again when they are saved.
+
+    The network and storage options in `crdkit serve --help` also work here.
     """
     found = _read(paths, reading) if paths else None
     console = serving.create_console(ui_port, found)
