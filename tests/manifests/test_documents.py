@@ -135,3 +135,33 @@ def test_byte_order_mark_selects_the_encoding(text: str, encoding: str) -> None:
 def test_content_after_a_separator_is_not_dropped_silently() -> None:
     (error,) = documents.scan_bytes(b"kind: A\n--- {kind: B}\n", "a")
     assert (str(error), error.line) == ("invalid Yaml document separator: {kind: B}", 2)
+
+
+@pytest.mark.parametrize(
+    ("text", "kinds"),
+    [
+        ("{kind: List, items: null}", []),
+        ("{kind: A, items: null}", ["A"]),
+        ("{kind: List, items: [{}]}", [None]),
+        ("{kind: AList, items: [{kind: B}, {}]}", ["B", "A"]),
+    ],
+)
+def test_kinds_of_list_items(text: str, kinds: list[str | None]) -> None:
+    assert [document.value.get("kind") for document in scanned(text)] == kinds
+
+
+def test_item_that_is_not_an_object_is_an_error() -> None:
+    assert errors("kind: List\nitems:\n- {}\n- 1\n") == [("items[1] is not an object", 4)]
+
+
+def test_duplicate_key_in_a_list_is_reported_once() -> None:
+    assert [len(it.duplicates) for it in scanned("kind: List\nkind: List\nitems: [{}, {}]")] == [1, 0]
+
+
+def test_json_is_never_cut_into_pieces() -> None:
+    assert list(documents.pieces(b"a: 1\n---\nb: 2\n---\nc: 3\n", 1)) == [
+        (b"a: 1\n", 1),
+        (b"b: 2\n", 3),
+        (b"c: 3\n", 5),
+    ]
+    assert list(documents.pieces(b"{}\n---\n{}", 1)) == [(b"{}\n---\n{}", 1)]

@@ -237,3 +237,16 @@ def test_failure_has_the_same_message_on_every_run() -> None:
     write({"apps/a.yaml": config_map("a"), "flux.yaml": flux("apps", components=["gone"])})
     first, second = errors(load()), errors(load())
     assert (first == second, list(first), "../" in first["apps/a.yaml"]) == (True, ["apps/a.yaml"], False)
+
+
+@needs_kustomize
+def test_patch_needs_no_target_and_malformed_entries_are_ignored() -> None:
+    patches = [{"patch": stream(config_map("a", b="c"))}, 1]
+    write({"apps/a.yaml": config_map("a"), "flux.yaml": flux("apps", patches=patches, components=[1], images=1)})
+    assert objects()[1].value["data"] == {"b": "c"}
+
+
+@pytest.mark.usefixtures("without_kustomize")
+def test_kustomization_outside_the_input_is_not_followed() -> None:
+    write({"prod/kustomization.yaml": {"resources": ["../flux.yaml"]}, "flux.yaml": flux("prod")})
+    assert (names("prod"), load("prod").skipped) == (["prod"], {"prod": NOT_BUILT})

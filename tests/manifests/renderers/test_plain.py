@@ -40,6 +40,7 @@ def test_objects_keep_their_order_files_and_lines() -> None:
         ({"kind": "Deployment", "spec": {}}, None),
         ({"metadata": {}, "spec": {}}, None),
         ("kind: [", None),
+        ("a: 1\n---\nkind: [", None),
         ('{"a": 1, "apiVersion": [', None),
         (stream({"a": 1}, config_map("a")), None),
     ],

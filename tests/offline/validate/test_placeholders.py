@@ -213,3 +213,14 @@ def test_outcome(value: dict[str, Any], substitution: str, outcome: tuple[int, s
 def test_valid_object_is_checked_in_part_if_substitution_left_a_variable(values: dict[str, str], reason: str) -> None:
     report = validate(variables.substitute_all(placed("a.yaml", config_map("a", a=X)), values), Settings())
     assert (report.findings, "".join(report.partial.values())) == ([], reason)
+
+
+@pytest.mark.parametrize(
+    "extra", [{}, {"fieldPath": ".name"}, {"reason": "FieldValueDuplicate"}, {"reason": "FieldValueForbidden"}]
+)
+def test_rule_of_a_list_item_hides_nothing_in_other_items(extra: dict[str, str]) -> None:
+    item = ITEM | {"x-kubernetes-validations": [{"rule": "self.value.startsWith('/')"} | extra]}
+    properties = {"env": PROPERTIES["env"] | {"items": item}}
+    assert errors(check(*custom(ENV, properties=properties))) == []
+    report = check(*custom({"env": [*ENV["env"], {"value": "relative"}]}, properties=properties))
+    assert [field.removesuffix(".name") for field in errors(report)] == ["spec.env[1]"]

@@ -14,7 +14,9 @@ from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.validate.validator import Settings, validate
 from crdkit.report.findings import Report
 from crdkit.report.progress import Progress
+from tests.manifests.repository import obj
 from tests.offline.crontabs import crontab, make_crd, schema, version
+from tests.offline.validate.manifests import placed
 
 
 def inputs(*values: Any, file: str = "a.yaml") -> list[Input]:
@@ -240,3 +242,116 @@ def test_policy_with_a_misspelled_field_gets_a_warning() -> None:
     assert messages(validate(inputs(policy, make_crd()), Settings())) == [
         ("warning", "spec.validations[1].expression: type checking: undefined field 'replica'")
     ]
+
+
+def test_ordinary_objects_do_not_affect_each_other() -> None:
+    first, second = (obj("Secret", "a", type=name) for name in "ab")
+    assert messages(validate(inputs(first, second), Settings())) == [("warning", "also defined at a.yaml:1")]
+
+
+def test_last_definition_of_context_is_used() -> None:
+    lax, strict = (
+        make_crd(version(openapi=schema({"type": "object", "x-kubernetes-preserve-unknown-fields": True}))),
+        make_crd(),
+    )
+    for crds, errors in (((make_crd(scope="Cluster"), lax), 0), ((lax, strict), 1), ((lax, make_crd(scope="?")), 1)):
+        report = validate(inputs(*crds, crontab(replicas=0)), Settings())
+        assert [it.severity for it in report.findings].count("error") == errors
+    report = validate(inputs(crontab(replicas=0)), Settings(), against=inputs(strict, lax))
+    assert [it.severity for it in report.findings] == ["warning"]
+
+
+def test_repeated_objects_get_no_warning_if_they_are_skipped_unnamed_or_in_other_builds() -> None:
+    generated = obj("Secret", "") | {"metadata": {"generateName": "a-"}}
+    repeated = [
+        *inputs(generated, generated, obj("Node", "a"), obj("Node", "a")),
+        *placed("x", obj("Secret", "a"), label="one"),
+    ]
+    repeated += [*placed("x", obj("Secret", "a"), label="two"), *placed("y", obj("Secret", "a"), label="one")]
+    assert validate(repeated, Settings(skip_kinds=("Node",)), against=inputs(generated)).findings == []
+
+
+def test_findings_of_shared_context_are_reported_once() -> None:
+    shared = placed("a.yaml", make_crd(scope="?"))
+    overlays = [item for name in "xy" for item in placed(name, crontab(), obj("Namespace", name))]
+    report = validate([*shared, *overlays], Settings())
+    assert ([it.field for it in report.findings], len(report.checked)) == (["spec.scope"], 3)
+
+
+def test_exported_object_is_stored_as_it_is() -> None:
+    rule = {"x-kubernetes-validations": [{"rule": "!has(oldSelf.status) || self.spec == oldSelf.spec"}]}
+    report = validate(
+        inputs(make_crd(version(openapi=schema(**rule))), crontab(replicas=2)),
+        Settings(),
+        against=inputs(crontab(status={"ready": 1})),
+    )
+    assert len(report.findings) == 1
+    old = obj("Secret", "a", type="a", data={"!": ""}, metadata={"uid": "a"})
+    report = validate(inputs(obj("Secret", "a", type="b")), Settings(), against=inputs(old))
+    assert "type" in [it.field for it in report.findings]
+
+
+@pytest.mark.parametrize(
+    ("old", "reason"),
+    [
+        (obj("Secret", "a", type="a", data={"!": ""}), "is invalid"),
+        (obj("Secret", "a", type=1, metadata={"uid": "a"}), "cannot unmarshal"),
+        (obj("Secret", "a", "v2", type="a"), "no matches for kind"),
+        (obj("Secret", "a", type="a", data={"a": "ENC[a]"}, sops={}), None),
+    ],
+)
+def test_update_of_an_unusable_object_is_validated_as_a_create(old: dict[str, Any], reason: str | None) -> None:
+    found = messages(validate(inputs(obj("Secret", "a", type="b")), Settings(), against=inputs(old)))
+    assert [(severity, "as a create" in text and reason in text) for severity, text in found] == [
+        ("warning", True)
+    ] * bool(reason)
+
+
+def test_custom_resource_is_replaced_if_the_tool_is_unknown() -> None:
+    rule = {"x-kubernetes-validations": [{"rule": "has(self.spec.tags)"}]}
+    old = crontab(tags=[]) | {"metadata": {"name": "a", "uid": "a"}}
+    new = inputs(
+        make_crd(version(openapi=schema(**rule))),
+        crontab() | {"metadata": {"name": "a", "uid": "b", "resourceVersion": "9"}},
+    )
+    assert [
+        len(validate(new, Settings(deployer=Deployer(it)), against=inputs(old)).findings)
+        for it in (Method.CREATE_OR_UPDATE, Method.CLIENT_SIDE)
+    ] == [1, 0]
+
+
+def test_server_side_apply_has_no_conflict_with_an_object_whose_managers_are_unknown() -> None:
+    new, old = obj("ConfigMap", "a", data={"a": "b"}), obj("ConfigMap", "a", data={"a": "c"}, metadata={"uid": "a"})
+    assert validate(inputs(new), Settings(deployer=Deployer(Method.SERVER_SIDE)), against=inputs(old)).findings == []
+
+
+def test_server_side_apply_removes_what_the_old_manifest_had() -> None:
+    settings = Settings(deployer=Deployer(Method.SERVER_SIDE, "flux"))
+    report = validate(inputs(obj("ConfigMap", "a")), settings, against=inputs(obj("ConfigMap", "a", data={"a": "b"})))
+    assert ["data" in it for it in report.objects.values()] == [False]
+
+
+def test_client_side_apply_accepts_generate_name_beside_a_name() -> None:
+    value = obj("ConfigMap", "a", metadata={"generateName": "b-"})
+    assert validate(inputs(value), Settings(deployer=Deployer(Method.CLIENT_SIDE))).findings == []
+
+
+@pytest.mark.parametrize(
+    ("text", "has_deploy_tool", "warnings"),
+    [("<" * 50_000, False, 1), ("<" * 50_000, True, 0), ("a" * 200_000, False, 0)],
+    ids=["escaped", "deploy tool", "small"],
+)
+def test_size_warning_is_only_for_kubectl(text: str, warnings: int, *, has_deploy_tool: bool) -> None:
+    manifests = placed("a.yaml", obj("ConfigMap", "a", data={"a": text}), has_deploy_tool=has_deploy_tool)
+    assert len(validate(manifests, Settings()).findings) == warnings
+
+
+@pytest.mark.parametrize(
+    ("value", "reason"),
+    [
+        ({"crd": "a", "cases": [], "base": {}}, "cases for crdkit test"),
+        ({"kind": "ENC[a]", "sops": {}}, "encrypted with SOPS"),
+    ],
+)
+def test_documents_that_are_skipped(value: dict[str, Any], reason: str) -> None:
+    assert validate(inputs(value), Settings()).skipped == {reason: 1}

@@ -15,7 +15,7 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult
 from crdkit.offline.validate.results import RULES_NOT_CHECKED
-from crdkit.offline.validate.rule_reads import Rule, suspects
+from crdkit.offline.validate.rule_reads import Rule, may_depend_on
 
 _Path: TypeAlias = tuple[str | int, ...]
 _CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
@@ -136,9 +136,10 @@ class Search:
         result = await self._target.send(self._filled(guesses), final=False)
         blamed: dict[_Path, list[ValidationError]] = {}
         for error in result.errors:
-            rules = suspects(self._rules, error)
             for path, guess in guesses.items():
-                if _is_about(error, path, guess) or any(it.reads(path, is_present=guess is not None) for it in rules):
+                if _is_about(error, path, guess) or may_depend_on(
+                    error, path, self._rules, is_present=guess is not None
+                ):
                     blamed.setdefault(path, []).append(error)
         self._trials.append(_Trial(guesses, result, blamed))
         return self._trials[-1]

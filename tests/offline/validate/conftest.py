@@ -1,0 +1,3 @@
+from tests.manifests.repository import project
+
+__all__ = ["project"]
