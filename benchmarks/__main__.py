@@ -9,18 +9,12 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Final
 
-from benchmarks import conversion, expressions, gateway, requests, simulation, stages, startup, tools
+from benchmarks import gateway, simulation, startup, tools
 from benchmarks.results import Row, Skipped
 
 BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
     "startup": startup.measure,
-    "requests": requests.measure,
-    "stages": stages.measure_stages,
-    "compiling": stages.measure_compiling,
-    "storage": stages.measure_storage,
-    "expressions": expressions.measure,
     "gateway": gateway.measure,
-    "conversion": conversion.measure,
     "validate": tools.measure_validate,
     "crds": tools.measure_crd_library,
     "testing": tools.measure_test_server,
@@ -45,7 +39,7 @@ def _run(name: str, seconds: float) -> list[Row]:
     try:
         for row in BENCHMARKS[name](seconds):
             if not rows:
-                print(f"\n{name:42}{'result':>14} {'':9}{'ratio':>9}{'goal':>9}")
+                print(f"\n{name:42}{'result':>14} {'':9}{'goal':>9}")
             print(_format_row(row), flush=True)
             rows.append(row)
     except Skipped as reason:
@@ -65,8 +59,8 @@ def _parse_arguments() -> argparse.Namespace:
 
 
 def _format_row(row: Row) -> str:
-    value, ratio, goal = map(_format_number, (row.value, row.ratio, row.goal))
-    return f"{row.name:42}{value:>14} {row.unit:9}{ratio:>9}{goal:>9}"
+    value, goal = map(_format_number, (row.value, row.goal))
+    return f"{row.name:42}{value:>14} {row.unit:9}{goal:>9}"
 
 
 def _format_number(value: float | None) -> str:

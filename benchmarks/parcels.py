@@ -208,10 +208,3 @@ def parcel(name: str = "a-parcel") -> Schema:
     obj = copy.deepcopy(_PARCEL)
     obj["metadata"]["name"] = name
     return obj
-
-
-def parcel_json(name: str = "NAME", *, pieces: int = 3) -> str:
-    """Return a Parcel as JSON. More than 10 ``pieces`` violate a validation rule."""
-    obj = parcel(name)
-    obj["spec"]["pieces"] = pieces
-    return json.dumps(obj, separators=(",", ":"))

@@ -16,12 +16,11 @@ class Skipped(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One result. ``goal`` refers to ``ratio`` if set, else to ``value``."""
+    """One result, and the value that it should not exceed."""
 
     name: str
     value: float
     unit: str
-    ratio: float | None = None
     goal: float | None = None
 
 

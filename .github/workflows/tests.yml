@@ -35,7 +35,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq etcd-server strace wrk
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq etcd-server strace
       - run: make tools lint-workflows
       - run: CRDKIT_REQUIRE_BROWSER=1 make console-check test
       - run: make quick-starts
