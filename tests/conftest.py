@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import os
+import signal
 import sys
 from collections.abc import Iterator
 
@@ -18,6 +19,10 @@ sys.dont_write_bytecode = False
 # Trade some memory for less garbage collection, in kubectl and Helm and in this process.
 os.environ.setdefault("GOGC", "400")
 gc.set_threshold(20_000)
+# A script's background job ignores SIGINT, and so would every program that a test starts and interrupts.
+# Unlike SIG_IGN, a handler is not inherited.
+if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
+    signal.signal(signal.SIGINT, lambda *_: None)
 
 collect_ignore = (
     [] if os.name == "posix" else ["envtest", "supervision", "cli/commands/test_envtest.py", "cli/commands/test_run.py"]

@@ -35,6 +35,8 @@ def reconcile(metadata):
         time.sleep(0.1)
     if BUG == "flag-first":
         send("PATCH", path, {"data": {"done": "yes"}})
+    if BUG == "replace":
+        send("DELETE", "secrets/old", allow=404)
     secret = {"metadata": {"name": name}, "stringData": {"password": os.urandom(8).hex()}}
     send("POST", "secrets", secret, allow=409)
     send("PATCH", path, {"data": {"done": "yes"}})

@@ -28,6 +28,11 @@ def shell(script: str, **options) -> Command:
     return Command(["sh", "-c", script], os.environ, **options)
 
 
+def require_user_namespaces() -> None:
+    if subprocess.call("unshare -Urm mount -t tmpfs none /mnt", shell=True):
+        pytest.skip("needs user namespaces")
+
+
 def daemon_pid() -> int:
     wait_until(Path("pid").exists)
     return int(Path("pid").read_text())
@@ -62,8 +67,7 @@ def test_a_program_that_cannot_start(program: str, status: int, capfd: pytest.Ca
 
 
 def test_service_account_files_are_private_and_hide_nothing_else(tmp_path: Path) -> None:
-    if subprocess.call("unshare -Urm mount -t tmpfs none /mnt", shell=True):
-        pytest.skip("needs user namespaces")
+    require_user_namespaces()
     (tmp_path / "token").write_text("secret")
     existed = SERVICE_ACCOUNT.exists()
     script = f"cat {SERVICE_ACCOUNT}/token > seen; id -u > user; ls -A /var/run/ > entries"

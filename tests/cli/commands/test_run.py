@@ -12,7 +12,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from tests.supervision.test_command import DAEMON, daemon_pid
+from tests.supervision.test_command import DAEMON, daemon_pid, require_user_namespaces
 from tests.support.waiting import TIMEOUT, wait_until
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs setsid and adoption of orphans")
@@ -27,6 +27,15 @@ url = cluster["server"] + "/api/v1/namespaces/default/configmaps/a"
 request = urllib.request.Request(url, headers={"Authorization": "Bearer " + token})
 print(json.load(urllib.request.urlopen(request, context=tls))["data"]["color"], os.getenv("KUBERNETES_SERVICE_HOST"))
 raise SystemExit(7)
+"""
+POD_CLIENT = """
+import json, os, pathlib, ssl, urllib.request
+account = pathlib.Path("/var/run/secrets/kubernetes.io/serviceaccount")
+server = "https://{KUBERNETES_SERVICE_HOST}:{KUBERNETES_SERVICE_PORT}".format(**os.environ)
+url = f"{server}/api/v1/namespaces/{(account / 'namespace').read_text()}/configmaps/a"
+request = urllib.request.Request(url, headers={"Authorization": "Bearer " + (account / "token").read_text()})
+tls = ssl.create_default_context(cafile=account / "ca.crt")
+print(json.load(urllib.request.urlopen(request, context=tls, timeout=30))["data"]["color"])
 """
 
 
@@ -87,11 +96,17 @@ print(client.CoreV1Api().read_namespaced_config_map('a', 'default').data['color'
     assert run("in.yaml", "--", sys.executable, "-c", code).stdout.count("own red\n") == 1
 
 
+def test_in_cluster_gives_the_command_the_variables_and_files_of_a_pod() -> None:
+    require_user_namespaces()
+    result = run("--in-cluster", "in.yaml", "--", sys.executable, "-S", "-c", POD_CLIENT)
+    assert (result.returncode, result.stdout, result.stderr) == (0, "red\n", "")
+    assert not any(Path("tmp").iterdir())
+
+
 def test_the_server_outlasts_the_cleanup_after_ctrl_c() -> None:
     script = f"trap '{sys.executable} client.py; exit $?' INT; {DAEMON}; sleep 600 & wait"
     command = [*RUN, "in.yaml", "--", "sh", "-c", script]
-    reset = lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)  # noqa: E731 (a background job ignores it)
-    with subprocess.Popen(command, start_new_session=True, preexec_fn=reset) as process:  # noqa: PLW1509
+    with subprocess.Popen(command, start_new_session=True) as process:
         pid = daemon_pid()
         process.send_signal(signal.SIGINT)
         assert process.wait(TIMEOUT) == 7

@@ -1,13 +1,15 @@
-"""The times at which a CronJob runs."""
+"""The times at which a CronJob runs, and the Jobs that it keeps."""
 
 from __future__ import annotations
 
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
 from crdkit.simulation.controllers.cron_jobs import run_times
 from crdkit.simulation.objects import seconds_of
+from crdkit.testing import Server
+from tests.simulation.conftest import start
 
 
 @pytest.mark.parametrize(
@@ -30,3 +32,19 @@ def test_run_times(schedule: str, zone: str | None, now: str, due: str | None, u
     metadata = {"creationTimestamp": "2026-01-01T00:00:00Z"}
     cron_job = {"metadata": metadata, "spec": {"schedule": schedule, "timeZone": zone}, "status": {}}
     assert tuple(map(text, run_times(cron_job, seconds_of(f"{now}Z")))) == (due, upcoming)
+
+
+@pytest.mark.parametrize(
+    ("fate", "limit"), [("succeed", "successfulJobsHistoryLimit"), ("fail", "failedJobsHistoryLimit")]
+)
+def test_the_history_limit_deletes_the_oldest_jobs(cluster: Server, fate: str, limit: str) -> None:
+    def job_names() -> list[str]:
+        return [job["metadata"]["name"] for job in cluster.list("Job")]
+
+    hour = (cluster.simulation.now().hour + 12) % 24
+    start(cluster, "CronJob/report", {"fate": fate}, spec={"schedule": f"0 {hour} * * *", limit: 2})
+    cluster.simulation.advance(timedelta(days=2))
+    _oldest, second = job_names()
+    cluster.simulation.advance(timedelta(days=1))
+    kept, third = job_names()
+    assert kept == second < third
