@@ -18,9 +18,9 @@ def simulating_server() -> Iterator[Server]:
 
 
 @pytest.fixture
-def cluster(simulating_server: Server) -> Server:
-    simulating_server.reset()
-    return simulating_server
+def cluster(simulating_server: Server) -> Iterator[Server]:
+    yield simulating_server
+    simulating_server.reset()  # Otherwise the controllers would keep working during the rest of the session.
 
 
 def start(cluster: Server, target: str, pod: dict[str, Any] | None = None, **fields: Any) -> None:
