@@ -1,35 +1,34 @@
-"""Print a compatibility score for each area and Kubernetes version."""
+"""Replay every case, and print a score for each area and version. Exit with 1 if a result is unexpected."""
 
 from __future__ import annotations
 
 import argparse
+import sys
 
 from tests.compat import recorded
 
 
-def main() -> None:
+def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--accept", action="store_true", help="add the passing cases to passing.txt")
     parser.add_argument("--area", help="comma-separated areas to replay")
     parser.add_argument("--kube", choices=recorded.KUBE_VERSIONS, help="replay only this Kubernetes version")
     options = parser.parse_args()
-    passing = set(recorded.passing())
+    status = 0
     for run in recorded.runs():
         if (options.area and run.area not in options.area.split(",")) or options.kube not in (None, run.kube):
             continue
-        results = {f"{run.kube} {case}": matched for case, matched in recorded.replay(run).items()}
-        passed = {case for case, matched in results.items() if matched}
-        regressed = {case for case in passing if results.get(case) is False}
-        skipped = sum(matched is None for matched in results.values())
+        skipped = set() if run.kubectl else run.kubectl_cases()
+        results = recorded.replay_with_retries(run, run.cases().keys() - skipped)
         print(
-            f"{run.kube} {run.area:12} {len(passed):5} of {len(results):5}"
-            + (f"  {skipped} need kubectl {run.kubectl_version}" if skipped else "")
-            + (f"  regressed: {', '.join(sorted(regressed))}" if regressed else "")
+            f"{run.kube} {run.area:12} {sum(results.values()):5} of {len(run.cases()):5}"
+            + (f"  {len(skipped)} need kubectl {run.kubectl_version}" if skipped else ""),
+            flush=True,
         )
-        passing |= {case for case in passed if case.partition(" ")[2] not in recorded.DEPENDS_ON_TIMING}
-    if options.accept:
-        recorded.PASSING.write_text("".join(f"{case}\n" for case in sorted(passing)))
+        for problem in recorded.unexpected(run, results):
+            print(f"  {problem}")
+            status = 1
+    return status
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

@@ -6,6 +6,7 @@ import json
 import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -45,6 +46,12 @@ class Case:
     def uses_kubectl(self) -> bool:
         return any("kubectl" in step for step in self.spec["steps"])
 
+    @property
+    def waits(self) -> bool:
+        """Whether the case sleeps, and has no watch or kubectl step, whose timeouts need a responsive server."""
+        keys = {key for step in self.spec["steps"] for key in step}
+        return "sleep" in keys and keys.isdisjoint(("watch", "kubectl"))
+
     def is_recorded(self, kube: str) -> bool:
         """Return whether the case has results for a Kubernetes version, either its own or the base version's."""
         return kube in self.recorded or BASE_VERSION in self.recorded
@@ -64,11 +71,19 @@ def load_cases(directory: Path, areas: str = "", only: str = "", keys: Collectio
             continue
         if keys is not None and not any(key.startswith(f"{topic.parent.name}/{topic.stem}/") for key in keys):
             continue
-        recordings = _read_recordings(topic)
-        for spec in yaml.load(topic.read_bytes(), yaml.CSafeLoader)["cases"]:
-            case = Case(topic, spec, recordings.get(spec["name"], {}))
-            if only in case.key and (keys is None or case.key in keys):
-                yield case
+        yield from (case for case in _load_topic(topic) if only in case.key and (keys is None or case.key in keys))
+
+
+def _load_topic(topic: Path) -> list[Case]:
+    recordings, specs = _read_recordings(topic), yaml.load(topic.read_bytes(), yaml.CSafeLoader)["cases"]
+    return [Case(topic, spec, recordings.get(spec["name"], {})) for spec in specs]
+
+
+@cache
+def kubectl_keys(area: str) -> frozenset[str]:
+    """Return the keys of an area's cases that use kubectl, parsing only the topics that mention it."""
+    topics = (topic for topic in (CASES / area).glob("*.yaml") if b"kubectl" in topic.read_bytes())
+    return frozenset(case.key for topic in topics for case in _load_topic(topic) if case.uses_kubectl)
 
 
 def recordings_by_key(directory: Path, area: str) -> Recordings:

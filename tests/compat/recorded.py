@@ -1,4 +1,4 @@
-"""Replay the kube-apiserver recordings against crdkit and compare the results with ``passing.txt``."""
+"""Replay the kube-apiserver recordings against crdkit and compare the results with the known failures."""
 
 from __future__ import annotations
 
@@ -6,22 +6,20 @@ import json
 import subprocess
 import sys
 import tempfile
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from tests.compat.case_files import BASE_VERSION, CASES, load_cases, recordings_by_key
+from tests.compat.case_files import BASE_VERSION, CASES, Recordings, kubectl_keys, recordings_by_key
+from tests.compat.known_failures import known_failures
 from tests.support.programs import KUBECTL_VERSIONS
 from tests.support.server_process import server_process
 
 HERE: Final = Path(__file__).parent
-PASSING: Final = HERE / "passing.txt"
 KUBE_VERSIONS: Final = ("1.36", "1.35", "1.34", "1.33")
 """The recorded versions, newest first."""
 KUBECTL_RETRIES: Final = 2
-DEPENDS_ON_TIMING: Final = {"controllers/namespaces/kubectl-delete-no-wait"}
-"""Cases that are never required. This one must finish within the five seconds before the namespace controller acts."""
 WITH_CONTROLLERS: Final = ("controllers", "plugins")
 """The areas recorded with kube-controller-manager running."""
 SERVER_FLAGS: Final = {
@@ -45,6 +43,8 @@ _NOT_RECORDED: Final = {
     *((kube, "controllers") for kube in ("1.33", "1.35")),
     *((kube, area) for kube in KUBE_VERSIONS for area in ("gates", "plugins") if (kube, area) not in SERVER_FLAGS),
 }
+_MISSING_APIS: Final = {("1.34", "controllers/migration")}
+"""Topics about an API that the version does not have."""
 
 
 @dataclass(frozen=True)
@@ -59,6 +59,25 @@ class Run:
         """The version of kubectl that made the recordings. Other versions word their output differently."""
         return "1.33" if self.kube == "1.33" else "1.32"
 
+    @property
+    def kubectl(self) -> Path | None:
+        """That version of kubectl, if it is installed."""
+        return KUBECTL_VERSIONS.get(self.kubectl_version)
+
+    def cases(self) -> Recordings:
+        """Return the recordings of the cases that apply to this version, by keys such as ``values/numbers/float``."""
+        return {
+            key: by_version
+            for key, by_version in recordings_by_key(CASES, self.area).items()
+            if (self.kube in by_version or BASE_VERSION in by_version)
+            and (self.kube, self.area) not in _NOT_RECORDED
+            and (self.kube, key.rpartition("/")[0]) not in _MISSING_APIS
+        }
+
+    def kubectl_cases(self) -> set[str]:
+        """Return the keys of the cases that use kubectl."""
+        return self.cases().keys() & kubectl_keys(self.area)
+
     def __str__(self) -> str:
         return f"{self.kube}-{self.area}"
 
@@ -69,46 +88,40 @@ def runs() -> list[Run]:
     return [Run(kube, area) for kube in KUBE_VERSIONS for area in areas if (kube, area) not in _NOT_RECORDED]
 
 
-def passing() -> frozenset[str]:
-    """Return the cases that must pass, in the form ``1.36 values/numbers/float``."""
-    return frozenset(PASSING.read_text().splitlines())
+def tested_cases(run: Run) -> set[str]:
+    """Return the keys of the cases that the test suite replays.
 
-
-def required_cases(run: Run) -> set[str]:
-    """Return the cases that the test suite replays, in the form ``values/numbers/float``.
-
-    For the base version, these are all that must pass. Another version adds those that must pass only there, and
-    those whose responses differ from the next older or newer version's. That tests both sides of each difference.
+    For the base version, these are all. Another version adds those that the base version does not pass, its own known
+    failures, and those whose responses differ from the next older or newer version's. That tests both sides of each
+    difference.
     """
-    versions = [kube for kube in KUBE_VERSIONS if (kube, run.area) not in _NOT_RECORDED]
-    required, index = passing(), versions.index(run.kube)
-    neighbours = versions[max(index - 1, 0) : index + 2]
-    cases = {case.partition(" ")[2] for case in required if case.startswith(f"{run.kube} {run.area}/")}
+    cases = run.cases()
     if run.kube == BASE_VERSION:
-        return cases
+        return set(cases)
+    versions = [kube for kube in KUBE_VERSIONS if (kube, run.area) not in _NOT_RECORDED]
+    index = versions.index(run.kube)
+    neighbours = versions[max(index - 1, 0) : index + 2]
+    shared = cases.keys() & Run(BASE_VERSION, run.area).cases().keys()
     repeated = {
         key
-        for key, recorded in recordings_by_key(CASES, run.area).items()
-        if f"{BASE_VERSION} {key}" in required
-        and len({json.dumps(recorded.get(kube, recorded[BASE_VERSION])) for kube in neighbours}) == 1
+        for key in shared.difference(known_failures(BASE_VERSION), known_failures(run.kube))
+        if len({json.dumps(cases[key].get(kube, cases[key][BASE_VERSION])) for kube in neighbours}) == 1
     }
-    return cases - repeated
+    return cases.keys() - repeated
 
 
-def replay(run: Run, cases: Collection[str] = ()) -> dict[str, bool | None]:
-    """Replay the given cases, or else the whole area, on a new server. Return whether each matches, by its key.
-
-    Cases that use kubectl are skipped if the recorded version of it is not installed. Their result is None.
-    """
+def replay(run: Run, cases: Collection[str]) -> dict[str, bool]:
+    """Replay cases on a new server, and return whether each matches its recording, by its key."""
+    if not cases:
+        return {}
     options = ["--memory", "--kube-version", run.kube, "--token-file", str(HERE / "tokens.csv")]
     # The recorded kube-controller-manager ran without its root CA publisher.
     options.append("--no-publish-root-ca" if run.area in WITH_CONTROLLERS else "--no-controllers")
     options += SERVER_FLAGS.get((run.kube, run.area), ())
     with tempfile.TemporaryDirectory() as directory, server_process(Path(directory), *options) as server:
         command = [sys.executable, "-m", "tests.compat.replay_area", server.url, server.kubeconfig, run.kube, run.area]
-        command += ["--kubectl", str(KUBECTL_VERSIONS.get(run.kubectl_version, ""))]
         result = subprocess.run(
-            command,
+            [*command, str(run.kubectl or "")],
             input="\n".join(cases),
             cwd=HERE.parents[1],
             capture_output=True,
@@ -117,22 +130,28 @@ def replay(run: Run, cases: Collection[str] = ()) -> dict[str, bool | None]:
             check=False,
         )
     assert result.returncode == 0, result.stderr[-4000:]
-    return json.loads(result.stdout)
+    matches = json.loads(result.stdout)
+    return {case: matches.get(case, False) for case in cases}
 
 
-def regressions(run: Run) -> list[str]:
-    """Return the required cases of an area that fail.
+def replay_with_retries(run: Run, cases: Collection[str]) -> dict[str, bool]:
+    """Replay cases, and retry those that use kubectl and fail, since kubectl has timeouts of its own.
 
-    kubectl has timeouts of its own, so a case that uses it is retried. Retrying any other case could hide a race.
+    Retrying any other case could hide a race.
     """
-    failed = _failures(run, required_cases(run))
-    retried = {case.key for case in load_cases(CASES, run.area, keys=failed) if case.uses_kubectl}
-    failed -= retried
+    results = replay(run, cases)
+    retried = run.kubectl_cases() - known_failures(run.kube).keys()
     for _ in range(KUBECTL_RETRIES):
-        retried = _failures(run, retried)
-    return sorted(failed | retried)
+        results |= replay(run, {case for case in retried if results.get(case) is False})
+    return results
 
 
-def _failures(run: Run, cases: set[str]) -> set[str]:
-    results = replay(run, cases) if cases else {}
-    return {case for case in cases if results.get(case, False) is False}
+def unexpected(run: Run, results: Mapping[str, bool]) -> list[str]:
+    """Describe each case that fails but is not a known failure, and each known failure that passes."""
+    known, problems = known_failures(run.kube), []
+    for case, matches in sorted(results.items()):
+        if not matches and case not in known:
+            problems.append(f"{case} differs from its recording")
+        elif matches and case in known and not known[case].depends_on_timing:
+            problems.append(f"{case} passes: remove it from known_failures.py")
+    return problems

@@ -9,6 +9,7 @@ import re
 import shlex
 import subprocess
 import tempfile
+import threading
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -28,6 +29,7 @@ Step = dict[str, Any]
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 POLL_TIMEOUT = 10
 POLL_INTERVAL = 0.05
+WAITING_PER_JOB = 4
 _CLEANED_UP_KINDS = (
     "CustomResourceDefinition",
     "Namespace",
@@ -52,16 +54,31 @@ class Target:
     settle: float = 0
     """Seconds to wait after a configuration change, which kube-apiserver applies asynchronously without a signal."""
     kubectl: str = "kubectl"
+    sleeps: bool = True
+    """Whether to perform the ``sleep`` steps."""
 
 
 def run_cases(target: Target, cases: Sequence[Case], jobs: int = 4) -> dict[Case, list[Result]]:
-    """Run cases concurrently, then those marked ``alone`` one at a time. Return the results of their steps."""
-    results = {}
-    with closing(WebhookServer()) as webhooks:
-        for alone, workers in ((False, jobs), (True, 1)):
-            batch = [case for case in cases if bool(case.spec.get("alone")) == alone]
-            with ThreadPoolExecutor(workers) as pool:
-                results.update(pool.map(lambda case: (case, _CaseRun(target, case, webhooks).run()), batch))
+    """Run ``jobs`` cases at a time, and return the results of their steps.
+
+    Those that mostly wait follow in greater numbers, and those marked ``alone`` run last, one at a time.
+    """
+
+    def concurrency(case: Case) -> int:
+        return 1 if case.spec.get("alone") else jobs * WAITING_PER_JOB if case.waits else jobs
+
+    results, local = {}, threading.local()
+    with closing(WebhookServer()) as webhooks, ExitStack() as clients:
+
+        def connect() -> None:  # A TLS handshake for each case would take a third of the CPU time.
+            local.client = clients.enter_context(closing(Client(target.url, target.token)))
+
+        def run(case: Case) -> tuple[Case, list[Result]]:
+            return case, _CaseRun(target, case, webhooks, local.client).run()
+
+        for workers in dict.fromkeys((jobs, jobs * WAITING_PER_JOB, 1)):
+            with ThreadPoolExecutor(workers, initializer=connect) as pool:
+                results.update(pool.map(run, [case for case in cases if concurrency(case) == workers]))
         if any(case.uses_webhooks for case in cases):
             time.sleep(target.settle * 3)  # CRDs that are still being deleted may need their conversion webhook.
     return results
@@ -70,11 +87,11 @@ def run_cases(target: Target, cases: Sequence[Case], jobs: int = 4) -> dict[Case
 class _CaseRun:
     """One run of a case, with its variables and the objects to delete afterwards."""
 
-    def __init__(self, target: Target, case: Case, webhooks: WebhookServer) -> None:
+    def __init__(self, target: Target, case: Case, webhooks: WebhookServer, client: Client) -> None:
         case_id = f"c{next(_case_numbers) % 0xFFFFFFF:07x}"
         self._target = target
         self._steps = case.spec["steps"]
-        self._client = Client(target.url, target.token)
+        self._client = client
         self._variables = {"ID": case_id, **webhooks.variables}
         self._masks: dict[str, Any] = {}
         self._cleanup = ExitStack()
@@ -86,7 +103,7 @@ class _CaseRun:
     def run(self) -> list[Result]:
         """Return the result of each step. An exception ends the case and becomes its last result."""
         results = []
-        with closing(self._client), self._cleanup:
+        with self._cleanup:
             for step in self._steps:
                 try:
                     results.append(self._run_step(substitute(step, self._variables)))
@@ -96,7 +113,7 @@ class _CaseRun:
 
     def _run_step(self, step: Step) -> Result:
         if "sleep" in step:
-            time.sleep(step["sleep"])
+            time.sleep(step["sleep"] if self._target.sleeps else 0)
             return {}
         if "kubectl" in step:
             return self._run_kubectl(step)
@@ -157,7 +174,9 @@ class _CaseRun:
         if (method, response.status) == ("POST", 201) and kind in _CLEANED_UP_KINDS:
             self._cleanup.callback(self._delete, f"{path.partition('?')[0].rstrip('/')}/{name}")
         if kind == "CustomResourceDefinition":
-            _poll(lambda: self._client.request("GET", f"{CRDS}/{name}"), _is_crd_settled)
+            # A write to the status can remove the conditions for good.
+            timeout = 1 if path.partition("?")[0].endswith("/status") else POLL_TIMEOUT
+            _poll(lambda: self._client.request("GET", f"{CRDS}/{name}"), _is_crd_settled, timeout)
             time.sleep(self._target.settle)
         if "/admissionregistration.k8s.io/" in path:
             time.sleep(self._target.settle * 2)
@@ -199,9 +218,9 @@ def _body(step: Step) -> bytes | None:
     return json.dumps(step["body"]).encode() if "body" in step else None
 
 
-def _poll(send: Callable[[], Response], is_done: Callable[[Response], bool]) -> Response:
-    """Repeat a request until ``is_done`` accepts the response or `POLL_TIMEOUT` expires. Return the last response."""
-    deadline = time.monotonic() + POLL_TIMEOUT
+def _poll(send: Callable[[], Response], is_done: Callable[[Response], bool], timeout: float = POLL_TIMEOUT) -> Response:
+    """Repeat a request until ``is_done`` accepts the response or the timeout expires. Return the last response."""
+    deadline = time.monotonic() + timeout
     while not is_done(response := send()) and time.monotonic() < deadline:
         time.sleep(POLL_INTERVAL)
     return response
@@ -215,4 +234,7 @@ def _satisfies(response: Response, until: dict[str, Any] | None) -> bool:
 
 def _is_crd_settled(response: Response) -> bool:
     conditions = value_at(response.body, "status.conditions") or ()
-    return response.status != 200 or any((each["type"], each["status"]) in _FINAL_CRD_CONDITIONS for each in conditions)
+    return response.status != 200 or any(
+        (each["type"], each["status"]) in _FINAL_CRD_CONDITIONS or each.get("reason") == "InvalidCABundle"
+        for each in conditions
+    )
