@@ -4,17 +4,16 @@ BIN    := $(VENV)/bin
 STAMP  := $(VENV)/.installed
 LOCK   := requirements-dev.lock
 PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check
-PYTEST := pytest -n auto --maxprocesses 4 --dist worksteal
+# Four workers even on two cores, because many tests wait for other processes.
+PYTEST := pytest -n 4 --dist worksteal
 SHARED ?= ../shared
 TOOLS  ?= $(CURDIR)/.tools
 export PATH := $(TOOLS)/bin:$(PATH)
 
 # Tests that start server processes or third-party clients.
 INTEGRATION := tests/clients tests/compat tests/console tests/docs tests/e2e tests/soak tests/test_benchmarks.py
-# The core packages, whose tests need no server process.
-QUICK := tests/registry tests/resources tests/crd tests/auth tests/patch tests/meta
 
-.PHONY: help run test check lint types docs quick-starts console console-check coverage test-lowest test-newest fuzz soak compat compat-accept compat-sync bench bench-parts lock clean
+.PHONY: help run test test-slow test-all lint types docs quick-starts console console-check coverage test-lowest test-newest fuzz soak compat compat-tables compat-sync bench bench-parts lock clean
 
 run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 	$(BIN)/crdkit serve
@@ -22,11 +21,13 @@ run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "%-14s %s\n", $$1, $$2}' Makefile
 
-test: lint types ## Lint, check types and run all tests
-	$(BIN)/$(PYTEST)
+test: lint types ## Lint, check types and run the tests that are not marked slow (under five minutes)
+	$(BIN)/$(PYTEST) -m 'not slow'
 
-check: lint types ## Lint, check types and run the core tests (about a minute)
-	$(BIN)/$(PYTEST) -q $(QUICK)
+test-slow: $(STAMP) ## Run the tests that are marked slow
+	$(BIN)/$(PYTEST) -m slow
+
+test-all: test test-slow ## Lint, check types and run all tests
 
 lint: $(STAMP) ## Check style, formatting and import contracts
 	$(BIN)/ruff check
@@ -69,11 +70,11 @@ fuzz: $(STAMP) ## Send mutated requests for five minutes; pass options as FUZZ="
 soak: $(STAMP) ## Run the long memory, watch and failover tests (about an hour)
 	CRDKIT_SOAK=long $(BIN)/pytest -s tests/soak tests/e2e/test_two_servers.py tests/e2e/test_migration_takeover.py tests/e2e/history
 
-compat: $(STAMP) ## Replay the recorded conversations and print a score for each area
+compat: $(STAMP) ## Replay every recorded case for every version, and print a score for each area
 	$(BIN)/python -m tests.compat
 
-compat-accept: $(STAMP) ## Add the cases that now pass to tests/compat/passing.txt
-	$(BIN)/python -m tests.compat --accept
+compat-tables: $(STAMP) ## Update the scores and failing cases in docs/reference/compatibility.md
+	$(BIN)/python -m tests.compat.tables
 
 compat-sync: $(STAMP) ## Import recordings from $(SHARED)/compat
 	$(BIN)/python scripts/compat-sync $(SHARED)/compat

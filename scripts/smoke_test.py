@@ -36,7 +36,7 @@ def main() -> None:
         tests = shutil.copy(ROOT / "tests/smoke/test_installation.py", directory)
         run(directory, sys.executable, "-m", "venv", "venv")
         run(directory, python, "-m", "pip", "install", *options, f"{wheels[0]}[cluster]", "pytest", "pytest-timeout")
-        run(directory, python, "-m", "pytest", "-q", "-ra", "-Werror", "--timeout=120", tests)
+        run(directory, python, "-m", "pytest", "-q", "-ra", "-Werror", "--timeout=120", "-o", "markers=slow", tests)
 
 
 if __name__ == "__main__":

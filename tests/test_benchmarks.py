@@ -12,6 +12,8 @@ from benchmarks import gateway, simulation, startup, tools
 from benchmarks.compare import report
 from benchmarks.compare.__main__ import compare, parse_arguments
 
+pytestmark = pytest.mark.slow
+
 SECONDS = 0.01
 
 

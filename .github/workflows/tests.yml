@@ -37,7 +37,7 @@ jobs:
           init-shell: none
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq etcd-server strace
       - run: make tools lint-workflows
-      - run: CRDKIT_REQUIRE_BROWSER=1 make console-check test
+      - run: CRDKIT_REQUIRE_BROWSER=1 make console-check test-all
       - run: make quick-starts
         if: matrix.python == '3.11'
 

@@ -31,6 +31,7 @@ def namespaces(server: ServerProcess) -> list[str]:
     return [item["metadata"]["name"] for item in json.loads(body)["items"]]
 
 
+@pytest.mark.slow
 @needs_etcd
 def test_two_servers_a_backup_and_a_restore(etcd: Etcd, tmp_path: Path) -> None:
     (tmp_path / "one").mkdir()

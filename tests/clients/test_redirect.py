@@ -94,12 +94,14 @@ def test_only_other_tests_reach_the_other_cluster(apiserver: Server, tmp_path: P
     assert [request.info.resource for request in apiserver.requests()] == ["nodes"]
 
 
+@pytest.mark.slow
 def test_kopf_logs_in_although_it_was_imported_without_a_kubeconfig(tmp_path: Path) -> None:
     (tmp_path / "test_it.py").write_text(KOPF_ALONE)
     process = run_pytest(tmp_path, HOME=str(tmp_path), KUBECONFIG="")
     assert process.returncode == 0, process.stdout
 
 
+@pytest.mark.slow
 def test_autostart_redirects_clients_that_are_created_on_import(apiserver: Server, tmp_path: Path) -> None:
     (tmp_path / "conftest.py").write_text(AUTOSTART_CONFTEST)
     (tmp_path / "test_it.py").write_text(AUTOSTART)

@@ -11,6 +11,8 @@ from tests.console.editors import editor, retype
 from tests.console.ui_process import ui_process
 from tests.support.waiting import wait_until
 
+pytestmark = pytest.mark.slow
+
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 DEFAULT = "/api/v1/namespaces/default"
 HOSTILE = "</script><img id=injected src=//evil.example onerror=alert(1)>"

@@ -7,6 +7,8 @@ from tests.console.editors import editor, retype
 from tests.console.screenshots import OBJECT, OLD_OBJECT
 from tests.console.ui_process import DEMO, ui_process
 
+pytestmark = pytest.mark.slow
+
 ORDERS = "objects?resource=databases.demo.example.com&object=shop/orders"
 PLAYGROUND = "playground?name=databases.demo.example.com"
 PAGES = {

@@ -55,6 +55,7 @@ def terminal(tmp_path: Path) -> Iterator[Terminal]:
         yield terminal
 
 
+@pytest.mark.slow
 @pytest.mark.timeout(900)  # A first Go build takes minutes.
 @pytest.mark.parametrize("page", [page for page in PAGES if runnable_blocks(page)])
 def test_page(page: str, terminal: Terminal) -> None:

@@ -10,10 +10,12 @@ from crdkit.testing import Server
 from tests.e2e.kubectl import Kubectl
 from tests.e2e.server_pair import ServerPair, etcd_prefix
 from tests.support.etcd import Etcd
-from tests.support.programs import KUBECTL_VERSIONS, needs_kubectl
+from tests.support.programs import KUBECTL_VERSIONS, needs_kubectl, slow_unless_newest
+
+_VERSIONS = [pytest.param(each, marks=slow_unless_newest(each, KUBECTL_VERSIONS)) for each in KUBECTL_VERSIONS]
 
 
-@pytest.fixture(params=KUBECTL_VERSIONS or [None])
+@pytest.fixture(params=_VERSIONS or [None])
 def kubectl(apiserver: Server, tmp_path: Path, request: pytest.FixtureRequest) -> Kubectl:
     """Provide each installed version of kubectl."""
     if request.param is None:

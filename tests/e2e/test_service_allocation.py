@@ -9,13 +9,15 @@ from itertools import count
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from tests.e2e.server_pair import CONNECTION_ERRORS
 from tests.support.connection import connected
 from tests.support.etcd import Etcd, needs_etcd
 from tests.support.server_process import ServerProcess, server_process
 from tests.support.waiting import eventually
 
-pytestmark = needs_etcd
+pytestmark = [pytest.mark.slow, needs_etcd]
 
 SERVICES = "/api/v1/namespaces/default/services"
 NODE_PORTS = range(30000, 30125)

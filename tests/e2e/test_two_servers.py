@@ -108,6 +108,7 @@ def check_stored(changes: list[Change]) -> int:
     return writes
 
 
+@pytest.mark.slow
 async def test_no_object_is_stored_under_a_stale_crd(
     servers: ServerPair, etcd: Etcd, request: pytest.FixtureRequest
 ) -> None:

@@ -16,7 +16,19 @@ import pytest
 from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans"), pytest.mark.timeout(300)]
-EXPLORE = (sys.executable, "-m", "crdkit", "explore", "scenario.yaml", "--patience", "0.1")
+HURRIED = """
+import sys
+from crdkit.cli.main import main
+from crdkit.explore import run
+
+run.REFERENCE_QUIET_SECONDS = run.QUIET_SECONDS
+if "hot-loop" in sys.argv:
+    run.BUSY_SECONDS /= 2
+main(prog_name="crdkit")
+"""
+"""The command line with shorter periods, since the toy operator has no timers."""
+CRDKIT = (sys.executable, "-c", HURRIED)
+EXPLORE = (*CRDKIT, "explore", "scenario.yaml", "--patience", "0.1")
 OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("toy_operator.py")))
 SCENARIO = """\
 steps:
@@ -36,6 +48,7 @@ def explore(bug: str, *options: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run([*EXPLORE, *options, "--", *OPERATOR, bug], capture_output=True, text=True, check=False)
 
 
+@pytest.mark.slow
 def test_a_correct_operator_passes_every_run(scenario: Path) -> None:
     scenario.write_text(f"{SCENARIO}{WAIT}- run: test -f scenario.yaml\n")
     result = explore("none", "-o", "junit")
@@ -57,11 +70,13 @@ def test_a_finding_can_be_replayed_and_accepted() -> None:
 
     Path("known.json").write_text(result.stdout)
     replay = shlex.split(group["replay"])
-    command = [sys.executable, "-m", *replay[:2], "--baseline", "known.json", *replay[2:]]
+    assert replay[:2] == ["crdkit", "explore"]
+    command = [*CRDKIT, "explore", "--baseline", "known.json", *replay[2:]]
     accepted = subprocess.run(command, capture_output=True, text=True, check=False)
     assert (accepted.returncode, accepted.stderr.splitlines()[-1]) == (0, "0 findings in 1 run: 0 passed, 1 accepted")
 
 
+@pytest.mark.slow
 def test_a_hot_loop_is_a_finding_without_a_fault() -> None:
     result = explore("hot-loop", "--budget", "0.000001")
     assert result.returncode == 1

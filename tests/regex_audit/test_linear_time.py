@@ -8,7 +8,11 @@ from pathlib import Path
 
 import pytest
 
-pytestmark = [pytest.mark.skipif(sys.platform == "win32", reason="needs a CPU timer"), pytest.mark.timeout(600)]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform == "win32", reason="needs a CPU timer"),
+    pytest.mark.timeout(600),
+]
 
 SAMPLE = r"""import re
 EXPONENTIAL = re.compile(r"(?:\d+\.?\d*s)+").fullmatch

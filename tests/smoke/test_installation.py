@@ -26,6 +26,8 @@ import pytest
 from crdkit.cli.main import COMMANDS
 from crdkit.testing import Rejected, Server
 
+pytestmark = pytest.mark.slow
+
 PROGRAM = shutil.which("crdkit", path=sysconfig.get_path("scripts"))
 WINDOWS = sys.platform == "win32"
 MESSAGE = "lines must be ≤ 4"

@@ -6,6 +6,8 @@ import gc
 from collections import Counter
 from typing import Any
 
+import pytest
+
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.registry.encoding.serialization import SerializationCache
 from crdkit.resources.custom.resource import CustomResource
@@ -16,6 +18,8 @@ from crdkit.server.openapi.handler import DocumentSource, EncodedDocument
 from crdkit.testing.server import Server
 from tests.support.crds import CRDS, MERGE
 from tests.support.waiting import wait_until
+
+pytestmark = pytest.mark.slow
 
 TRACKED_TYPES = (
     CRD,

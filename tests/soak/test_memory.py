@@ -22,6 +22,8 @@ from tests.support.crds import CRDS, MERGE, build_crd, create_crd
 from tests.support.server_process import ServerProcess, server_process
 from tests.support.waiting import eventually
 
+pytestmark = pytest.mark.slow
+
 WRITES, WATCHERS, KINDS = (100_000, 100, 20) if LONG_SOAK else (3_000, 20, 5)
 STORES = ((), ("--memory",)) if LONG_SOAK else ((),)
 WARMUP_SECONDS = 60.0

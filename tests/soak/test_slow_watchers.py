@@ -18,6 +18,8 @@ from tests.support.connection import Connection, connected
 from tests.support.crds import build_crd, create_crd
 from tests.support.server_process import ServerProcess, server_process
 
+pytestmark = pytest.mark.slow
+
 SLOW_WATCHERS, WRITES, OBJECT_BYTES = (50, 6_000, 20_000) if LONG_SOAK else (8, 300, 60_000)
 """The long run writes more than a watch may buffer."""
 KINDS = 4

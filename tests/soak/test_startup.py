@@ -12,6 +12,8 @@ from crdkit.storage.types import ABSENT
 from tests.support import LONG_SOAK
 from tests.support.server_process import server_process
 
+pytestmark = pytest.mark.slow
+
 OBJECTS = 100_000
 BATCH_SIZE = 2_000
 STARTS = 3

@@ -22,6 +22,8 @@ from tests.support.connection import Connection, connected
 from tests.support.crds import MERGE, build_crd, create_crd
 from tests.support.server_process import ServerProcess, server_process
 
+pytestmark = pytest.mark.slow
+
 WATCHERS, WRITES = (200, 20_000) if LONG_SOAK else (20, 1_000)
 WRITERS = 4
 NAMES_PER_WRITER = 25

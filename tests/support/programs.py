@@ -38,9 +38,15 @@ HELM_VERSIONS: Final = {version.split(".")[0]: path for version, path in _find("
 """The newest Helm of each major version."""
 
 
+def slow_unless_newest(version: str, installed: dict[str, Path]) -> list[pytest.MarkDecorator]:
+    """Return the marks that make ``make test`` use only the newest version of a program."""
+    return [pytest.mark.slow] if version in list(installed)[:-1] else []
+
+
 def _helm_parameter(major: str) -> object:
     missing = pytest.mark.skipif(major not in HELM_VERSIONS, reason=f"needs a recent Helm {major}: {INSTALL_HINT}")
-    return pytest.param(HELM_VERSIONS.get(major), id=f"helm-{major}", marks=missing)
+    marks = [missing, *slow_unless_newest(major, HELM_VERSIONS)]
+    return pytest.param(HELM_VERSIONS.get(major), id=f"helm-{major}", marks=marks)
 
 
 HELM_3: Final = _helm_parameter("3")

@@ -21,7 +21,7 @@ BACKPORTED_TO_1_33 = {"cost/size-listeq-ios-max/001", "cost/size-mapv-ios-max/00
 """The build of 1.33 that was recorded used an int-or-string field's maxLength, which no upstream 1.33 release does."""
 
 
-@pytest.mark.parametrize("kube", [V1_33, V1_36], ids=str)
+@pytest.mark.parametrize("kube", [pytest.param(V1_33, marks=pytest.mark.slow), V1_36], ids=str)
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 def test_results_match_kube_apiserver(path: Path, kube: KubeVersion) -> None:
     vectors = [vector for vector in load(path) if HAS_ZONE_HISTORY or vector["id"] not in NEEDS_ZONE_HISTORY]

@@ -30,7 +30,7 @@ WRITES: Final = 100 if LONG_SOAK else 6
 EXTRA_SECONDS: Final = (0, 0, 2, 20) if LONG_SOAK else (0,)
 """How much longer than necessary a fault may last."""
 
-pytestmark = pytest.mark.timeout(3600 if LONG_SOAK else 600)
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(3600 if LONG_SOAK else 600)]
 
 
 @pytest.fixture

@@ -10,7 +10,7 @@ from crdkit.storage.types import Driver
 from tests.storage.test_model import StoreMachine
 from tests.support.etcd import Etcd, needs_etcd
 
-pytestmark = [needs_etcd, pytest.mark.timeout(60)]
+pytestmark = [pytest.mark.slow, needs_etcd, pytest.mark.timeout(60)]
 
 
 class EtcdMachine(StoreMachine):
