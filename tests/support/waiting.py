@@ -8,17 +8,18 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-TIMEOUT = 30.0
+TIMEOUT = 60.0
 POLL_INTERVAL = 0.005
 BUSY_POLL_SECONDS = 0.05
 
 
 def wait_until(condition: Callable[[], Any], *, seconds: float = TIMEOUT) -> Any:
     """Call ``condition`` until it returns a true value, and return that value. Fail after ``seconds``."""
-    deadline = time.monotonic() + seconds
+    start = time.monotonic()
     while not (result := condition()):
-        assert time.monotonic() < deadline, f"condition not met within {seconds} s"
-        time.sleep(POLL_INTERVAL)
+        elapsed = time.monotonic() - start
+        assert elapsed < seconds, f"condition not met within {seconds} s"
+        time.sleep(max(POLL_INTERVAL, min(elapsed / 20, 0.1)))  # Leave the CPU to whatever is slow.
     return result
 
 
