@@ -86,7 +86,9 @@ def test_login(apiserver):
 
 
 @needs_kubectl
-@pytest.mark.parametrize("source", [IMPORTED_EARLIER, IMPORTED_LATER], ids=["earlier", "later"])
+@pytest.mark.parametrize(
+    "source", [IMPORTED_EARLIER, pytest.param(IMPORTED_LATER, marks=pytest.mark.slow)], ids=["earlier", "later"]
+)
 def test_only_other_tests_reach_the_other_cluster(apiserver: Server, tmp_path: Path, source: str) -> None:
     (tmp_path / "test_it.py").write_text(source)
     process = run_pytest(tmp_path, KUBECTL=str(KUBECTL), KUBERNETES_SERVICE_HOST="192.0.2.1")

@@ -19,6 +19,7 @@ NO_INSTALLS = pytest.param(None, marks=pytest.mark.skip(reason=f"needs operators
 pytestmark = pytest.mark.parametrize("kubectl", NEWEST, indirect=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", sorted(path.name for path in INSTALLS.glob("*.yaml")) or [NO_INSTALLS])
 def test_public_operators_install_without_warnings(kubectl: Kubectl, name: str) -> None:
     result = kubectl.run("apply", "--server-side", "-f", str(INSTALLS / name))

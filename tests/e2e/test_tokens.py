@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import jwt
+import pytest
 
 from tests.e2e.server_pair import ServerPair
 from tests.support.connection import connected
@@ -44,6 +45,7 @@ async def test_servers_on_one_etcd_accept_each_others_tokens(servers: ServerPair
     assert await status_codes(servers.replicas["second"], token) == [200, 403]
 
 
+@pytest.mark.slow
 async def test_a_token_survives_backup_and_restore(tmp_path: Path) -> None:
     with server_process(tmp_path / "old", "--http") as server:
         token = await new_token(server)

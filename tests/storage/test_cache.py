@@ -345,6 +345,7 @@ async def test_cache_stops_after_a_driver_failure(caplog: pytest.LogCaptureFixtu
     await cache.close()
 
 
+@pytest.mark.slow
 async def test_memory_overhead_per_entry_is_small(tmp_path: Path) -> None:
     cache = Cache(await SqliteDriver.open(tmp_path))
     await cache.start()

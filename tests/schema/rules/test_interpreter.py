@@ -198,6 +198,7 @@ class TestBudgets:
             )
         ]
 
+    @pytest.mark.slow
     def test_cost_budget_per_object_is_ten_million(self) -> None:
         lists = {"type": "array", "items": with_rules({"type": "array", "items": NUMBER}, self.LONG)}
         assert failures(spec_schema(v=lists), {"v": [[1] * 300] * 20}) == [
