@@ -100,6 +100,7 @@ def test_objects_follow_an_operator(page, visit, ui) -> None:
     page.get_by_role("link", name="ConfigMap orders").click()
     page.get_by_role("link", name="Database orders").click()
     expect(page.get_by_role("heading", name="Database")).to_be_visible()
+    expect(page.locator("section.panel")).to_be_focused()  # Escape closes only a panel that has the focus.
     page.keyboard.press("Escape")
     expect(page.get_by_role("tablist")).to_be_hidden()
 
