@@ -86,7 +86,9 @@ def test_login(apiserver):
 
 
 @needs_kubectl
-@pytest.mark.parametrize("source", [IMPORTED_EARLIER, IMPORTED_LATER], ids=["earlier", "later"])
+@pytest.mark.parametrize(
+    "source", [IMPORTED_EARLIER, pytest.param(IMPORTED_LATER, marks=pytest.mark.slow)], ids=["earlier", "later"]
+)
 def test_only_other_tests_reach_the_other_cluster(apiserver: Server, tmp_path: Path, source: str) -> None:
     (tmp_path / "test_it.py").write_text(source)
     process = run_pytest(tmp_path, KUBECTL=str(KUBECTL), KUBERNETES_SERVICE_HOST="192.0.2.1")
@@ -94,12 +96,14 @@ def test_only_other_tests_reach_the_other_cluster(apiserver: Server, tmp_path: P
     assert [request.info.resource for request in apiserver.requests()] == ["nodes"]
 
 
+@pytest.mark.slow
 def test_kopf_logs_in_although_it_was_imported_without_a_kubeconfig(tmp_path: Path) -> None:
     (tmp_path / "test_it.py").write_text(KOPF_ALONE)
     process = run_pytest(tmp_path, HOME=str(tmp_path), KUBECONFIG="")
     assert process.returncode == 0, process.stdout
 
 
+@pytest.mark.slow
 def test_autostart_redirects_clients_that_are_created_on_import(apiserver: Server, tmp_path: Path) -> None:
     (tmp_path / "conftest.py").write_text(AUTOSTART_CONFTEST)
     (tmp_path / "test_it.py").write_text(AUTOSTART)
