@@ -67,7 +67,8 @@ def _run_forked(tasks: Sequence[Callable[[], _Result]], jobs: int, progress: Pro
 
 
 def _start_worker(tasks: Sequence[Callable[[], Any]]) -> None:
-    signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C ends a worker at once and without a traceback.
+    if signal.getsignal(signal.SIGINT) is not signal.SIG_IGN:  # A background job ignores it.
+        signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C ends a worker at once and without a traceback.
     _inherited[:] = tasks
 
 
