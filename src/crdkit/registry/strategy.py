@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TypeAlias
 
 from crdkit.meta.errors import FieldError
@@ -12,7 +12,7 @@ from crdkit.meta.values import deep_equal
 from crdkit.registry.context import Cluster, WriteContext
 from crdkit.registry.delete_options import BACKGROUND, DeleteOptions, with_propagation_finalizer
 from crdkit.registry.info import ResourceInfo
-from crdkit.registry.tables.builder import CREATED_AT_COLUMN, NAME_COLUMN, build_table
+from crdkit.registry.tables.builder import CREATED_AT_COLUMN, NAME_COLUMN, TableColumn, build_table
 from crdkit.registry.tables.table import Table
 
 FieldGetter: TypeAlias = Callable[[JsonObject], str]
@@ -33,6 +33,8 @@ class Strategy:
     """Whether DELETE responds with the object instead of a Status."""
     default_propagation = BACKGROUND
     """The propagation policy of a deletion when neither the request nor a finalizer names one."""
+    table_columns: Sequence[TableColumn] = (NAME_COLUMN, CREATED_AT_COLUMN)
+    """The columns of ``kubectl get``. Override `table` if they depend on the release or the instance."""
 
     def __init__(self, info: ResourceInfo) -> None:
         self.info = info
@@ -42,7 +44,7 @@ class Strategy:
 
     def table(self) -> Table:
         """Return the columns that ``kubectl get`` shows."""
-        return build_table(NAME_COLUMN, CREATED_AT_COLUMN)
+        return build_table(*self.table_columns)
 
     def selectable_fields(self) -> Mapping[str, FieldGetter]:
         """Return the fields that field selectors may use besides the name and namespace.

@@ -55,6 +55,17 @@ class _ConfigurationStrategy(BuiltinStrategy):
 class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
     """Defaults and validates ValidatingWebhookConfigurations, and defines their ``kubectl get`` columns."""
 
+    table_columns = (
+        NAME_COLUMN,
+        column(
+            "Webhooks",
+            "The number of webhooks.",
+            lambda obj: len(obj.get("webhooks", ())),
+            cell_type="integer",
+        ),
+        AGE_COLUMN,
+    )
+
     @override
     def keeps_empty_values(self, obj: JsonObject) -> bool:
         return True
@@ -75,16 +86,6 @@ class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return webhooks.validate_configuration(new, old, self.kube)
-
-    @override
-    def table(self) -> Table:
-        count = column(
-            "Webhooks",
-            "The number of webhooks.",
-            lambda obj: len(obj.get("webhooks", ())),
-            cell_type="integer",
-        )
-        return build_table(NAME_COLUMN, count, AGE_COLUMN)
 
 
 class MutatingWebhookConfigurationStrategy(ValidatingWebhookConfigurationStrategy):
@@ -150,8 +151,19 @@ class MutatingAdmissionPolicyStrategy(_PolicyStrategy):
     counted_field = "mutations"
 
 
+def _param_ref_cell(binding: JsonObject) -> str:
+    ref = binding["spec"].get("paramRef")
+    return "<unset>" if ref is None else f"{ref.get('namespace') or '*'}/{ref.get('name', '')}"
+
+
 class _BindingStrategy(_ConfigurationStrategy):
     policy_kind: BuiltinKind
+    table_columns = (
+        NAME_COLUMN,
+        column("PolicyName", "The bound policy.", string_field("spec.policyName")),
+        column("ParamRef", "The objects that supply the policy's parameters.", _param_ref_cell),
+        AGE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -160,15 +172,6 @@ class _BindingStrategy(_ConfigurationStrategy):
     @override
     def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         return authorize_param_ref(ctx.cluster, ctx.request.user, new["spec"], self.policy_kind) if ctx.cluster else []
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("PolicyName", "The bound policy.", string_field("spec.policyName")),
-            column("ParamRef", "The objects that supply the policy's parameters.", _param_ref_cell),
-            AGE_COLUMN,
-        )
 
 
 class ValidatingAdmissionPolicyBindingStrategy(_BindingStrategy):
@@ -194,8 +197,3 @@ class MutatingAdmissionPolicyBindingStrategy(_BindingStrategy):
 def _param_kind_cell(policy: JsonObject) -> str:
     kind = policy["spec"].get("paramKind")
     return "<unset>" if kind is None else f"{kind.get('apiVersion', '')}/{kind.get('kind', '')}"
-
-
-def _param_ref_cell(binding: JsonObject) -> str:
-    ref = binding["spec"].get("paramRef")
-    return "<unset>" if ref is None else f"{ref.get('namespace') or '*'}/{ref.get('name', '')}"

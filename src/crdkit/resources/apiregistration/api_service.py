@@ -14,12 +14,16 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.apiregistration.availability import LOCAL_CONDITION, describe_availability
 from crdkit.resources.builtin.checks import DNS_1035_LABEL, DNS_SUBDOMAIN, between, one_of
 from crdkit.resources.builtin.rules import Always, Required, Scope, each, struct
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
+
+
+def _service_cell(obj: JsonObject) -> str:
+    service = obj["spec"].get("service")
+    return f"{service['namespace']}/{service['name']}" if service else "Local"
 
 
 class APIServiceStrategy(BuiltinStrategy):
@@ -28,6 +32,12 @@ class APIServiceStrategy(BuiltinStrategy):
     allow_unconditional_update = False
     metadata_rules = MetadataRules(create_checks_on_update=True)
     status_resets_metadata = True
+    table_columns = (
+        NAME_COLUMN,
+        column("Service", "The Service that hosts the API.", _service_cell),
+        column("Available", "Whether the API can be reached.", describe_availability),
+        AGE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -57,15 +67,6 @@ class APIServiceStrategy(BuiltinStrategy):
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return _STATUS(new["status"], STATUS, self.scope)
 
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Service", "The Service that hosts the API.", _service_cell),
-            column("Available", "Whether the API can be reached.", describe_availability),
-            AGE_COLUMN,
-        )
-
 
 def _validate_tls(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
     is_local = "service" not in spec
@@ -89,8 +90,3 @@ _SPEC: Final = struct(
     service=struct(namespace=Required(), name=Required(), port=_PORT),
 )
 _STATUS: Final = struct(conditions=each(struct(status=one_of("True", "False", "Unknown"))))
-
-
-def _service_cell(obj: JsonObject) -> str:
-    service = obj["spec"].get("service")
-    return f"{service['namespace']}/{service['name']}" if service else "Local"

@@ -10,10 +10,18 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import NON_NEGATIVE
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+
+
+def _controller(obj: JsonObject) -> str:
+    for owner in obj["metadata"].get("ownerReferences", ()):
+        if owner.get("controller"):
+            group = owner["apiVersion"].rpartition("/")[0]
+            kind = f"{owner['kind']}.{group}" if group else owner["kind"]
+            return f"{kind.lower()}/{owner['name']}"
+    return "<none>"
 
 
 class ControllerRevisionStrategy(BuiltinStrategy):
@@ -23,6 +31,12 @@ class ControllerRevisionStrategy(BuiltinStrategy):
     """
 
     metadata_rules = CORE_METADATA_RULES
+    table_columns = (
+        NAME_COLUMN,
+        column("Controller", "The object whose state the revision records.", _controller),
+        column("Revision", "The number of the revision.", lambda obj: obj["revision"]),
+        AGE_COLUMN,
+    )
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
@@ -36,21 +50,3 @@ class ControllerRevisionStrategy(BuiltinStrategy):
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from NON_NEGATIVE(new["revision"], ROOT / "revision", self.scope)
         yield from self.validate_unchanged(new, old, "data")
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Controller", "The object whose state the revision records.", _controller),
-            column("Revision", "The number of the revision.", lambda obj: obj["revision"]),
-            AGE_COLUMN,
-        )
-
-
-def _controller(obj: JsonObject) -> str:
-    for owner in obj["metadata"].get("ownerReferences", ()):
-        if owner.get("controller"):
-            group = owner["apiVersion"].rpartition("/")[0]
-            kind = f"{owner['kind']}.{group}" if group else owner["kind"]
-            return f"{kind.lower()}/{owner['name']}"
-    return "<none>"

@@ -13,8 +13,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding.codec import ObjectDecodeError
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.cells import labels_cell
 from crdkit.resources.builtin.checks import NON_NEGATIVE, non_negative
 from crdkit.resources.builtin.field_types.percentages import (
@@ -41,11 +40,26 @@ _TEMPLATE_GENERATION: Final = "deprecated.daemonset.template.generation"
 """An annotation that the server maintains. It counts the changes of the pod template."""
 
 
+def _node_selector(obj: JsonObject) -> str:
+    labels = obj["spec"]["template"]["spec"].get("nodeSelector")
+    return labels_cell(labels)
+
+
 class DaemonSetStrategy(WorkloadStrategy):
     """Defaults and validates DaemonSets, and defines their ``kubectl get`` columns."""
 
     warns_about_name = False
     immutable_paths = ("spec.selector",)
+    table_columns = (
+        NAME_COLUMN,
+        columns.count_column("Desired", "How many nodes should run the pod.", "status.desiredNumberScheduled"),
+        columns.count_column("Current", "How many of them run it.", "status.currentNumberScheduled"),
+        columns.count_column("Ready", "How many nodes have a ready pod.", "status.numberReady"),
+        columns.count_column("Up-to-date", "How many nodes have an updated pod.", "status.updatedNumberScheduled"),
+        columns.count_column("Available", "How many nodes have an available pod.", "status.numberAvailable"),
+        column("Node Selector", "The labels that a node needs to run the pod.", _node_selector),
+        AGE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -82,20 +96,6 @@ class DaemonSetStrategy(WorkloadStrategy):
         yield from _STATUS(new["status"], STATUS, self.scope)
         yield from validate_collision_count(new, old)
 
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            columns.count_column("Desired", "How many nodes should run the pod.", "status.desiredNumberScheduled"),
-            columns.count_column("Current", "How many of them run it.", "status.currentNumberScheduled"),
-            columns.count_column("Ready", "How many nodes have a ready pod.", "status.numberReady"),
-            columns.count_column("Up-to-date", "How many nodes have an updated pod.", "status.updatedNumberScheduled"),
-            columns.count_column("Available", "How many nodes have an available pod.", "status.numberAvailable"),
-            column("Node Selector", "The labels that a node needs to run the pod.", _node_selector),
-            AGE_COLUMN,
-            *self.pod_columns(),
-        )
-
 
 def _template_generation(obj: JsonObject) -> int:
     try:
@@ -107,11 +107,6 @@ def _template_generation(obj: JsonObject) -> int:
 def _set_template_generation(obj: JsonObject, generation: int) -> None:
     annotations = obj["metadata"].get("annotations", {}) | {_TEMPLATE_GENERATION: str(generation)}
     obj["metadata"]["annotations"] = dict(sorted(annotations.items()))
-
-
-def _node_selector(obj: JsonObject) -> str:
-    labels = obj["spec"]["template"]["spec"].get("nodeSelector")
-    return labels_cell(labels)
 
 
 def _validate_strategy(strategy: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:

@@ -11,8 +11,7 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN
 from crdkit.resources.apps.replica_set import SELECTOR_AND_TEMPLATE
 from crdkit.resources.builtin.checks import non_negative
 from crdkit.resources.builtin.field_types.percentages import (
@@ -34,6 +33,13 @@ class DeploymentStrategy(WorkloadStrategy):
     """Defaults and validates Deployments, and defines their ``kubectl get`` columns."""
 
     immutable_paths = ("spec.selector",)
+    table_columns = (
+        NAME_COLUMN,
+        columns.READY_COLUMN,
+        columns.count_column("Up-to-date", "The number of updated pods.", "status.updatedReplicas", "string"),
+        columns.count_column("Available", "The number of available pods.", "status.availableReplicas", "string"),
+        AGE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -63,17 +69,6 @@ class DeploymentStrategy(WorkloadStrategy):
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from _STATUS(new["status"], STATUS, self.scope)
         yield from validate_collision_count(new, old)
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            columns.READY_COLUMN,
-            columns.count_column("Up-to-date", "The number of updated pods.", "status.updatedReplicas", "string"),
-            columns.count_column("Available", "The number of available pods.", "status.availableReplicas", "string"),
-            AGE_COLUMN,
-            *self.pod_columns(),
-        )
 
 
 def _validate_strategy(strategy: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:

@@ -10,8 +10,7 @@ from typing_extensions import override
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC, STATUS
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN
 from crdkit.resources.builtin.checks import non_negative
 from crdkit.resources.builtin.rules import all_of
 from crdkit.resources.core.workloads import columns
@@ -28,6 +27,7 @@ class ReplicaSetStrategy(WorkloadStrategy):
     """Defaults and validates ReplicaSets, and defines their ``kubectl get`` columns."""
 
     immutable_paths = ("spec.selector",)
+    table_columns = (NAME_COLUMN, *columns.REPLICA_COLUMNS, AGE_COLUMN)
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -41,10 +41,6 @@ class ReplicaSetStrategy(WorkloadStrategy):
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return REPLICA_SET_STATUS(new["status"], STATUS, self.scope)
-
-    @override
-    def table(self) -> Table:
-        return build_table(NAME_COLUMN, *columns.REPLICA_COLUMNS, AGE_COLUMN, *self.pod_columns())
 
 
 SELECTOR_AND_TEMPLATE: Final = required_selector(

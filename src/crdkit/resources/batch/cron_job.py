@@ -12,9 +12,8 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.registry.tables.durations import elapsed
-from crdkit.registry.tables.table import Table
 from crdkit.resources.batch.job_spec import (
     JOB_SPEC,
     job_spec_warnings,
@@ -32,6 +31,11 @@ _MAX_NAME_LENGTH: Final = 52
 """Leaves room in a label value for the timestamp that is appended to name a Job."""
 
 
+def _last_schedule(obj: JsonObject) -> str:
+    timestamp = obj["status"].get("lastScheduleTime")
+    return elapsed(timestamp) if timestamp else "<none>"
+
+
 class CronJobStrategy(WorkloadStrategy):
     """Defaults and validates CronJobs.
 
@@ -39,6 +43,25 @@ class CronJobStrategy(WorkloadStrategy):
     """
 
     template_path = _JOB_PATH / "template"
+    table_columns = (
+        NAME_COLUMN,
+        column("Schedule", "When Jobs are created, in cron syntax.", string_field("spec.schedule")),
+        column("Timezone", "The time zone of the schedule.", lambda obj: obj["spec"].get("timeZone", "<none>")),
+        column(
+            "Suspend",
+            "Whether new Jobs are held back.",
+            lambda obj: str(obj["spec"]["suspend"]),
+            cell_type="boolean",
+        ),
+        column(
+            "Active",
+            "The number of running Jobs.",
+            lambda obj: len(obj["status"].get("active", ())),
+            cell_type="integer",
+        ),
+        column("Last Schedule", "The time since a Job was last created.", _last_schedule),
+        AGE_COLUMN,
+    )
 
     @override
     def pod_template(self, obj: JsonObject) -> JsonObject:
@@ -62,34 +85,6 @@ class CronJobStrategy(WorkloadStrategy):
     @override
     def spec_warnings(self, obj: JsonObject) -> Iterator[str]:
         return job_spec_warnings(obj["spec"]["jobTemplate"]["spec"], _JOB_PATH, self.kube)
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Schedule", "When Jobs are created, in cron syntax.", string_field("spec.schedule")),
-            column("Timezone", "The time zone of the schedule.", lambda obj: obj["spec"].get("timeZone", "<none>")),
-            column(
-                "Suspend",
-                "Whether new Jobs are held back.",
-                lambda obj: str(obj["spec"]["suspend"]),
-                cell_type="boolean",
-            ),
-            column(
-                "Active",
-                "The number of running Jobs.",
-                lambda obj: len(obj["status"].get("active", ())),
-                cell_type="integer",
-            ),
-            column("Last Schedule", "The time since a Job was last created.", _last_schedule),
-            AGE_COLUMN,
-            *self.pod_columns(),
-        )
-
-
-def _last_schedule(obj: JsonObject) -> str:
-    timestamp = obj["status"].get("lastScheduleTime")
-    return elapsed(timestamp) if timestamp else "<none>"
 
 
 def _validate_changed_time_zone(name: str, path: FieldPath, scope: WorkloadScope) -> Iterable[FieldError]:

@@ -17,9 +17,8 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.delete_options import ORPHAN, DeleteOptions
 from crdkit.registry.strategy import FieldGetter
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.registry.tables.durations import elapsed, human_duration
-from crdkit.registry.tables.table import Table
 from crdkit.resources.batch.job_spec import (
     JOB_SPEC,
     job_spec_warnings,
@@ -41,6 +40,28 @@ _STATES: Final = ("Complete", "Failed", "Terminating", "Suspended", "FailureTarg
 """The values of the Status column besides Running, in order of precedence."""
 
 
+def _state(job: JsonObject) -> str:
+    states = conditions_with(job["status"]) - {"Terminating"}
+    if job["metadata"].get("deletionTimestamp"):
+        states.add("Terminating")
+    return next((state for state in _STATES if state in states), "Running")
+
+
+def _completions(job: JsonObject) -> str:
+    spec = job["spec"]
+    ratio = f"{job['status'].get('succeeded', 0)}/{spec.get('completions', 1)}"
+    return f"{ratio} of {spec['parallelism']}" if "completions" not in spec and spec["parallelism"] > 1 else ratio
+
+
+def _duration(job: JsonObject) -> str:
+    start, end = job["status"].get("startTime"), job["status"].get("completionTime")
+    if not start:
+        return ""
+    if not end or start.startswith("0000"):  # Python has no year 0.
+        return elapsed(start)
+    return human_duration((datetime.fromisoformat(end) - datetime.fromisoformat(start)).total_seconds())
+
+
 class JobStrategy(WorkloadStrategy):
     """Defaults and validates Jobs.
 
@@ -49,6 +70,13 @@ class JobStrategy(WorkloadStrategy):
 
     metadata_rules = CORE_METADATA_RULES
     default_propagation = ORPHAN
+    table_columns = (
+        NAME_COLUMN,
+        column("Status", "The stage of its life cycle that the Job is in.", _state),
+        column("Completions", "The number of pods that have succeeded and that must succeed.", _completions),
+        column("Duration", "How long the Job has run.", _duration),
+        AGE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -118,17 +146,6 @@ class JobStrategy(WorkloadStrategy):
     def unselectable_field_message(self, field: str) -> str:
         return f"field label {fmt.quote(field)} not supported for Job"
 
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Status", "The stage of its life cycle that the Job is in.", _state),
-            column("Completions", "The number of pods that have succeeded and that must succeed.", _completions),
-            column("Duration", "How long the Job has run.", _duration),
-            AGE_COLUMN,
-            *self.pod_columns(),
-        )
-
 
 def _inherit_labels(job: JsonObject) -> None:
     """Give a Job that has no labels those of its pod template.
@@ -167,25 +184,3 @@ def _validate_hostnames(job: JsonObject) -> Iterator[FieldError]:
     hostname = f"{name}-{completions - 1}"
     if job["spec"]["completionMode"] == "Indexed" and completions > 0 and names.dns1123_label(hostname):
         yield errors.invalid("metadata.name", name, f"will not able to create pod with invalid DNS label: {hostname}")
-
-
-def _state(job: JsonObject) -> str:
-    states = conditions_with(job["status"]) - {"Terminating"}
-    if job["metadata"].get("deletionTimestamp"):
-        states.add("Terminating")
-    return next((state for state in _STATES if state in states), "Running")
-
-
-def _completions(job: JsonObject) -> str:
-    spec = job["spec"]
-    ratio = f"{job['status'].get('succeeded', 0)}/{spec.get('completions', 1)}"
-    return f"{ratio} of {spec['parallelism']}" if "completions" not in spec and spec["parallelism"] > 1 else ratio
-
-
-def _duration(job: JsonObject) -> str:
-    start, end = job["status"].get("startTime"), job["status"].get("completionTime")
-    if not start:
-        return ""
-    if not end or start.startswith("0000"):  # Python has no year 0.
-        return elapsed(start)
-    return human_duration((datetime.fromisoformat(end) - datetime.fromisoformat(start)).total_seconds())

@@ -16,13 +16,26 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.context import WriteContext
 from crdkit.registry.strategy import FieldGetter, copy_field
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.registry.tables.durations import human_duration
-from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy, SubresourceStrategy
 from crdkit.resources.certificates import validation
 from crdkit.resources.certificates.validation import DECISIONS, conditions_of
+
+
+def _duration_cell(csr: JsonObject) -> str:
+    seconds = csr["spec"].get("expirationSeconds")
+    return "<none>" if seconds is None else human_duration(seconds)
+
+
+def _condition_cell(csr: JsonObject) -> str:
+    states = [next((decision for decision in DECISIONS if conditions_of(csr, decision)), "Pending")]
+    if conditions_of(csr, "Failed"):
+        states.append("Failed")
+    if "certificate" in csr["status"]:
+        states.append("Issued")
+    return ",".join(states)
 
 
 class CertificateSigningRequestStrategy(BuiltinStrategy):
@@ -30,6 +43,14 @@ class CertificateSigningRequestStrategy(BuiltinStrategy):
 
     metadata_rules = CORE_METADATA_RULES
     unowned_fields = ("spec",)
+    table_columns = (
+        NAME_COLUMN,
+        AGE_COLUMN,
+        column("SignerName", "The signer that is asked for a certificate.", string_field("spec.signerName")),
+        column("Requestor", "The user who created the request.", string_field("spec.username")),
+        column("RequestedDuration", "The requested lifetime of the certificate.", _duration_cell),
+        column("Condition", "The progress of the request.", _condition_cell),
+    )
 
     @override
     def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
@@ -69,17 +90,6 @@ class CertificateSigningRequestStrategy(BuiltinStrategy):
     def selectable_fields(self) -> Mapping[str, FieldGetter]:
         return {"spec.signerName": string_field("spec.signerName")}
 
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            AGE_COLUMN,
-            column("SignerName", "The signer that is asked for a certificate.", string_field("spec.signerName")),
-            column("Requestor", "The user who created the request.", string_field("spec.username")),
-            column("RequestedDuration", "The requested lifetime of the certificate.", _duration_cell),
-            column("Condition", "The progress of the request.", _condition_cell),
-        )
-
 
 class _ApprovalStrategy(SubresourceStrategy):
     """The /approval subresource, through which a CertificateSigningRequest gets its Approved or Denied condition."""
@@ -109,17 +119,3 @@ def _set_condition_times(new: JsonObject, old: JsonObject) -> None:
         condition["lastUpdateTime"] = condition["lastUpdateTime"] or now
         if not condition["lastTransitionTime"]:
             condition["lastTransitionTime"] = previous.get((condition["type"], condition["status"])) or now
-
-
-def _duration_cell(csr: JsonObject) -> str:
-    seconds = csr["spec"].get("expirationSeconds")
-    return "<none>" if seconds is None else human_duration(seconds)
-
-
-def _condition_cell(csr: JsonObject) -> str:
-    states = [next((decision for decision in DECISIONS if conditions_of(csr, decision)), "Pending")]
-    if conditions_of(csr, "Failed"):
-        states.append("Failed")
-    if "certificate" in csr["status"]:
-        states.append("Issued")
-    return ",".join(states)

@@ -10,8 +10,7 @@ from typing_extensions import override
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import GREATER_THAN_0, NON_NEGATIVE
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.rules import struct
@@ -25,12 +24,12 @@ class LeaseStrategy(BuiltinStrategy):
 
     allow_create_on_update = True
     allow_unconditional_update = False
+    table_columns = (
+        NAME_COLUMN,
+        column("Holder", "Who holds the lease.", string_field("spec.holderIdentity")),
+        AGE_COLUMN,
+    )
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
         return _SPEC(obj["spec"], SPEC, self.scope)
-
-    @override
-    def table(self) -> Table:
-        holder = column("Holder", "Who holds the lease.", string_field("spec.holderIdentity"))
-        return build_table(NAME_COLUMN, holder, AGE_COLUMN)

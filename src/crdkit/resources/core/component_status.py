@@ -13,10 +13,17 @@ from crdkit.registry.request import Request, Response
 from crdkit.registry.resource import Endpoint
 from crdkit.registry.responses import response_formats
 from crdkit.registry.store import Store
-from crdkit.registry.tables.builder import NAME_COLUMN, Cell, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import NAME_COLUMN, Cell, column
 from crdkit.resources.builtin.strategy import BuiltinStrategy
 from crdkit.storage.types import ABSENT, Entry
+
+
+def _condition_cell(field: str) -> Cell:
+    return lambda obj: obj["conditions"][0].get(field, "")
+
+
+def _health_cell(obj: JsonObject) -> str:
+    return "Healthy" if obj["conditions"][0]["status"] == "True" else "Unhealthy"
 
 
 class ComponentStatusStrategy(BuiltinStrategy):
@@ -26,6 +33,13 @@ class ComponentStatusStrategy(BuiltinStrategy):
     controllers are enabled.
     """
 
+    table_columns = (
+        NAME_COLUMN,
+        column("Status", "Whether the component is healthy.", _health_cell),
+        column("Message", "The result of the health check.", _condition_cell("message")),
+        column("Error", "The error of the health check.", _condition_cell("error")),
+    )
+
     @override
     def deprecation_warning(self) -> str:
         return "v1 ComponentStatus is deprecated in v1.19+"
@@ -33,15 +47,6 @@ class ComponentStatusStrategy(BuiltinStrategy):
     @override
     def virtual_handler(self) -> VirtualHandler:
         return _read
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Status", "Whether the component is healthy.", _health_cell),
-            column("Message", "The result of the health check.", _condition_cell("message")),
-            column("Error", "The error of the health check.", _condition_cell("error")),
-        )
 
 
 async def _read(store: Store, endpoint: Endpoint, request: Request) -> Response:
@@ -65,11 +70,3 @@ async def _read(store: Store, endpoint: Endpoint, request: Request) -> Response:
 def _component(name: str, *, running: bool) -> JsonObject:
     condition = {"type": "Healthy", "status": str(running), "message": "ok" if running else "not running"}
     return {"metadata": {"name": name}, "conditions": [condition]}
-
-
-def _condition_cell(field: str) -> Cell:
-    return lambda obj: obj["conditions"][0].get(field, "")
-
-
-def _health_cell(obj: JsonObject) -> str:
-    return "Healthy" if obj["conditions"][0]["status"] == "True" else "Unhealthy"

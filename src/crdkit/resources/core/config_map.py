@@ -12,8 +12,7 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
 
 MAX_DATA_BYTES: Final = 1024 * 1024
@@ -24,6 +23,11 @@ class ConfigMapStrategy(BuiltinStrategy):
     """Defaults and validates ConfigMaps, and defines their ``kubectl get`` columns."""
 
     metadata_rules = CORE_METADATA_RULES
+    table_columns = (
+        NAME_COLUMN,
+        column("Data", "The number of keys.", lambda obj: len(obj.get("data", ())) + len(obj.get("binaryData", ()))),
+        AGE_COLUMN,
+    )
 
     @override
     def keeps_empty_values(self, obj: JsonObject) -> bool:
@@ -53,13 +57,6 @@ class ConfigMapStrategy(BuiltinStrategy):
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from validate_immutable_data(new, old, "data", "binaryData")
         yield from self.validate_object(new)
-
-    @override
-    def table(self) -> Table:
-        keys = column(
-            "Data", "The number of keys.", lambda obj: len(obj.get("data", ())) + len(obj.get("binaryData", ()))
-        )
-        return build_table(NAME_COLUMN, keys, AGE_COLUMN)
 
 
 def validate_immutable_data(new: JsonObject, old: JsonObject, *fields: str) -> Iterator[FieldError]:

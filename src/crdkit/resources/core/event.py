@@ -18,9 +18,9 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.delete_options import DeleteOptions
 from crdkit.registry.strategy import FieldGetter
-from crdkit.registry.tables.builder import build_table, column, object_name
+from crdkit.registry.tables.builder import column, object_name
 from crdkit.registry.tables.durations import elapsed
-from crdkit.registry.tables.table import NAME, Table
+from crdkit.registry.tables.table import NAME
 from crdkit.resources.builtin.checks import QUALIFIED_NAME
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.strategy import BuiltinStrategy
@@ -38,12 +38,54 @@ REFERENCE_FIELDS: Final = {
 _MAX_BYTES: Final = {"reportingInstance": 128, "action": 128, "reason": 128, "message": 1024}
 
 
+def _first_seen(event: JsonObject) -> str:
+    return elapsed(event.get("firstTimestamp") or event.get("eventTime") or "")
+
+
+def _last_seen(event: JsonObject) -> str:
+    if "series" in event:
+        return elapsed(event["series"].get("lastObservedTime") or "")
+    return elapsed(event["lastTimestamp"]) if event.get("lastTimestamp") else _first_seen(event)
+
+
+def _count(event: JsonObject) -> Json:
+    return event["series"].get("count", 0) if "series" in event else event.get("count", 1)
+
+
+def _involved_object(event: JsonObject) -> Json:
+    involved = event["involvedObject"]
+    kind = involved.get("kind", "").lower()
+    return f"{kind}/{involved['name']}" if involved.get("name") else kind
+
+
+def _source(event: JsonObject) -> str:
+    instance = event["source"].get("host") or event["reportingInstance"]
+    return f"{_component(event)}, {instance}" if instance else _component(event)
+
+
 class EventStrategy(BuiltinStrategy):
     """Validates core/v1 Events. Most checks apply only to new-style Events, which have an ``eventTime``."""
 
     allow_create_on_update = True
     controller_field = "reportingComponent"
     """This API version's name for the reporting controller."""
+    table_columns = (
+        column("Last Seen", "The time since it last happened.", _last_seen),
+        column("Type", "Normal or Warning.", string_field("type")),
+        column("Reason", "A short code for what happened.", string_field("reason")),
+        column("Object", "The kind and name of the affected object.", _involved_object),
+        column(
+            "Subobject",
+            "The part of the object, such as a container.",
+            string_field("involvedObject.fieldPath"),
+            wide=True,
+        ),
+        column("Source", "Who reported it.", _source, wide=True),
+        column("Message", "An explanation for users.", lambda event: event.get("message", "").strip()),
+        column("First Seen", "The time since it first happened.", _first_seen, wide=True),
+        column("Count", "How often it happened.", _count, wide=True),
+        (replace(NAME, priority=1), object_name),
+    )
 
     @override
     def deletion_finalizers(self, finalizers: list[str], options: DeleteOptions) -> list[str]:
@@ -80,51 +122,6 @@ class EventStrategy(BuiltinStrategy):
         paths = ("reason", "reportingComponent", "type", *(f"involvedObject.{field}" for field in REFERENCE_FIELDS))
         return {"source": _component, **{path: string_field(path) for path in paths}}
 
-    @override
-    def table(self) -> Table:
-        return build_table(
-            column("Last Seen", "The time since it last happened.", _last_seen),
-            column("Type", "Normal or Warning.", string_field("type")),
-            column("Reason", "A short code for what happened.", string_field("reason")),
-            column("Object", "The kind and name of the affected object.", _involved_object),
-            column(
-                "Subobject",
-                "The part of the object, such as a container.",
-                string_field("involvedObject.fieldPath"),
-                wide=True,
-            ),
-            column("Source", "Who reported it.", _source, wide=True),
-            column("Message", "An explanation for users.", lambda event: event.get("message", "").strip()),
-            column("First Seen", "The time since it first happened.", _first_seen, wide=True),
-            column("Count", "How often it happened.", _count, wide=True),
-            (replace(NAME, priority=1), object_name),
-        )
-
-
-def _first_seen(event: JsonObject) -> str:
-    return elapsed(event.get("firstTimestamp") or event.get("eventTime") or "")
-
-
-def _last_seen(event: JsonObject) -> str:
-    if "series" in event:
-        return elapsed(event["series"].get("lastObservedTime") or "")
-    return elapsed(event["lastTimestamp"]) if event.get("lastTimestamp") else _first_seen(event)
-
-
-def _count(event: JsonObject) -> Json:
-    return event["series"].get("count", 0) if "series" in event else event.get("count", 1)
-
-
-def _involved_object(event: JsonObject) -> Json:
-    involved = event["involvedObject"]
-    kind = involved.get("kind", "").lower()
-    return f"{kind}/{involved['name']}" if involved.get("name") else kind
-
 
 def _component(event: JsonObject) -> str:
     return str(event["source"].get("component") or event["reportingComponent"])
-
-
-def _source(event: JsonObject) -> str:
-    instance = event["source"].get("host") or event["reportingInstance"]
-    return f"{_component(event)}, {instance}" if instance else _component(event)

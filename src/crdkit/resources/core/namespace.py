@@ -15,8 +15,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names, objectmeta
 from crdkit.registry.delete_options import DeleteOptions
 from crdkit.registry.strategy import FieldGetter, copy_field
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import QUALIFIED_NAME, invalid_if
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.rules import all_of, each, struct
@@ -42,6 +41,7 @@ class NamespaceStrategy(BuiltinStrategy):
     """
 
     metadata_rules = CORE_METADATA_RULES
+    table_columns = (NAME_COLUMN, column("Status", "Active or Terminating.", string_field("status.phase")), AGE_COLUMN)
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -105,11 +105,6 @@ class NamespaceStrategy(BuiltinStrategy):
     @override
     def selectable_fields(self) -> Mapping[str, FieldGetter]:
         return {"status.phase": string_field("status.phase")}
-
-    @override
-    def table(self) -> Table:
-        phase = column("Status", "Active or Terminating.", string_field("status.phase"))
-        return build_table(NAME_COLUMN, phase, AGE_COLUMN)
 
 
 class _FinalizeStrategy(SubresourceStrategy):

@@ -16,8 +16,7 @@ from crdkit.meta.paths import SPEC, STATUS
 from crdkit.meta.types import JsonObject
 from crdkit.registry.metadata import METADATA_PATH
 from crdkit.registry.strategy import FieldGetter
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.resources.builtin.checks import POSITIVE, QUALIFIED_NAME
 from crdkit.resources.builtin.field_types.cidrs import cidr_warnings, parse_cidr, validate_cidr
 from crdkit.resources.builtin.field_types.resource_lists import round_up, validate_resource_quantity
@@ -32,11 +31,44 @@ _ROLE_PREFIX: Final = "node-role.kubernetes.io/"
 _RESOURCE_LISTS: Final = ("capacity", "allocatable")
 
 
+def _status_cell(node: JsonObject) -> str:
+    conditions = {condition["type"]: condition["status"] for condition in node["status"].get("conditions", ())}
+    state = {None: "Unknown", "True": "Ready"}.get(conditions.get("Ready"), "NotReady")
+    return f"{state},SchedulingDisabled" if node["spec"].get("unschedulable") else state
+
+
+def _roles_cell(node: JsonObject) -> str:
+    labels = node["metadata"].get("labels") or {}
+    roles = {key.removeprefix(_ROLE_PREFIX) for key in labels if key.startswith(_ROLE_PREFIX)}
+    return ",".join(sorted({*roles, labels.get("kubernetes.io/role", "")} - {""})) or "<none>"
+
+
+def _address_cell(address_type: str, node: JsonObject) -> str:
+    addresses = node["status"].get("addresses", ())
+    return next((item["address"] for item in addresses if item["type"] == address_type), "<none>")
+
+
+def _info_column(name: str, description: str, field: str) -> TableColumn:
+    return column(name, description, lambda node: node["status"]["nodeInfo"][field] or "<unknown>", wide=True)
+
+
 class NodeStrategy(BuiltinStrategy):
     """Defaults and validates Nodes, and defines their ``kubectl get`` columns."""
 
     metadata_rules = CORE_METADATA_RULES
     keeps_status_on_create = True
+    table_columns = (
+        NAME_COLUMN,
+        column("Status", "Whether the node is ready and accepts new pods.", _status_cell),
+        column("Roles", "The roles that the node's labels declare.", _roles_cell),
+        AGE_COLUMN,
+        column("Version", "The version of the kubelet.", string_field("status.nodeInfo.kubeletVersion")),
+        column("Internal-IP", "The first internal address.", partial(_address_cell, "InternalIP"), wide=True),
+        column("External-IP", "The first external address.", partial(_address_cell, "ExternalIP"), wide=True),
+        _info_column("OS-Image", "The operating system release.", "osImage"),
+        _info_column("Kernel-Version", "The kernel release.", "kernelVersion"),
+        _info_column("Container-Runtime", "The container runtime and its version.", "containerRuntimeVersion"),
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -102,21 +134,6 @@ class NodeStrategy(BuiltinStrategy):
     def selectable_fields(self) -> Mapping[str, FieldGetter]:
         return {"spec.unschedulable": lambda obj: "true" if obj["spec"].get("unschedulable") else "false"}
 
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Status", "Whether the node is ready and accepts new pods.", _status_cell),
-            column("Roles", "The roles that the node's labels declare.", _roles_cell),
-            AGE_COLUMN,
-            column("Version", "The version of the kubelet.", string_field("status.nodeInfo.kubeletVersion")),
-            column("Internal-IP", "The first internal address.", partial(_address_cell, "InternalIP"), wide=True),
-            column("External-IP", "The first external address.", partial(_address_cell, "ExternalIP"), wide=True),
-            _info_column("OS-Image", "The operating system release.", "osImage"),
-            _info_column("Kernel-Version", "The kernel release.", "kernelVersion"),
-            _info_column("Container-Runtime", "The container runtime and its version.", "containerRuntimeVersion"),
-        )
-
 
 _SWAP: Final = struct(capacity=POSITIVE)
 _TAINT: Final = struct(key=QUALIFIED_NAME, value=validate_taint_value, effect=Required(TAINT_EFFECT))
@@ -144,24 +161,3 @@ def _validate_pod_cidrs(cidrs: list[str], scope: Scope) -> Iterator[FieldError]:
     families = {parsed.version for cidr in cidrs if (parsed := parse_cidr(cidr))}
     if len(cidrs) > max(len(families), 1):
         yield errors.invalid(path, fmt.strings(cidrs), "may specify no more than one CIDR for each IP family")
-
-
-def _status_cell(node: JsonObject) -> str:
-    conditions = {condition["type"]: condition["status"] for condition in node["status"].get("conditions", ())}
-    state = {None: "Unknown", "True": "Ready"}.get(conditions.get("Ready"), "NotReady")
-    return f"{state},SchedulingDisabled" if node["spec"].get("unschedulable") else state
-
-
-def _roles_cell(node: JsonObject) -> str:
-    labels = node["metadata"].get("labels") or {}
-    roles = {key.removeprefix(_ROLE_PREFIX) for key in labels if key.startswith(_ROLE_PREFIX)}
-    return ",".join(sorted({*roles, labels.get("kubernetes.io/role", "")} - {""})) or "<none>"
-
-
-def _address_cell(address_type: str, node: JsonObject) -> str:
-    addresses = node["status"].get("addresses", ())
-    return next((item["address"] for item in addresses if item["type"] == address_type), "<none>")
-
-
-def _info_column(name: str, description: str, field: str) -> TableColumn:
-    return column(name, description, lambda node: node["status"]["nodeInfo"][field] or "<unknown>", wide=True)

@@ -11,8 +11,7 @@ from typing_extensions import override
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import NAME_COLUMN, column
 from crdkit.resources.builtin.cells import labels_cell
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.resources.core.pod.defaults import set_spec_defaults
@@ -22,12 +21,26 @@ from crdkit.resources.core.pod.warnings import pod_warnings
 _TEMPLATE: Final = ROOT / "template"
 
 
+def _containers(name: str, obj: JsonObject) -> str:
+    return ",".join(container.get(name, "") for container in obj["template"]["spec"]["containers"])
+
+
 class PodTemplateStrategy(BuiltinStrategy):
     """Defaults and validates PodTemplates, and defines their ``kubectl get`` columns."""
 
     metadata_rules = MetadataRules(standard_finalizers=True)
     tracks_generation = True
     return_deleted_object = True
+    table_columns = (
+        NAME_COLUMN,
+        column("Containers", "The names of the template's containers.", partial(_containers, "name")),
+        column("Images", "The images of the template's containers.", partial(_containers, "image")),
+        column(
+            "Pod Labels",
+            "The labels of the template.",
+            lambda obj: labels_cell(obj["template"]["metadata"].get("labels")),
+        ),
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -55,20 +68,3 @@ class PodTemplateStrategy(BuiltinStrategy):
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterable[str]:
         changed = old is None or self.changes_generation(new, old)
         return pod_warnings(new["template"], _TEMPLATE, self.kube) if changed else ()
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Containers", "The names of the template's containers.", partial(_containers, "name")),
-            column("Images", "The images of the template's containers.", partial(_containers, "image")),
-            column(
-                "Pod Labels",
-                "The labels of the template.",
-                lambda obj: labels_cell(obj["template"]["metadata"].get("labels")),
-            ),
-        )
-
-
-def _containers(name: str, obj: JsonObject) -> str:
-    return ",".join(container.get(name, "") for container in obj["template"]["spec"]["containers"])

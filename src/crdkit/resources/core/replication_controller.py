@@ -13,8 +13,7 @@ from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.registry.delete_options import ORPHAN
 from crdkit.registry.strategy import FieldGetter
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN
 from crdkit.resources.builtin.checks import NON_NEGATIVE
 from crdkit.resources.builtin.rules import Required, Scope, all_of, first_failure, must_set, struct
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES
@@ -34,6 +33,7 @@ class ReplicationControllerStrategy(WorkloadStrategy):
 
     metadata_rules = CORE_METADATA_RULES
     default_propagation = ORPHAN
+    table_columns = (NAME_COLUMN, *columns.REPLICA_COLUMNS, AGE_COLUMN)
 
     @override
     def pod_template(self, obj: JsonObject) -> JsonObject:
@@ -66,10 +66,6 @@ class ReplicationControllerStrategy(WorkloadStrategy):
     @override
     def selectable_fields(self) -> Mapping[str, FieldGetter]:
         return {"status.replicas": lambda obj: str(obj["status"]["replicas"])}
-
-    @override
-    def table(self) -> Table:
-        return build_table(NAME_COLUMN, *columns.REPLICA_COLUMNS, AGE_COLUMN, *self.pod_columns())
 
 
 def _validate_selector_matches(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterable[FieldError]:

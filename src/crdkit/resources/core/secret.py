@@ -16,8 +16,7 @@ from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding import bodies
 from crdkit.registry.strategy import FieldGetter
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import CONFIG_KEY
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
@@ -36,6 +35,12 @@ class SecretStrategy(BuiltinStrategy):
     """Defaults and validates Secrets. ``stringData`` is merged into ``data`` and never stored."""
 
     metadata_rules = CORE_METADATA_RULES
+    table_columns = (
+        NAME_COLUMN,
+        column("Type", "What the secret is for.", string_field("type")),
+        column("Data", "The number of keys.", lambda obj: len(obj.get("data", ()))),
+        AGE_COLUMN,
+    )
 
     @override
     def keeps_empty_values(self, obj: JsonObject) -> bool:
@@ -75,15 +80,6 @@ class SecretStrategy(BuiltinStrategy):
     @override
     def selectable_fields(self) -> Mapping[str, FieldGetter]:
         return {"type": string_field("type")}
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Type", "What the secret is for.", string_field("type")),
-            column("Data", "The number of keys.", lambda obj: len(obj.get("data", ()))),
-            AGE_COLUMN,
-        )
 
 
 def _validate_required_keys(secret_type: str, data: JsonObject, annotations: JsonObject) -> Iterator[FieldError]:

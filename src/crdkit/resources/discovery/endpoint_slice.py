@@ -15,8 +15,7 @@ from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.context import WriteContext
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.cells import abbreviate
 from crdkit.resources.builtin.checks import DNS_LABEL, DNS_SUBDOMAIN, LABEL_VALUE, QUALIFIED_NAME, max_items, one_of
 from crdkit.resources.builtin.field_types.addresses import (
@@ -88,11 +87,28 @@ _SLICE: Final = struct(
 )
 
 
+def _ports_cell(obj: JsonObject) -> str:
+    ports = [str(port.get("port", port.get("name", "*"))) for port in obj.get("ports") or ()]
+    return abbreviate(ports, len(ports)) or "<unset>"
+
+
+def _endpoints_cell(obj: JsonObject) -> str:
+    addresses = [address for endpoint in obj.get("endpoints") or () for address in endpoint["addresses"]]
+    return abbreviate(addresses, len(addresses)) or "<unset>"
+
+
 class EndpointSliceStrategy(BuiltinStrategy):
     """Defaults and validates EndpointSlices, and defines their ``kubectl get`` columns."""
 
     tracks_generation = True
     metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)
+    table_columns = (
+        NAME_COLUMN,
+        column("AddressType", "The type of all addresses in the slice.", string_field("addressType")),
+        column("Ports", "The ports that every endpoint exposes.", _ports_cell),
+        column("Endpoints", "The addresses of the endpoints.", _endpoints_cell),
+        AGE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -135,23 +151,3 @@ class EndpointSliceStrategy(BuiltinStrategy):
         for endpoint, endpoint_path in items(new, "endpoints", ROOT):
             for address, path in items(endpoint, "addresses", endpoint_path):
                 yield from ip_warnings(address, path)
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("AddressType", "The type of all addresses in the slice.", string_field("addressType")),
-            column("Ports", "The ports that every endpoint exposes.", _ports_cell),
-            column("Endpoints", "The addresses of the endpoints.", _endpoints_cell),
-            AGE_COLUMN,
-        )
-
-
-def _ports_cell(obj: JsonObject) -> str:
-    ports = [str(port.get("port", port.get("name", "*"))) for port in obj.get("ports") or ()]
-    return abbreviate(ports, len(ports)) or "<unset>"
-
-
-def _endpoints_cell(obj: JsonObject) -> str:
-    addresses = [address for endpoint in obj.get("endpoints") or () for address in endpoint["addresses"]]
-    return abbreviate(addresses, len(addresses)) or "<unset>"

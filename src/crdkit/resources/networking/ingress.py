@@ -12,8 +12,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.cells import abbreviate
 from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, invalid_if, one_of, string_format, versioned_format
 from crdkit.resources.builtin.field_types.addresses import validate_port
@@ -83,11 +82,24 @@ _SPEC: Final = struct(
 )
 
 
+def _hosts_cell(obj: JsonObject) -> str:
+    hosts = [rule["host"] for rule in obj["spec"].get("rules", ()) if "host" in rule]
+    return abbreviate(hosts, len(hosts)) or "*"
+
+
 class IngressStrategy(BuiltinStrategy):
     """Validates Ingresses, and defines their ``kubectl get`` columns."""
 
     tracks_generation = True
     metadata_rules = CORE_METADATA_RULES
+    table_columns = (
+        NAME_COLUMN,
+        column("Class", "The IngressClass.", lambda obj: obj["spec"].get("ingressClassName", "<none>")),
+        column("Hosts", "The host names in the rules.", _hosts_cell),
+        column("Address", "The addresses of the load balancer.", lambda obj: ",".join(load_balancer_addresses(obj))),
+        column("Ports", "The open ports.", lambda obj: "80, 443" if "tls" in obj["spec"] else "80"),
+        AGE_COLUMN,
+    )
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
@@ -120,21 +132,3 @@ class IngressStrategy(BuiltinStrategy):
     @override
     def status_warnings(self, new: JsonObject, old: JsonObject) -> Iterable[str]:
         return ingress_point_warnings(new)
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Class", "The IngressClass.", lambda obj: obj["spec"].get("ingressClassName", "<none>")),
-            column("Hosts", "The host names in the rules.", _hosts_cell),
-            column(
-                "Address", "The addresses of the load balancer.", lambda obj: ",".join(load_balancer_addresses(obj))
-            ),
-            column("Ports", "The open ports.", lambda obj: "80, 443" if "tls" in obj["spec"] else "80"),
-            AGE_COLUMN,
-        )
-
-
-def _hosts_cell(obj: JsonObject) -> str:
-    hosts = [rule["host"] for rule in obj["spec"].get("rules", ()) if "host" in rule]
-    return abbreviate(hosts, len(hosts)) or "*"

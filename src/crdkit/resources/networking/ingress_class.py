@@ -11,8 +11,7 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import (
     DNS_LABEL,
     DNS_SUBDOMAIN,
@@ -51,11 +50,24 @@ _SPEC: Final = struct(
 )
 
 
+def _parameters_cell(obj: JsonObject) -> str:
+    if (parameters := obj["spec"].get("parameters")) is None:
+        return "<none>"
+    group = f".{parameters['apiGroup']}" if "apiGroup" in parameters else ""
+    return f"{parameters['kind']}{group}/{parameters['name']}"
+
+
 class IngressClassStrategy(BuiltinStrategy):
     """Defaults and validates IngressClasses, and defines their ``kubectl get`` columns."""
 
     tracks_generation = True
     metadata_rules = CORE_METADATA_RULES
+    table_columns = (
+        NAME_COLUMN,
+        column("Controller", "The controller that implements the class.", string_field("spec.controller")),
+        column("Parameters", "The object that configures the controller.", _parameters_cell),
+        AGE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -70,19 +82,3 @@ class IngressClassStrategy(BuiltinStrategy):
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_unchanged(new, old, "spec.controller")
         yield from self.validate_object(new)
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Controller", "The controller that implements the class.", string_field("spec.controller")),
-            column("Parameters", "The object that configures the controller.", _parameters_cell),
-            AGE_COLUMN,
-        )
-
-
-def _parameters_cell(obj: JsonObject) -> str:
-    if (parameters := obj["spec"].get("parameters")) is None:
-        return "<none>"
-    group = f".{parameters['apiGroup']}" if "apiGroup" in parameters else ""
-    return f"{parameters['kind']}{group}/{parameters['name']}"

@@ -13,8 +13,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import LABEL_SELECTOR, invalid_if, one_of
 from crdkit.resources.builtin.field_types.addresses import validate_port
 from crdkit.resources.builtin.field_types.cidrs import cidr_warnings, parse_cidr, validate_cidr
@@ -100,6 +99,15 @@ class NetworkPolicyStrategy(BuiltinStrategy):
 
     tracks_generation = True
     metadata_rules = CORE_METADATA_RULES
+    table_columns = (
+        NAME_COLUMN,
+        column(
+            "Pod-Selector",
+            "The pods that the policy applies to.",
+            lambda obj: structured_selectors.to_string(obj["spec"]["podSelector"]) or "<none>",
+        ),
+        AGE_COLUMN,
+    )
 
     @override
     def keeps_empty_values(self, obj: JsonObject) -> bool:
@@ -130,12 +138,3 @@ class NetworkPolicyStrategy(BuiltinStrategy):
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         for cidr, path in _cidrs(new["spec"]):
             yield from cidr_warnings(cidr, path)
-
-    @override
-    def table(self) -> Table:
-        selector = column(
-            "Pod-Selector",
-            "The pods that the policy applies to.",
-            lambda obj: structured_selectors.to_string(obj["spec"]["podSelector"]) or "<none>",
-        )
-        return build_table(NAME_COLUMN, selector, AGE_COLUMN)

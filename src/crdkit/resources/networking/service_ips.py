@@ -16,8 +16,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, SPEC
 from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, PATH_SEGMENT
 from crdkit.resources.builtin.field_types.addresses import validate_canonical_ip
 from crdkit.resources.builtin.field_types.cidrs import parse_cidr, validate_canonical_cidr
@@ -38,6 +37,11 @@ class ServiceCIDRStrategy(BuiltinStrategy):
 
     metadata_rules = MetadataRules(standard_finalizers=True)
     status_resets_metadata = True
+    table_columns = (
+        NAME_COLUMN,
+        column("CIDRs", "The IP ranges.", lambda obj: ",".join(obj["spec"]["cidrs"])),
+        AGE_COLUMN,
+    )
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
@@ -64,16 +68,18 @@ class ServiceCIDRStrategy(BuiltinStrategy):
         if len(cidrs) > len(old_cidrs):
             yield from self.validate_object(new)
 
-    @override
-    def table(self) -> Table:
-        ranges = column("CIDRs", "The IP ranges.", lambda obj: ",".join(obj["spec"]["cidrs"]))
-        return build_table(NAME_COLUMN, ranges, AGE_COLUMN)
+
+def _parent_cell(obj: JsonObject) -> str:
+    parent = obj["spec"]["parentRef"]
+    resource = str(GroupResource(parent.get("group", ""), parent["resource"])).lower()
+    return "/".join(filter(None, (resource, parent.get("namespace"), parent["name"])))
 
 
 class IPAddressStrategy(BuiltinStrategy):
     """Validates IPAddresses, which are named after their address."""
 
     metadata_rules = MetadataRules(standard_finalizers=True)
+    table_columns = (NAME_COLUMN, column("ParentRef", "The object that has the address.", _parent_cell))
 
     @override
     def validate_name(self, name: str) -> list[str]:
@@ -87,13 +93,3 @@ class IPAddressStrategy(BuiltinStrategy):
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from self.validate_object(new)
         yield from self.validate_unchanged(new, old, "spec.parentRef")
-
-    @override
-    def table(self) -> Table:
-        return build_table(NAME_COLUMN, column("ParentRef", "The object that has the address.", _parent_cell))
-
-
-def _parent_cell(obj: JsonObject) -> str:
-    parent = obj["spec"]["parentRef"]
-    resource = str(GroupResource(parent.get("group", ""), parent["resource"])).lower()
-    return "/".join(filter(None, (resource, parent.get("namespace"), parent["name"])))

@@ -12,8 +12,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import DNS_LABEL, LABELS
 from crdkit.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
 from crdkit.resources.builtin.fields import string_field
@@ -44,6 +43,11 @@ class RuntimeClassStrategy(BuiltinStrategy):
     allow_create_on_update = True
     allow_unconditional_update = False
     metadata_rules = MetadataRules(create_checks_on_update=True)
+    table_columns = (
+        NAME_COLUMN,
+        column("Handler", "The container runtime configuration that runs the pods.", string_field("handler")),
+        AGE_COLUMN,
+    )
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
@@ -59,8 +63,3 @@ class RuntimeClassStrategy(BuiltinStrategy):
         for key in new.get("scheduling", {}).get("nodeSelector", ()):
             if key in DEPRECATED_LABELS:
                 yield f"scheduling.nodeSelector: {DEPRECATED_LABELS[key]}"
-
-    @override
-    def table(self) -> Table:
-        handler = column("Handler", "The container runtime configuration that runs the pods.", string_field("handler"))
-        return build_table(NAME_COLUMN, handler, AGE_COLUMN)

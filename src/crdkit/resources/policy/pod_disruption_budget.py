@@ -11,8 +11,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC, STATUS
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.resources.builtin.checks import LABEL_SELECTOR, invalid_if, non_negative, one_of
 from crdkit.resources.builtin.field_types.conditions import validate_conditions
 from crdkit.resources.builtin.field_types.percentages import validate_at_most_100_percent, validate_count_or_percentage
@@ -40,12 +39,23 @@ _STATUS: Final = all_of(
 )
 
 
+def _bound_column(name: str, description: str, field: str) -> TableColumn:
+    return column(name, description, lambda obj: str(obj["spec"].get(field, "N/A")))
+
+
 class PodDisruptionBudgetStrategy(BuiltinStrategy):
     """Validates PodDisruptionBudgets, and defines their ``kubectl get`` columns."""
 
     tracks_generation = True
     allow_unconditional_update = False
     metadata_rules = MetadataRules(update_checks=False)
+    table_columns = (
+        NAME_COLUMN,
+        _bound_column("Min Available", "How many pods must stay available.", "minAvailable"),
+        _bound_column("Max Unavailable", "How many pods may be unavailable.", "maxUnavailable"),
+        count_column("Allowed Disruptions", "How many pods may be evicted now.", "status.disruptionsAllowed"),
+        AGE_COLUMN,
+    )
 
     @override
     def validate_name(self, name: str) -> list[str]:
@@ -58,17 +68,3 @@ class PodDisruptionBudgetStrategy(BuiltinStrategy):
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return _STATUS(new["status"], STATUS, self.scope)
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            _bound_column("Min Available", "How many pods must stay available.", "minAvailable"),
-            _bound_column("Max Unavailable", "How many pods may be unavailable.", "maxUnavailable"),
-            count_column("Allowed Disruptions", "How many pods may be evicted now.", "status.disruptionsAllowed"),
-            AGE_COLUMN,
-        )
-
-
-def _bound_column(name: str, description: str, field: str) -> TableColumn:
-    return column(name, description, lambda obj: str(obj["spec"].get(field, "N/A")))

@@ -13,8 +13,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.request import Request
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, PATH_SEGMENT, one_of
 from crdkit.resources.builtin.fields import internal_struct
 from crdkit.resources.builtin.rules import Required, Scope, each, struct
@@ -23,8 +22,26 @@ from crdkit.resources.rbac.strategy import RbacStrategy
 _GROUP: Final = "rbac.authorization.k8s.io"
 
 
+def _subjects_column(kind: str) -> TableColumn:
+    def cell(binding: JsonObject) -> str:
+        return ", ".join(
+            f"{subject.get('namespace', '')}/{subject['name']}" if kind == "ServiceAccount" else subject["name"]
+            for subject in binding.get("subjects", ())
+            if subject["kind"] == kind
+        )
+
+    return column(f"{kind}s", f"The subjects of kind {kind}.", cell, wide=True)
+
+
 class RoleBindingStrategy(RbacStrategy):
     """Defaults and validates RoleBindings, and defines their ``kubectl get`` columns."""
+
+    table_columns = (
+        NAME_COLUMN,
+        column("Role", "The granted role.", lambda obj: "{kind}/{name}".format_map(obj["roleRef"])),
+        AGE_COLUMN,
+        *(_subjects_column(kind) for kind in ("User", "Group", "ServiceAccount")),
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -52,26 +69,9 @@ class RoleBindingStrategy(RbacStrategy):
                 "roleRef", internal_struct("rbac.RoleRef", new["roleRef"], go_names), "cannot change roleRef"
             )
 
-    @override
-    def table(self) -> Table:
-        role = column("Role", "The granted role.", lambda obj: "{kind}/{name}".format_map(obj["roleRef"]))
-        subjects = (_subjects_column(kind) for kind in ("User", "Group", "ServiceAccount"))
-        return build_table(NAME_COLUMN, role, AGE_COLUMN, *subjects)
-
 
 class ClusterRoleBindingStrategy(RoleBindingStrategy):
     """Defaults and validates ClusterRoleBindings, and defines their ``kubectl get`` columns."""
-
-
-def _subjects_column(kind: str) -> TableColumn:
-    def cell(binding: JsonObject) -> str:
-        return ", ".join(
-            f"{subject.get('namespace', '')}/{subject['name']}" if kind == "ServiceAccount" else subject["name"]
-            for subject in binding.get("subjects", ())
-            if subject["kind"] == kind
-        )
-
-    return column(f"{kind}s", f"The subjects of kind {kind}.", cell, wide=True)
 
 
 def _validate_subject(subject: JsonObject, path: FieldPath, scope: Scope) -> Iterable[FieldError]:

@@ -17,8 +17,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
 from crdkit.registry.metadata import reset_metadata
 from crdkit.registry.strategy import FieldGetter
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import DNS_LABEL, invalid_if
 from crdkit.resources.builtin.field_types.conditions import validate_conditions
 from crdkit.resources.builtin.field_types.resource_lists import is_extended
@@ -50,6 +49,7 @@ class _ResourceStrategy(BuiltinStrategy):
     return_deleted_object = True
     validate_spec: Check
     immutable_paths: tuple[str, ...] = ()
+    table_columns = (NAME_COLUMN, AGE_COLUMN)
 
     @cached_property
     def stored_type(self) -> str:
@@ -81,10 +81,6 @@ class _ResourceStrategy(BuiltinStrategy):
         yield from immutable_fields(self.stored_type, new, old, self.kube, *self.immutable_paths)
         if new["spec"] != old["spec"]:
             yield from without_existing(self.validate_object(new), self.validate_object(old), self.kube)
-
-    @override
-    def table(self) -> Table:
-        return build_table(NAME_COLUMN, AGE_COLUMN)
 
 
 class DeviceClassStrategy(_ResourceStrategy):
@@ -134,10 +130,20 @@ class ResourceClaimTemplateStrategy(_ResourceStrategy):
         return [] if old else _authorize_admin_access(ctx, new, paths)
 
 
+def _state_cell(claim: JsonObject) -> str:
+    states = {
+        "deleted": "deletionTimestamp" in claim["metadata"],
+        "allocated": "allocation" in claim["status"],
+        "reserved": "reservedFor" in claim["status"],
+    }
+    return ",".join(state for state, applies in states.items() if applies) or "pending"
+
+
 class ResourceClaimStrategy(ResourceClaimTemplateStrategy):
     """Defaults and validates ResourceClaims and their allocation."""
 
     validate_spec = staticmethod(claims.validate_spec)
+    table_columns = (NAME_COLUMN, column("State", "The progress of the allocation.", _state_cell), AGE_COLUMN)
 
     @override
     def subresource_strategies(self) -> Mapping[str, SubresourceStrategy]:
@@ -153,10 +159,6 @@ class ResourceClaimStrategy(ResourceClaimTemplateStrategy):
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return claims.validate_status(self.stored_type, new, old, self.kube)
-
-    @override
-    def table(self) -> Table:
-        return build_table(NAME_COLUMN, column("State", "The progress of the allocation.", _state_cell), AGE_COLUMN)
 
 
 class _ClaimStatusStrategy(StatusStrategy):
@@ -174,6 +176,13 @@ class ResourceSliceStrategy(_ResourceStrategy):
     tracks_generation = True
     validate_spec = staticmethod(SLICE_SPEC)
     immutable_paths = ("spec.pool.name", "spec.driver", "spec.nodeName")
+    table_columns = (
+        NAME_COLUMN,
+        column("Node", "The node that has the devices.", string_field("spec.nodeName")),
+        column("Driver", "The driver that published the slice.", string_field("spec.driver")),
+        column("Pool", "The pool that the slice is part of.", string_field("spec.pool.name")),
+        AGE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -188,16 +197,6 @@ class ResourceSliceStrategy(_ResourceStrategy):
     @override
     def unselectable_field_message(self, field: str) -> str:
         return f"field label not supported for {self.info.api_version}, Kind=ResourceSlice: {field}"
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Node", "The node that has the devices.", string_field("spec.nodeName")),
-            column("Driver", "The driver that published the slice.", string_field("spec.driver")),
-            column("Pool", "The pool that the slice is part of.", string_field("spec.pool.name")),
-            AGE_COLUMN,
-        )
 
 
 def _default_tolerations(request: JsonObject) -> None:
@@ -214,12 +213,3 @@ def _authorize_admin_access(ctx: WriteContext, obj: JsonObject, paths: list[Fiel
         return []
     detail = f"admin access to devices requires the `{_ADMIN_ACCESS}: true` label on the containing namespace"
     return [errors.forbidden(paths[0] / "adminAccess", detail)]
-
-
-def _state_cell(claim: JsonObject) -> str:
-    states = {
-        "deleted": "deletionTimestamp" in claim["metadata"],
-        "allocated": "allocation" in claim["status"],
-        "reserved": "reservedFor" in claim["status"],
-    }
-    return ",".join(state for state, applies in states.items() if applies) or "pending"

@@ -12,8 +12,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.status import forbidden
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.rules import struct
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
@@ -28,6 +27,18 @@ class PriorityClassStrategy(BuiltinStrategy):
     """Defaults and validates PriorityClasses, and defines their ``kubectl get`` columns."""
 
     metadata_rules = MetadataRules(standard_finalizers=True)
+    table_columns = (
+        NAME_COLUMN,
+        column("Value", "The priority of pods in this class.", lambda obj: obj["value"], cell_type="integer"),
+        column(
+            "Global-Default",
+            "Whether pods that name no class get this one.",
+            lambda obj: obj.get("globalDefault", False),
+            cell_type="boolean",
+        ),
+        AGE_COLUMN,
+        column("PreemptionPolicy", "Whether pods may preempt others.", string_field("preemptionPolicy")),
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -57,21 +68,6 @@ class PriorityClassStrategy(BuiltinStrategy):
     def check_delete_allowed(self, name: str) -> None:
         if name in _SYSTEM_CLASSES:
             raise forbidden(self.info.group_resource, name, "this is a system priority class and cannot be deleted")
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Value", "The priority of pods in this class.", lambda obj: obj["value"], cell_type="integer"),
-            column(
-                "Global-Default",
-                "Whether pods that name no class get this one.",
-                lambda obj: obj.get("globalDefault", False),
-                cell_type="boolean",
-            ),
-            AGE_COLUMN,
-            column("PreemptionPolicy", "Whether pods may preempt others.", string_field("preemptionPolicy")),
-        )
 
 
 def _system_class_mismatch(obj: JsonObject) -> str | None:

@@ -12,8 +12,8 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import NAME, Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
+from crdkit.registry.tables.table import NAME
 from crdkit.resources.builtin.checks import QUALIFIED_NAME, max_bytes, one_of
 from crdkit.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
 from crdkit.resources.builtin.fields import annotations_of, string_field
@@ -95,6 +95,14 @@ class StorageClassStrategy(BuiltinStrategy):
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES
+    table_columns = (
+        (NAME, lambda obj: obj["metadata"]["name"] + (" (default)" if is_default_storage_class(obj) else "")),
+        column("Provisioner", "The plugin that creates volumes.", string_field("provisioner")),
+        column("ReclaimPolicy", "The fate of released volumes.", string_field("reclaimPolicy")),
+        column("VolumeBindingMode", "When claims are bound.", string_field("volumeBindingMode")),
+        column("AllowVolumeExpansion", "Whether claims can grow.", lambda obj: obj.get("allowVolumeExpansion", False)),
+        AGE_COLUMN,
+    )
 
     @override
     def keeps_empty_values(self, obj: JsonObject) -> bool:
@@ -125,25 +133,13 @@ class StorageClassStrategy(BuiltinStrategy):
                 if message := DEPRECATED_LABELS.get(requirement["key"]):
                     yield f"allowedTopologies[{index}].matchLabelExpressions[{position}].key: {message}"
 
-    @override
-    def table(self) -> Table:
-        return build_table(
-            (NAME, lambda obj: obj["metadata"]["name"] + (" (default)" if is_default_storage_class(obj) else "")),
-            column("Provisioner", "The plugin that creates volumes.", string_field("provisioner")),
-            column("ReclaimPolicy", "The fate of released volumes.", string_field("reclaimPolicy")),
-            column("VolumeBindingMode", "When claims are bound.", string_field("volumeBindingMode")),
-            column(
-                "AllowVolumeExpansion", "Whether claims can grow.", lambda obj: obj.get("allowVolumeExpansion", False)
-            ),
-            AGE_COLUMN,
-        )
-
 
 class VolumeAttributesClassStrategy(BuiltinStrategy):
     """Validates VolumeAttributesClasses, and defines their ``kubectl get`` columns."""
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES
+    table_columns = (NAME_COLUMN, column("DriverName", "The CSI driver.", string_field("driverName")), AGE_COLUMN)
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
@@ -152,7 +148,3 @@ class VolumeAttributesClassStrategy(BuiltinStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
         return [*twice(self.validate_object(new)), *_forbid_updates(new, old, ("driverName", "parameters"))]
-
-    @override
-    def table(self) -> Table:
-        return build_table(NAME_COLUMN, column("DriverName", "The CSI driver.", string_field("driverName")), AGE_COLUMN)

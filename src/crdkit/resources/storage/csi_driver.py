@@ -12,8 +12,7 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.resources.builtin.checks import TOKEN_LIFETIME, invalid_if, one_of
 from crdkit.resources.builtin.rules import all_of, each, struct, unique
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
@@ -36,6 +35,17 @@ _SPEC: Final = struct(
 )
 
 
+def _flag_column(name: str, description: str) -> TableColumn:
+    return column(
+        name[0].upper() + name[1:], description, lambda obj: obj["spec"].get(name, False), cell_type="boolean"
+    )
+
+
+def _audiences_cell(obj: JsonObject) -> str:
+    requests = obj["spec"].get("tokenRequests")
+    return ",".join(request["audience"] for request in requests) if requests else "<unset>"
+
+
 class CSIDriverStrategy(BuiltinStrategy):
     """Defaults and validates CSIDrivers. ``metadata.generation`` stays unset until the spec is first updated."""
 
@@ -43,6 +53,16 @@ class CSIDriverStrategy(BuiltinStrategy):
     return_deleted_object = True
     tracks_generation = True
     metadata_rules = MetadataRules(standard_finalizers=True)
+    table_columns = (
+        NAME_COLUMN,
+        _flag_column("attachRequired", "Whether volumes must be attached before they are mounted."),
+        _flag_column("podInfoOnMount", "Whether mount calls describe the pod."),
+        _flag_column("storageCapacity", "Whether the scheduler considers the driver's capacity."),
+        column("TokenRequests", "The audiences of the tokens that the driver receives.", _audiences_cell),
+        _flag_column("requiresRepublish", "Whether volumes are published again periodically."),
+        column("Modes", "The volume lifecycle modes.", lambda obj: ",".join(obj["spec"]["volumeLifecycleModes"])),
+        AGE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -66,27 +86,3 @@ class CSIDriverStrategy(BuiltinStrategy):
         for error in self.validate_unchanged(new, old, "spec.attachRequired"):
             yield replace(error, path="spec.attachedRequired")  # kube-apiserver misspells the field.
         yield from self.validate_unchanged(new, old, "spec.volumeLifecycleModes")
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            _flag_column("attachRequired", "Whether volumes must be attached before they are mounted."),
-            _flag_column("podInfoOnMount", "Whether mount calls describe the pod."),
-            _flag_column("storageCapacity", "Whether the scheduler considers the driver's capacity."),
-            column("TokenRequests", "The audiences of the tokens that the driver receives.", _audiences_cell),
-            _flag_column("requiresRepublish", "Whether volumes are published again periodically."),
-            column("Modes", "The volume lifecycle modes.", lambda obj: ",".join(obj["spec"]["volumeLifecycleModes"])),
-            AGE_COLUMN,
-        )
-
-
-def _flag_column(name: str, description: str) -> TableColumn:
-    return column(
-        name[0].upper() + name[1:], description, lambda obj: obj["spec"].get(name, False), cell_type="boolean"
-    )
-
-
-def _audiences_cell(obj: JsonObject) -> str:
-    requests = obj["spec"].get("tokenRequests")
-    return ",".join(request["audience"] for request in requests) if requests else "<unset>"

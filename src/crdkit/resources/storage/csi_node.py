@@ -12,8 +12,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import NON_NEGATIVE, QUALIFIED_NAME, invalid_if
 from crdkit.resources.builtin.rules import (
     Required,
@@ -55,6 +54,11 @@ class CSINodeStrategy(BuiltinStrategy):
     allow_unconditional_update = False
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES
+    table_columns = (
+        NAME_COLUMN,
+        column("Drivers", "The number of CSI drivers.", lambda obj: len(_drivers(obj)), cell_type="integer"),
+        AGE_COLUMN,
+    )
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
@@ -70,8 +74,3 @@ class CSINodeStrategy(BuiltinStrategy):
             yield from immutable(
                 "storage.v1.CSINodeDriver", driver | ignored, previous | ignored, SPEC / "drivers", self.kube
             )
-
-    @override
-    def table(self) -> Table:
-        drivers = column("Drivers", "The number of CSI drivers.", lambda obj: len(_drivers(obj)), cell_type="integer")
-        return build_table(NAME_COLUMN, drivers, AGE_COLUMN)

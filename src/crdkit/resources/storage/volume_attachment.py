@@ -12,8 +12,8 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Column, Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
+from crdkit.registry.tables.table import Column
 from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, MAX_INT32, between, max_bytes
 from crdkit.resources.builtin.field_types.claim_spec import ACCESS_MODES
 from crdkit.resources.builtin.fields import string_field
@@ -61,6 +61,19 @@ class VolumeAttachmentStrategy(BuiltinStrategy):
     return_deleted_object = True
     status_resets_metadata = True
     metadata_rules = CORE_METADATA_RULES
+    table_columns = (
+        NAME_COLUMN,
+        (Column("Attacher", "string", "name", "The CSI driver."), string_field("spec.attacher")),
+        column("PV", "The PersistentVolume.", string_field("spec.source.persistentVolumeName")),
+        column("Node", "The node to attach the volume to.", string_field("spec.nodeName")),
+        column(
+            "Attached",
+            "Whether the volume is attached.",
+            lambda obj: obj["status"]["attached"],
+            cell_type="boolean",
+        ),
+        AGE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -84,19 +97,3 @@ class VolumeAttachmentStrategy(BuiltinStrategy):
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return _STATUS(new["status"], STATUS, self.scope)
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            (Column("Attacher", "string", "name", "The CSI driver."), string_field("spec.attacher")),
-            column("PV", "The PersistentVolume.", string_field("spec.source.persistentVolumeName")),
-            column("Node", "The node to attach the volume to.", string_field("spec.nodeName")),
-            column(
-                "Attached",
-                "Whether the volume is attached.",
-                lambda obj: obj["status"]["attached"],
-                cell_type="boolean",
-            ),
-            AGE_COLUMN,
-        )

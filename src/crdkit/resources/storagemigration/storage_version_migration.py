@@ -14,8 +14,8 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC, STATUS
 from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import build_table, column, object_name
-from crdkit.registry.tables.table import NAME, Table
+from crdkit.registry.tables.builder import column, object_name
+from crdkit.registry.tables.table import NAME
 from crdkit.resources.builtin.checks import DNS_1035_LABEL, DNS_SUBDOMAIN
 from crdkit.resources.builtin.field_types.conditions import validate_conditions
 from crdkit.resources.builtin.rules import Required, struct, unless_empty
@@ -37,6 +37,11 @@ class StorageVersionMigrationStrategy(BuiltinStrategy):
     metadata_rules = CORE_METADATA_RULES
     allow_unconditional_update = False
     status_resets_metadata = True
+    table_columns = (
+        column("Name", NAME.description, object_name),
+        column("Resource", "The resource being rewritten.", lambda obj: str(GroupResource(**obj["spec"]["resource"]))),
+        column("Status", "The latest true condition.", lambda obj: ["Unknown", *_true_conditions(obj)][-1]),
+    )
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
@@ -58,16 +63,6 @@ class StorageVersionMigrationStrategy(BuiltinStrategy):
             yield errors.invalid("status.resourceVersion", version, "field is immutable")
         for message in _contradictions(new, old):
             yield errors.invalid(_CONDITIONS, conditions and [fmt.Ordered(item) for item in conditions], message)
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            column("Name", NAME.description, object_name),
-            column(
-                "Resource", "The resource being rewritten.", lambda obj: str(GroupResource(**obj["spec"]["resource"]))
-            ),
-            column("Status", "The latest true condition.", lambda obj: ["Unknown", *_true_conditions(obj)][-1]),
-        )
 
 
 def is_true(migration: JsonObject, condition_type: str) -> bool:

@@ -11,8 +11,6 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import CREATED_AT_COLUMN, NAME_COLUMN, build_table
-from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.checks import QUALIFIED_NAME, invalid_if
 from crdkit.resources.builtin.field_types.resource_lists import (
     can_overcommit,
@@ -70,10 +68,6 @@ class LimitRangeStrategy(BuiltinStrategy):
             if index in duplicates:
                 yield errors.duplicate(path / "type", limit["type"])
             yield from _validate_limit(limit, path, self.scope)
-
-    @override
-    def table(self) -> Table:
-        return build_table(NAME_COLUMN, CREATED_AT_COLUMN)
 
 
 def _validate_limit(limit: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:

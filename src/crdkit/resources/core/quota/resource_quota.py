@@ -14,8 +14,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
 from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import Json, JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.field_types.resource_lists import (
     COMPUTE_RESOURCES,
     ResourceList,
@@ -36,11 +35,23 @@ _MAX_IDENTICAL_ERRORS: Final = 10
 _SCOPES_WITH_VALUES: Final = ("PriorityClass", "VolumeAttributesClass")
 
 
+def _usage_cell(quota: JsonObject, *, limits: bool) -> str:
+    hard, used = quota["status"].get("hard", {}), quota["status"].get("used", {})
+    shown = [name for name in sorted(hard) if name.startswith("limits.") == limits]
+    return ", ".join(f"{name}: {used.get(name, '0')}/{hard[name]}" for name in shown)
+
+
 class ResourceQuotaStrategy(BuiltinStrategy):
     """Defaults and validates ResourceQuotas, and defines their ``kubectl get`` columns."""
 
     return_deleted_object = True
     metadata_rules = MetadataRules(standard_finalizers=True)
+    table_columns = (
+        NAME_COLUMN,
+        column("Request", "The used and allowed requests and object counts.", partial(_usage_cell, limits=False)),
+        column("Limit", "The used and allowed limits.", partial(_usage_cell, limits=True)),
+        AGE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -96,15 +107,6 @@ class ResourceQuotaStrategy(BuiltinStrategy):
             if request in hard and limit in hard and milli_value(hard[request]) > milli_value(hard[limit]):
                 yield f"ResourceQuota {request} ({hard[request]}) should be less than {limit} ({hard[limit]})"
 
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Request", "The used and allowed requests and object counts.", partial(_usage_cell, limits=False)),
-            column("Limit", "The used and allowed limits.", partial(_usage_cell, limits=True)),
-            AGE_COLUMN,
-        )
-
 
 def _is_standard_for_quota(name: str) -> bool:
     return is_standard(name) and name != "storage"
@@ -147,9 +149,3 @@ def _validate_expression(expression: JsonObject, path: FieldPath) -> Iterator[Fi
     elif operator in ("Exists", "DoesNotExist") and values:
         detail = "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector"
         yield errors.invalid(path / "values", fmt.strings(values), detail)
-
-
-def _usage_cell(quota: JsonObject, *, limits: bool) -> str:
-    hard, used = quota["status"].get("hard", {}), quota["status"].get("used", {})
-    shown = [name for name in sorted(hard) if name.startswith("limits.") == limits]
-    return ", ".join(f"{name}: {used.get(name, '0')}/{hard[name]}" for name in shown)

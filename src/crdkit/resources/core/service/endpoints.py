@@ -12,8 +12,7 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.cells import abbreviate
 from crdkit.resources.builtin.checks import DNS_LABEL, DNS_SUBDOMAIN, QUALIFIED_NAME
 from crdkit.resources.builtin.field_types.addresses import PROTOCOL, ip_warnings, validate_ip, validate_port
@@ -40,11 +39,26 @@ _PORTS: Final = all_of(
 _SUBSETS: Final = each(_require_addresses, struct(addresses=_ADDRESSES, notReadyAddresses=_ADDRESSES, ports=_PORTS))
 
 
+def _endpoints_cell(obj: JsonObject) -> str:
+    subsets = [(subset.get("ports", [None]), subset.get("addresses", ())) for subset in obj.get("subsets", ())]
+    targets = (
+        _format_target(address["ip"], port) for ports, addresses in subsets for port in ports for address in addresses
+    )
+    return (
+        abbreviate(targets, sum(len(ports) * len(addresses) for ports, addresses in subsets)) if subsets else "<none>"
+    )
+
+
 class EndpointsStrategy(BuiltinStrategy):
     """Defaults and validates Endpoints. Subsets are stored as they are sent, without sorting or merging."""
 
     allow_create_on_update = True
     metadata_rules = CORE_METADATA_RULES
+    table_columns = (
+        NAME_COLUMN,
+        column("Endpoints", "The ready addresses and their ports.", _endpoints_cell),
+        AGE_COLUMN,
+    )
 
     @override
     def deprecation_warning(self) -> str:
@@ -73,22 +87,6 @@ class EndpointsStrategy(BuiltinStrategy):
         for (subset, subset_path), name in itertools.product(items(new, "subsets", ROOT), _ADDRESS_LISTS):
             for address, path in items(subset, name, subset_path):
                 yield from ip_warnings(address["ip"], path / "ip")
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN, column("Endpoints", "The ready addresses and their ports.", _endpoints_cell), AGE_COLUMN
-        )
-
-
-def _endpoints_cell(obj: JsonObject) -> str:
-    subsets = [(subset.get("ports", [None]), subset.get("addresses", ())) for subset in obj.get("subsets", ())]
-    targets = (
-        _format_target(address["ip"], port) for ports, addresses in subsets for port in ports for address in addresses
-    )
-    return (
-        abbreviate(targets, sum(len(ports) * len(addresses) for ports, addresses in subsets)) if subsets else "<none>"
-    )
 
 
 def _format_target(ip: str, port: JsonObject | None) -> str:

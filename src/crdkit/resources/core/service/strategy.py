@@ -17,8 +17,7 @@ from crdkit.meta.version import KubeVersion
 from crdkit.registry.context import Cluster, WriteContext
 from crdkit.registry.request import Request
 from crdkit.registry.strategy import FieldGetter
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.cells import labels_cell
 from crdkit.resources.builtin.field_types.addresses import ip_warnings
 from crdkit.resources.builtin.field_types.cidrs import cidr_warnings
@@ -44,6 +43,18 @@ from crdkit.resources.core.service.validation import TOPOLOGY_HINTS, TOPOLOGY_MO
 logger = logging.getLogger(__name__)
 
 
+def _external_ip_cell(obj: JsonObject) -> Json:
+    spec = obj["spec"]
+    if not uses_cluster_ip(spec):
+        return spec["externalName"]
+    addresses = [*load_balancer_addresses(obj), *spec.get("externalIPs", ())]
+    return ",".join(addresses) or ("<pending>" if is_load_balancer(spec) else "<none>")
+
+
+def _ports_cell(obj: JsonObject) -> str:
+    return ",".join(map(_format_port, obj["spec"].get("ports", ()))) or "<none>"
+
+
 class ServiceStrategy(BuiltinStrategy):
     """Defaults and validates Services, and defines their ``kubectl get`` columns."""
 
@@ -51,6 +62,15 @@ class ServiceStrategy(BuiltinStrategy):
     return_deleted_object = True
     metadata_rules = MetadataRules(standard_finalizers=True)
     _allocator: Allocator | None = None
+    table_columns = (
+        NAME_COLUMN,
+        column("Type", "How the service is exposed.", string_field("spec.type")),
+        column("Cluster-IP", "The address inside the cluster.", lambda obj: obj["spec"].get("clusterIP", "<none>")),
+        column("External-IP", "The addresses outside the cluster.", _external_ip_cell),
+        column("Port(s)", "Each port, with its node port and protocol.", _ports_cell),
+        AGE_COLUMN,
+        column("Selector", "The labels of the pods.", lambda obj: labels_cell(obj["spec"].get("selector")), wide=True),
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -135,20 +155,6 @@ class ServiceStrategy(BuiltinStrategy):
     def selectable_fields(self) -> Mapping[str, FieldGetter]:
         return {name: string_field(name) for name in ("spec.clusterIP", "spec.type")}
 
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Type", "How the service is exposed.", string_field("spec.type")),
-            column("Cluster-IP", "The address inside the cluster.", lambda obj: obj["spec"].get("clusterIP", "<none>")),
-            column("External-IP", "The addresses outside the cluster.", _external_ip_cell),
-            column("Port(s)", "Each port, with its node port and protocol.", _ports_cell),
-            AGE_COLUMN,
-            column(
-                "Selector", "The labels of the pods.", lambda obj: labels_cell(obj["spec"].get("selector")), wide=True
-            ),
-        )
-
 
 def _address_warnings(spec: JsonObject, kube: KubeVersion) -> Iterator[str]:
     for name in ("clusterIPs", "externalIPs"):
@@ -162,18 +168,6 @@ def _address_warnings(spec: JsonObject, kube: KubeVersion) -> Iterator[str]:
         yield from ip_warnings(spec["loadBalancerIP"], SPEC / "loadBalancerIP")
     for index, cidr in enumerate(spec.get("loadBalancerSourceRanges", ())):
         yield from cidr_warnings(cidr, (SPEC / "loadBalancerSourceRanges").index(index))
-
-
-def _external_ip_cell(obj: JsonObject) -> Json:
-    spec = obj["spec"]
-    if not uses_cluster_ip(spec):
-        return spec["externalName"]
-    addresses = [*load_balancer_addresses(obj), *spec.get("externalIPs", ())]
-    return ",".join(addresses) or ("<pending>" if is_load_balancer(spec) else "<none>")
-
-
-def _ports_cell(obj: JsonObject) -> str:
-    return ",".join(map(_format_port, obj["spec"].get("ports", ()))) or "<none>"
 
 
 def _format_port(port: JsonObject) -> str:

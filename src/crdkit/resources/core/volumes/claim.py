@@ -15,8 +15,7 @@ from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.strategy import FieldGetter, copy_field
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import QUALIFIED_NAME, one_of
 from crdkit.resources.builtin.field_types.claim_spec import CLAIM_SPEC, claim_spec_warnings, set_claim_spec_defaults
 from crdkit.resources.builtin.field_types.resource_lists import is_native, quantity, round_up
@@ -112,11 +111,29 @@ _STATUS: Final = struct(
 )
 
 
+def _capacity(status: JsonObject) -> str:
+    return status.get("capacity", {}).get("storage") or "0"
+
+
+def _once_bound(format_status: FieldGetter) -> FieldGetter:
+    return lambda obj: format_status(obj["status"]) if "volumeName" in obj["spec"] else ""
+
+
 class PersistentVolumeClaimStrategy(BuiltinStrategy):
     """Defaults and validates PersistentVolumeClaims, and defines their ``kubectl get`` columns."""
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES
+    table_columns = (
+        NAME_COLUMN,
+        STATUS_COLUMN,
+        column("Volume", "The volume that the claim is bound to.", string_field("spec.volumeName")),
+        column("Capacity", "The size of the volume.", _once_bound(_capacity)),
+        column("Access Modes", "How the volume can be mounted.", _once_bound(format_access_modes)),
+        *CLASS_COLUMNS,
+        AGE_COLUMN,
+        MODE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -167,24 +184,3 @@ class PersistentVolumeClaimStrategy(BuiltinStrategy):
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> list[str]:
         return [*class_annotation_warnings(new), *claim_spec_warnings(new["spec"], SPEC)]
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            STATUS_COLUMN,
-            column("Volume", "The volume that the claim is bound to.", string_field("spec.volumeName")),
-            column("Capacity", "The size of the volume.", _once_bound(_capacity)),
-            column("Access Modes", "How the volume can be mounted.", _once_bound(format_access_modes)),
-            *CLASS_COLUMNS,
-            AGE_COLUMN,
-            MODE_COLUMN,
-        )
-
-
-def _capacity(status: JsonObject) -> str:
-    return status.get("capacity", {}).get("storage") or "0"
-
-
-def _once_bound(format_status: FieldGetter) -> FieldGetter:
-    return lambda obj: format_status(obj["status"]) if "volumeName" in obj["spec"] else ""

@@ -13,8 +13,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, one_of
 from crdkit.resources.builtin.field_types.claim_spec import ACCESS_MODES, VOLUME_MODE
 from crdkit.resources.builtin.field_types.node_selectors import NODE_SELECTOR, term_warnings
@@ -107,11 +106,28 @@ def _keeps_affinity(spec: JsonObject, old: JsonObject) -> bool:
     return bool(terms == old_terms)
 
 
+def _claim_cell(obj: JsonObject) -> str:
+    claim = obj["spec"].get("claimRef")
+    return "" if claim is None else f"{claim.get('namespace', '')}/{claim.get('name', '')}"
+
+
 class PersistentVolumeStrategy(BuiltinStrategy):
     """Defaults and validates PersistentVolumes, and defines their ``kubectl get`` columns."""
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES
+    table_columns = (
+        NAME_COLUMN,
+        column("Capacity", "The size of the volume.", string_field("spec.capacity.storage")),
+        column("Access Modes", "How the volume can be mounted.", lambda obj: format_access_modes(obj["spec"])),
+        column("Reclaim Policy", "The fate of a released volume.", string_field("spec.persistentVolumeReclaimPolicy")),
+        STATUS_COLUMN,
+        column("Claim", "The claim that the volume is bound to.", _claim_cell),
+        *CLASS_COLUMNS,
+        column("Reason", "The reason for a failure.", string_field("status.reason")),
+        AGE_COLUMN,
+        MODE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -177,25 +193,3 @@ class PersistentVolumeStrategy(BuiltinStrategy):
             yield from term_warnings(term, (SPEC / "nodeAffinity.required.nodeSelectorTerms").index(index), self.kube)
         if "flocker" not in spec and "quobyte" not in spec:  # These two cause warnings only in pods.
             yield from deprecated_source_warnings(spec, SPEC)
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Capacity", "The size of the volume.", string_field("spec.capacity.storage")),
-            column("Access Modes", "How the volume can be mounted.", lambda obj: format_access_modes(obj["spec"])),
-            column(
-                "Reclaim Policy", "The fate of a released volume.", string_field("spec.persistentVolumeReclaimPolicy")
-            ),
-            STATUS_COLUMN,
-            column("Claim", "The claim that the volume is bound to.", _claim_cell),
-            *CLASS_COLUMNS,
-            column("Reason", "The reason for a failure.", string_field("status.reason")),
-            AGE_COLUMN,
-            MODE_COLUMN,
-        )
-
-
-def _claim_cell(obj: JsonObject) -> str:
-    claim = obj["spec"].get("claimRef")
-    return "" if claim is None else f"{claim.get('namespace', '')}/{claim.get('name', '')}"

@@ -12,7 +12,8 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.registry.tables.builder import TableColumn
+from crdkit.registry.tables.builder import build_table
+from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.resources.core.pod.defaults import set_spec_defaults
 from crdkit.resources.core.pod.template import drop_disabled_template_fields
@@ -51,10 +52,6 @@ class WorkloadStrategy(BuiltinStrategy):
         """Return the context for the checks of a spec, given the stored object, or None on create."""
         return WorkloadScope(self.kube, old["spec"] if old else {}, self.options.allow_privileged)
 
-    def pod_columns(self) -> tuple[TableColumn, ...]:
-        """Return the Containers, Images and Selector columns of ``kubectl get -o wide``."""
-        return *container_columns(self.pod_template), selector_column(self.scale_selector)
-
     def spec_warnings(self, obj: JsonObject) -> Iterable[str]:
         """Return the API warnings for a new or changed workload spec. By default, only the pod template is checked."""
         return pod_warnings(self.pod_template(obj), self.template_path, self.kube)
@@ -84,6 +81,12 @@ class WorkloadStrategy(BuiltinStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return [*self.validate_spec(new, old), *self.validate_unchanged(new, old, *self.immutable_paths)]
+
+    @override
+    def table(self) -> Table:
+        """Return ``table_columns`` and the Containers, Images and Selector columns of ``kubectl get -o wide``."""
+        wide = *container_columns(self.pod_template), selector_column(self.scale_selector)
+        return build_table(*self.table_columns, *wide)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
