@@ -254,7 +254,8 @@ def validates_spec(resource: Resource) -> bool:
         return True
     strategy = type(resource.strategy)
     return (
-        strategy.validate_object is not BuiltinStrategy.validate_object
+        (strategy.spec_check or strategy.object_check) is not None
+        or strategy.validate_object is not BuiltinStrategy.validate_object
         or strategy.validate is not BuiltinStrategy.validate
     )
 

@@ -10,7 +10,6 @@ from typing_extensions import override
 from crdkit.meta.errors import FieldError, invalid
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import BudgetExceeded
-from crdkit.meta.paths import SPEC, STATUS
 from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
@@ -139,10 +138,7 @@ class ValidatingAdmissionPolicyStrategy(_PolicyStrategy):
 
     counted_field = "validations"
     status_resets_metadata = True
-
-    @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return policies.POLICY_STATUS(new["status"], STATUS, self.scope)
+    status_check = staticmethod(policies.POLICY_STATUS)
 
 
 class MutatingAdmissionPolicyStrategy(_PolicyStrategy):
@@ -178,20 +174,14 @@ class ValidatingAdmissionPolicyBindingStrategy(_BindingStrategy):
     """Defaults and validates ValidatingAdmissionPolicyBindings, and defines their ``kubectl get`` columns."""
 
     policy_kind = VALIDATING_POLICY
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return bindings.VALIDATING_SPEC(obj["spec"], SPEC, self.scope)
+    spec_check = staticmethod(bindings.VALIDATING_SPEC)
 
 
 class MutatingAdmissionPolicyBindingStrategy(_BindingStrategy):
     """Defaults and validates MutatingAdmissionPolicyBindings, and defines their ``kubectl get`` columns."""
 
     policy_kind = MUTATING_POLICY
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return bindings.MUTATING_SPEC(obj["spec"], SPEC, self.scope)
+    spec_check = staticmethod(bindings.MUTATING_SPEC)
 
 
 def _param_kind_cell(policy: JsonObject) -> str:

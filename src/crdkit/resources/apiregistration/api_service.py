@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -11,7 +11,7 @@ from typing_extensions import override
 from crdkit.gocompat import fmt
 from crdkit.meta import errors, time
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import SPEC, STATUS, FieldPath
+from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
@@ -24,48 +24,6 @@ from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 def _service_cell(obj: JsonObject) -> str:
     service = obj["spec"].get("service")
     return f"{service['namespace']}/{service['name']}" if service else "Local"
-
-
-class APIServiceStrategy(BuiltinStrategy):
-    """Defaults and validates APIServices. One without ``spec.service`` is local and is marked Available on creation."""
-
-    allow_unconditional_update = False
-    metadata_rules = MetadataRules(create_checks_on_update=True)
-    status_resets_metadata = True
-    table_columns = (
-        NAME_COLUMN,
-        column("Service", "The Service that hosts the API.", _service_cell),
-        column("Available", "Whether the API can be reached.", describe_availability),
-        AGE_COLUMN,
-    )
-
-    @override
-    def set_defaults(self, obj: JsonObject) -> None:
-        if "service" in obj["spec"]:
-            obj["spec"]["service"].setdefault("port", 443)
-
-    @override
-    def prepare_for_create(self, obj: JsonObject) -> None:
-        if "service" not in obj["spec"]:
-            obj["status"] = {"conditions": [{**LOCAL_CONDITION, "lastTransitionTime": time.now()}]}
-
-    @override
-    def validate_name(self, name: str) -> list[str]:
-        return names.path_segment(name)
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        spec, name = obj["spec"], obj["metadata"].get("name")
-        group, version = spec.get("group", ""), spec.get("version", "")
-        if name and name != (expected := f"{version}.{group}") and not self.validate_name(name):
-            yield errors.invalid("metadata.name", name, f'must be `spec.version+"."+spec.group`: {fmt.quote(expected)}')
-        if not group and version != "v1":
-            yield errors.required(SPEC / "group", "only v1 may have an empty group and it better be legacy kube")
-        yield from _SPEC(spec, SPEC, self.scope)
-
-    @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return _STATUS(new["status"], STATUS, self.scope)
 
 
 def _validate_tls(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
@@ -90,3 +48,39 @@ _SPEC: Final = struct(
     service=struct(namespace=Required(), name=Required(), port=_PORT),
 )
 _STATUS: Final = struct(conditions=each(struct(status=one_of("True", "False", "Unknown"))))
+
+
+class APIServiceStrategy(BuiltinStrategy):
+    """Defaults and validates APIServices. One without ``spec.service`` is local and is marked Available on creation."""
+
+    allow_unconditional_update = False
+    metadata_rules = MetadataRules(create_checks_on_update=True)
+    status_resets_metadata = True
+    validate_name = staticmethod(names.path_segment)
+    status_check = staticmethod(_STATUS)
+    table_columns = (
+        NAME_COLUMN,
+        column("Service", "The Service that hosts the API.", _service_cell),
+        column("Available", "Whether the API can be reached.", describe_availability),
+        AGE_COLUMN,
+    )
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        if "service" in obj["spec"]:
+            obj["spec"]["service"].setdefault("port", 443)
+
+    @override
+    def prepare_for_create(self, obj: JsonObject) -> None:
+        if "service" not in obj["spec"]:
+            obj["status"] = {"conditions": [{**LOCAL_CONDITION, "lastTransitionTime": time.now()}]}
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
+        spec, name = obj["spec"], obj["metadata"].get("name")
+        group, version = spec.get("group", ""), spec.get("version", "")
+        if name and name != (expected := f"{version}.{group}") and not self.validate_name(name):
+            yield errors.invalid("metadata.name", name, f'must be `spec.version+"."+spec.group`: {fmt.quote(expected)}')
+        if not group and version != "v1":
+            yield errors.required(SPEC / "group", "only v1 may have an empty group and it better be legacy kube")
+        yield from _SPEC(spec, SPEC, self.scope)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -10,7 +10,7 @@ from typing_extensions import override
 from crdkit.gocompat import numeric
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import SPEC, STATUS, FieldPath
+from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding.codec import ObjectDecodeError
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
@@ -30,7 +30,6 @@ from crdkit.resources.core.workloads.validation import (
     MATCHING_SELECTOR,
     long_running,
     selector_not_empty,
-    validate_collision_count,
     validate_pod_template,
 )
 from crdkit.scheme.equality import semantic_equal
@@ -43,58 +42,6 @@ _TEMPLATE_GENERATION: Final = "deprecated.daemonset.template.generation"
 def _node_selector(obj: JsonObject) -> str:
     labels = obj["spec"]["template"]["spec"].get("nodeSelector")
     return labels_cell(labels)
-
-
-class DaemonSetStrategy(WorkloadStrategy):
-    """Defaults and validates DaemonSets, and defines their ``kubectl get`` columns."""
-
-    warns_about_name = False
-    immutable_paths = ("spec.selector",)
-    table_columns = (
-        NAME_COLUMN,
-        columns.count_column("Desired", "How many nodes should run the pod.", "status.desiredNumberScheduled"),
-        columns.count_column("Current", "How many of them run it.", "status.currentNumberScheduled"),
-        columns.count_column("Ready", "How many nodes have a ready pod.", "status.numberReady"),
-        columns.count_column("Up-to-date", "How many nodes have an updated pod.", "status.updatedNumberScheduled"),
-        columns.count_column("Available", "How many nodes have an available pod.", "status.numberAvailable"),
-        column("Node Selector", "The labels that a node needs to run the pod.", _node_selector),
-        AGE_COLUMN,
-    )
-
-    @override
-    def set_defaults(self, obj: JsonObject) -> None:
-        super().set_defaults(obj)
-        _set_template_generation(obj, _template_generation(obj))
-        obj["spec"].setdefault("revisionHistoryLimit", 10)
-        strategy = obj["spec"]["updateStrategy"]
-        if strategy.setdefault("type", "RollingUpdate") == "RollingUpdate":
-            set_missing(strategy.setdefault("rollingUpdate", {}), maxUnavailable=1)
-        if "rollingUpdate" in strategy:
-            set_missing(strategy["rollingUpdate"], maxUnavailable=0, maxSurge=0)
-
-    @override
-    def prepare_for_create(self, obj: JsonObject) -> None:
-        super().prepare_for_create(obj)
-        _set_template_generation(obj, max(_template_generation(obj), 1))
-
-    @override
-    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
-        super().prepare_for_update(new, old)
-        same = semantic_equal("core.v1.PodTemplateSpec", self.pod_template(new), self.pod_template(old), self.kube)
-        _set_template_generation(new, min(_template_generation(old) + (not same), 2**63 - 1))
-
-    @override
-    def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
-        _set_template_generation(new, _template_generation(old))
-
-    @override
-    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, self.spec_scope(old))
-
-    @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from _STATUS(new["status"], STATUS, self.scope)
-        yield from validate_collision_count(new, old)
 
 
 def _template_generation(obj: JsonObject) -> int:
@@ -149,3 +96,48 @@ _STATUS: Final = non_negative(
     "numberUnavailable",
     "collisionCount",
 )
+
+
+class DaemonSetStrategy(WorkloadStrategy):
+    """Defaults and validates DaemonSets, and defines their ``kubectl get`` columns."""
+
+    warns_about_name = False
+    immutable_paths = ("spec.selector",)
+    spec_check = staticmethod(_SPEC)
+    status_check = staticmethod(_STATUS)
+    table_columns = (
+        NAME_COLUMN,
+        columns.count_column("Desired", "How many nodes should run the pod.", "status.desiredNumberScheduled"),
+        columns.count_column("Current", "How many of them run it.", "status.currentNumberScheduled"),
+        columns.count_column("Ready", "How many nodes have a ready pod.", "status.numberReady"),
+        columns.count_column("Up-to-date", "How many nodes have an updated pod.", "status.updatedNumberScheduled"),
+        columns.count_column("Available", "How many nodes have an available pod.", "status.numberAvailable"),
+        column("Node Selector", "The labels that a node needs to run the pod.", _node_selector),
+        AGE_COLUMN,
+    )
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        super().set_defaults(obj)
+        _set_template_generation(obj, _template_generation(obj))
+        obj["spec"].setdefault("revisionHistoryLimit", 10)
+        strategy = obj["spec"]["updateStrategy"]
+        if strategy.setdefault("type", "RollingUpdate") == "RollingUpdate":
+            set_missing(strategy.setdefault("rollingUpdate", {}), maxUnavailable=1)
+        if "rollingUpdate" in strategy:
+            set_missing(strategy["rollingUpdate"], maxUnavailable=0, maxSurge=0)
+
+    @override
+    def prepare_for_create(self, obj: JsonObject) -> None:
+        super().prepare_for_create(obj)
+        _set_template_generation(obj, max(_template_generation(obj), 1))
+
+    @override
+    def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
+        super().prepare_for_update(new, old)
+        same = semantic_equal("core.v1.PodTemplateSpec", self.pod_template(new), self.pod_template(old), self.kube)
+        _set_template_generation(new, min(_template_generation(old) + (not same), 2**63 - 1))
+
+    @override
+    def prepare_for_status_update(self, new: JsonObject, old: JsonObject) -> None:
+        _set_template_generation(new, _template_generation(old))

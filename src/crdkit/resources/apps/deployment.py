@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 from typing_extensions import override
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import SPEC, STATUS, FieldPath
+from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN
 from crdkit.resources.apps.replica_set import SELECTOR_AND_TEMPLATE
@@ -25,50 +25,8 @@ from crdkit.resources.builtin.rules import Scope, all_of, struct
 from crdkit.resources.builtin.strategy import StatusStrategy
 from crdkit.resources.core.workloads import columns
 from crdkit.resources.core.workloads.strategy import WorkloadStrategy
-from crdkit.resources.core.workloads.validation import replica_counts, validate_collision_count
+from crdkit.resources.core.workloads.validation import replica_counts
 from crdkit.scheme.error_values import error_value
-
-
-class DeploymentStrategy(WorkloadStrategy):
-    """Defaults and validates Deployments, and defines their ``kubectl get`` columns."""
-
-    immutable_paths = ("spec.selector",)
-    table_columns = (
-        NAME_COLUMN,
-        columns.READY_COLUMN,
-        columns.count_column("Up-to-date", "The number of updated pods.", "status.updatedReplicas", "string"),
-        columns.count_column("Available", "The number of available pods.", "status.availableReplicas", "string"),
-        AGE_COLUMN,
-    )
-
-    @override
-    def set_defaults(self, obj: JsonObject) -> None:
-        super().set_defaults(obj)
-        set_missing(obj["spec"], replicas=1, revisionHistoryLimit=10, progressDeadlineSeconds=600)
-        strategy = obj["spec"]["strategy"]
-        if strategy.setdefault("type", "RollingUpdate") == "RollingUpdate":
-            set_missing(strategy.setdefault("rollingUpdate", {}), maxUnavailable="25%", maxSurge="25%")
-
-    @override
-    def changes_generation(self, new: JsonObject, old: JsonObject) -> bool:
-        # Annotations count because the controller copies them to ReplicaSets.
-        annotated = new["metadata"].get("annotations") != old["metadata"].get("annotations")
-        return annotated or super().changes_generation(new, old)
-
-    @override
-    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, self.spec_scope(old))
-
-    @override
-    def subresource_strategies(self) -> dict[str, StatusStrategy]:
-        status = StatusStrategy(self)
-        status.reset_fields += ("metadata.labels",)
-        return {"status": status}
-
-    @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from _STATUS(new["status"], STATUS, self.scope)
-        yield from validate_collision_count(new, old)
 
 
 def _validate_strategy(strategy: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
@@ -109,3 +67,38 @@ _STATUS: Final = all_of(
     non_negative("unavailableReplicas", "terminatingReplicas", "collisionCount"),
     replica_counts(*_SUBSETS),
 )
+
+
+class DeploymentStrategy(WorkloadStrategy):
+    """Defaults and validates Deployments, and defines their ``kubectl get`` columns."""
+
+    immutable_paths = ("spec.selector",)
+    spec_check = staticmethod(_SPEC)
+    status_check = staticmethod(_STATUS)
+    table_columns = (
+        NAME_COLUMN,
+        columns.READY_COLUMN,
+        columns.count_column("Up-to-date", "The number of updated pods.", "status.updatedReplicas", "string"),
+        columns.count_column("Available", "The number of available pods.", "status.availableReplicas", "string"),
+        AGE_COLUMN,
+    )
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        super().set_defaults(obj)
+        set_missing(obj["spec"], replicas=1, revisionHistoryLimit=10, progressDeadlineSeconds=600)
+        strategy = obj["spec"]["strategy"]
+        if strategy.setdefault("type", "RollingUpdate") == "RollingUpdate":
+            set_missing(strategy.setdefault("rollingUpdate", {}), maxUnavailable="25%", maxSurge="25%")
+
+    @override
+    def changes_generation(self, new: JsonObject, old: JsonObject) -> bool:
+        # Annotations count because the controller copies them to ReplicaSets.
+        annotated = new["metadata"].get("annotations") != old["metadata"].get("annotations")
+        return annotated or super().changes_generation(new, old)
+
+    @override
+    def subresource_strategies(self) -> dict[str, StatusStrategy]:
+        status = StatusStrategy(self)
+        status.reset_fields += ("metadata.labels",)
+        return {"status": status}

@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import Final
 
 from typing_extensions import override
 
-from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import SPEC, STATUS
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN
 from crdkit.resources.builtin.checks import non_negative
@@ -22,29 +19,22 @@ from crdkit.resources.core.workloads.validation import (
     validate_pod_template,
 )
 
+SELECTOR_AND_TEMPLATE: Final = required_selector(
+    "deployment", validate_pod_template, long_running("ReplicaSet"), malformed="invalid label selector"
+)
+"""The rules that ReplicaSets share with Deployments. kube-apiserver uses the same messages for both."""
+_SPEC: Final = all_of(non_negative("replicas", "minReadySeconds"), SELECTOR_AND_TEMPLATE)
+
 
 class ReplicaSetStrategy(WorkloadStrategy):
     """Defaults and validates ReplicaSets, and defines their ``kubectl get`` columns."""
 
     immutable_paths = ("spec.selector",)
+    spec_check = staticmethod(_SPEC)
+    status_check = staticmethod(REPLICA_SET_STATUS)
     table_columns = (NAME_COLUMN, *columns.REPLICA_COLUMNS, AGE_COLUMN)
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
         super().set_defaults(obj)
         obj["spec"].setdefault("replicas", 1)
-
-    @override
-    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, self.spec_scope(old))
-
-    @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return REPLICA_SET_STATUS(new["status"], STATUS, self.scope)
-
-
-SELECTOR_AND_TEMPLATE: Final = required_selector(
-    "deployment", validate_pod_template, long_running("ReplicaSet"), malformed="invalid label selector"
-)
-"""The rules that ReplicaSets share with Deployments. kube-apiserver uses the same messages for both."""
-_SPEC: Final = all_of(non_negative("replicas", "minReadySeconds"), SELECTOR_AND_TEMPLATE)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
@@ -11,7 +11,7 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import SPEC, STATUS, FieldPath
+from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table
@@ -41,72 +41,12 @@ from crdkit.resources.core.workloads.validation import (
     long_running,
     replica_counts,
     required_selector,
-    validate_collision_count,
     validate_pod_template,
 )
 from crdkit.scheme.error_values import error_value
 
 _RETENTION: Final = "persistentVolumeClaimRetentionPolicy"
 _IMMUTABLE: Final = ("spec.selector", "spec.volumeClaimTemplates", "spec.serviceName", "spec.podManagementPolicy")
-
-
-class StatefulSetStrategy(WorkloadStrategy):
-    """Defaults and validates StatefulSets, and defines their ``kubectl get`` columns."""
-
-    @override
-    def set_defaults(self, obj: JsonObject) -> None:
-        super().set_defaults(obj)
-        spec, strategy = obj["spec"], obj["spec"]["updateStrategy"]
-        set_missing(spec, replicas=1, revisionHistoryLimit=10, podManagementPolicy="OrderedReady")
-        set_missing(spec.setdefault(_RETENTION, {}), whenDeleted="Retain", whenScaled="Retain")
-        if "type" not in strategy:
-            set_missing(strategy, type="RollingUpdate", rollingUpdate={})
-        if "rollingUpdate" in strategy:
-            strategy["rollingUpdate"].setdefault("partition", 0)
-            if self.kube.has(Feature.STATEFUL_SET_MAX_UNAVAILABLE):
-                strategy["rollingUpdate"].setdefault("maxUnavailable", 1)
-        for claim in spec.get("volumeClaimTemplates", ()):
-            claim.update(apiVersion="v1", kind="PersistentVolumeClaim")
-            claim["status"].setdefault("phase", "Pending")
-            set_claim_spec_defaults(claim["spec"])
-
-    @override
-    def validate_name(self, name: str) -> list[str]:
-        return names.dns1123_label(name)
-
-    @override
-    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, self.spec_scope(old))
-
-    @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from self.validate_spec(new, old)
-        if any(self.validate_unchanged(new, old, *_IMMUTABLE)):
-            yield errors.forbidden(
-                SPEC,
-                "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', "
-                f"'updateStrategy', 'revisionHistoryLimit', '{_RETENTION}' and 'minReadySeconds' are forbidden",
-            )
-
-    @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from _STATUS(new["status"], STATUS, self.scope)
-        yield from validate_collision_count(new, old)
-
-    @override
-    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
-        yield from super().warnings(new, old)
-        for claim, path in items(new["spec"], "volumeClaimTemplates", SPEC):
-            yield from claim_spec_warnings(claim["spec"], path / "Spec" if old else path)
-        if new["spec"]["revisionHistoryLimit"] < 0:
-            yield (
-                "spec.revisionHistoryLimit: a negative value retains all historical revisions; "
-                "a value >= 0 is recommended"
-            )
-
-    @override
-    def table(self) -> Table:
-        return build_table(NAME_COLUMN, columns.READY_COLUMN, AGE_COLUMN, *columns.container_columns(self.pod_template))
 
 
 def _as_deployed(spec: JsonObject) -> JsonObject:
@@ -172,3 +112,53 @@ _STATUS: Final = all_of(
     non_negative("replicas", *_SUBSETS, "observedGeneration", "collisionCount"),
     replica_counts(*_SUBSETS, ready_label="status.readyReplicas"),
 )
+
+
+class StatefulSetStrategy(WorkloadStrategy):
+    """Defaults and validates StatefulSets, and defines their ``kubectl get`` columns."""
+
+    validate_name = staticmethod(names.dns1123_label)
+    spec_check = staticmethod(_SPEC)
+    status_check = staticmethod(_STATUS)
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        super().set_defaults(obj)
+        spec, strategy = obj["spec"], obj["spec"]["updateStrategy"]
+        set_missing(spec, replicas=1, revisionHistoryLimit=10, podManagementPolicy="OrderedReady")
+        set_missing(spec.setdefault(_RETENTION, {}), whenDeleted="Retain", whenScaled="Retain")
+        if "type" not in strategy:
+            set_missing(strategy, type="RollingUpdate", rollingUpdate={})
+        if "rollingUpdate" in strategy:
+            strategy["rollingUpdate"].setdefault("partition", 0)
+            if self.kube.has(Feature.STATEFUL_SET_MAX_UNAVAILABLE):
+                strategy["rollingUpdate"].setdefault("maxUnavailable", 1)
+        for claim in spec.get("volumeClaimTemplates", ()):
+            claim.update(apiVersion="v1", kind="PersistentVolumeClaim")
+            claim["status"].setdefault("phase", "Pending")
+            set_claim_spec_defaults(claim["spec"])
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from self.validate_spec(new, old)
+        if any(self.validate_unchanged(new, old, *_IMMUTABLE)):
+            yield errors.forbidden(
+                SPEC,
+                "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', "
+                f"'updateStrategy', 'revisionHistoryLimit', '{_RETENTION}' and 'minReadySeconds' are forbidden",
+            )
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        yield from super().warnings(new, old)
+        for claim, path in items(new["spec"], "volumeClaimTemplates", SPEC):
+            yield from claim_spec_warnings(claim["spec"], path / "Spec" if old else path)
+        if new["spec"]["revisionHistoryLimit"] < 0:
+            yield (
+                "spec.revisionHistoryLimit: a negative value retains all historical revisions; "
+                "a value >= 0 is recommended"
+            )
+
+    @override
+    def table(self) -> Table:
+        return build_table(NAME_COLUMN, columns.READY_COLUMN, AGE_COLUMN, *columns.container_columns(self.pod_template))

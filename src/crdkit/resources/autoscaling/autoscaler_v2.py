@@ -10,7 +10,7 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import SPEC, STATUS, FieldPath
+from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.info import ResourceInfo
 from crdkit.registry.tables.table import Table
@@ -25,44 +25,6 @@ from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.scheme.kinds import BuiltinKind
 
 _DEFAULT_CPU_UTILIZATION: Final = 80
-
-
-class HorizontalPodAutoscalerStrategy(BuiltinStrategy):
-    """Defaults and validates HorizontalPodAutoscalers, and defines their ``kubectl get`` columns."""
-
-    metadata_rules = MetadataRules(standard_finalizers=True)
-
-    def __init__(self, info: ResourceInfo, kind: BuiltinKind) -> None:
-        super().__init__(info, kind)
-        self.tracks_generation = self.kube.has(Feature.HPA_GENERATION)
-
-    @override
-    def keeps_empty_values(self, obj: JsonObject) -> bool:
-        return "behavior" in obj["spec"]  # An empty list of policies gets no default.
-
-    @override
-    def set_defaults(self, obj: JsonObject) -> None:
-        obj["metadata"] = without_conversion_annotations(obj["metadata"])
-        set_missing(obj["spec"], minReplicas=1)
-        obj["spec"]["metrics"] = obj["spec"].get("metrics") or [metrics.cpu_metric(_DEFAULT_CPU_UTILIZATION)]
-        if "behavior" in obj["spec"]:
-            set_behavior_defaults(obj["spec"]["behavior"])
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, SpecScope(self.kube, {}))
-
-    @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return _SPEC(new["spec"], SPEC, SpecScope(self.kube, old["spec"]))
-
-    @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return _STATUS(new["status"], STATUS, self.scope)
-
-    @override
-    def table(self) -> Table:
-        return autoscaler_table(self.to_storage)
 
 
 def _validate_target(target: JsonObject, path: FieldPath, scope: SpecScope) -> Iterator[FieldError]:
@@ -100,3 +62,38 @@ _SPEC: Final = all_of(
     struct(behavior=BEHAVIOR),
 )
 _STATUS: Final = non_negative("currentReplicas", "desiredReplicas")
+
+
+class HorizontalPodAutoscalerStrategy(BuiltinStrategy):
+    """Defaults and validates HorizontalPodAutoscalers, and defines their ``kubectl get`` columns."""
+
+    metadata_rules = MetadataRules(standard_finalizers=True)
+    status_check = staticmethod(_STATUS)
+
+    def __init__(self, info: ResourceInfo, kind: BuiltinKind) -> None:
+        super().__init__(info, kind)
+        self.tracks_generation = self.kube.has(Feature.HPA_GENERATION)
+
+    @override
+    def keeps_empty_values(self, obj: JsonObject) -> bool:
+        return "behavior" in obj["spec"]  # An empty list of policies gets no default.
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        obj["metadata"] = without_conversion_annotations(obj["metadata"])
+        set_missing(obj["spec"], minReplicas=1)
+        obj["spec"]["metrics"] = obj["spec"].get("metrics") or [metrics.cpu_metric(_DEFAULT_CPU_UTILIZATION)]
+        if "behavior" in obj["spec"]:
+            set_behavior_defaults(obj["spec"]["behavior"])
+
+    @override
+    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
+        return _SPEC(obj["spec"], SPEC, SpecScope(self.kube, {}))
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return _SPEC(new["spec"], SPEC, SpecScope(self.kube, old["spec"]))
+
+    @override
+    def table(self) -> Table:
+        return autoscaler_table(self.to_storage)

@@ -15,6 +15,7 @@ from typing_extensions import override
 from crdkit.auth.access_control import AccessControl
 from crdkit.auth.user import User
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import ROOT, SPEC, STATUS
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.status import GroupResource, conflict, invalid
 from crdkit.meta.types import JsonObject
@@ -30,7 +31,7 @@ from crdkit.registry.resource import Resource
 from crdkit.registry.store import Store
 from crdkit.registry.strategy import Strategy, copy_field
 from crdkit.resources.builtin.gated_fields import drop_disabled_fields
-from crdkit.resources.builtin.rules import Scope
+from crdkit.resources.builtin.rules import Check, Scope
 from crdkit.resources.builtin.updates import immutable_fields
 from crdkit.scheme.decoding import decode, normalize
 from crdkit.scheme.equality import semantic_equal
@@ -72,6 +73,14 @@ class BuiltinStrategy(Strategy):
     """The top-level fields, besides status, that managedFields do not track."""
     status_resets_metadata = False
     """Whether a write to /status ignores changes to metadata."""
+    object_check: Check | None = None
+    """Validates a whole object, for a kind without a spec. Wrap this and the next two checks in `staticmethod`."""
+    spec_check: Check | None = None
+    """Validates the spec."""
+    status_check: Check | None = None
+    """Validates the status in a write to /status."""
+    immutable_paths: tuple[str, ...] = ()
+    """The fields that an update may not change, such as ``spec.selector``."""
 
     def __init__(self, info: ResourceInfo, kind: BuiltinKind) -> None:
         super().__init__(info)
@@ -110,17 +119,19 @@ class BuiltinStrategy(Strategy):
         ignored = dict.fromkeys(("metadata", "status"))
         return not semantic_equal(self.kind.type_name, new | ignored, old | ignored, self.kube)
 
-    def validate_name(self, name: str) -> list[str]:
+    def validate_name(self, name: str, /) -> list[str]:
         """Return the reasons why a name is invalid."""
         return names.dns1123_subdomain(name)
 
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
         """Validate a new object, apart from its metadata."""
-        return ()
+        if self.spec_check:
+            return self.spec_check(obj["spec"], SPEC, self.scope)
+        return self.object_check(obj, ROOT, self.scope) if self.object_check else ()
 
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         """Validate an update, apart from its metadata."""
-        return self.validate_object(new)
+        return [*self.validate_object(new), *self.validate_unchanged(new, old, *self.immutable_paths)]
 
     # Hooks for subresources and versions
 
@@ -132,7 +143,7 @@ class BuiltinStrategy(Strategy):
 
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         """Validate a write to /status, apart from its metadata."""
-        return ()
+        return self.status_check(new["status"], STATUS, self.scope) if self.status_check else ()
 
     def status_warnings(self, new: JsonObject, old: JsonObject) -> Iterable[str]:
         """Return the warnings for a valid write to /status."""

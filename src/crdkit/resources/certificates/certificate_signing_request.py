@@ -11,7 +11,6 @@ from typing_extensions import override
 
 from crdkit.meta import time
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import SPEC
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.context import WriteContext
@@ -43,6 +42,8 @@ class CertificateSigningRequestStrategy(BuiltinStrategy):
 
     metadata_rules = CORE_METADATA_RULES
     unowned_fields = ("spec",)
+    validate_name = staticmethod(names.path_segment)
+    spec_check = staticmethod(validation.CSR_SPEC)
     table_columns = (
         NAME_COLUMN,
         AGE_COLUMN,
@@ -56,14 +57,6 @@ class CertificateSigningRequestStrategy(BuiltinStrategy):
     def prepare(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
         super().prepare(ctx, new, old)
         new["spec"] = new["spec"] | ctx.request.user.to_user_info() if old is None else old["spec"]
-
-    @override
-    def validate_name(self, name: str) -> list[str]:
-        return names.path_segment(name)
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return validation.CSR_SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:

@@ -2,14 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import Final
 
-from typing_extensions import override
-
-from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import SPEC
-from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import GREATER_THAN_0, NON_NEGATIVE
 from crdkit.resources.builtin.fields import string_field
@@ -24,12 +18,9 @@ class LeaseStrategy(BuiltinStrategy):
 
     allow_create_on_update = True
     allow_unconditional_update = False
+    spec_check = staticmethod(_SPEC)
     table_columns = (
         NAME_COLUMN,
         column("Holder", "Who holds the lease.", string_field("spec.holderIdentity")),
         AGE_COLUMN,
     )
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, self.scope)

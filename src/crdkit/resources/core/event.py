@@ -69,6 +69,7 @@ class EventStrategy(BuiltinStrategy):
     allow_create_on_update = True
     controller_field = "reportingComponent"
     """This API version's name for the reporting controller."""
+    validate_name = staticmethod(names.path_segment)
     table_columns = (
         column("Last Seen", "The time since it last happened.", _last_seen),
         column("Type", "Normal or Warning.", string_field("type")),
@@ -90,10 +91,6 @@ class EventStrategy(BuiltinStrategy):
     @override
     def deletion_finalizers(self, finalizers: list[str], options: DeleteOptions) -> list[str]:
         return finalizers  # The garbage collector ignores Events.
-
-    @override
-    def validate_name(self, name: str) -> list[str]:
-        return names.path_segment(name)
 
     @override
     def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:

@@ -34,6 +34,14 @@ TERMINATING: Final = "Terminating"
 _PROTECTED: Final = ("default", "kube-system", "kube-public")
 
 
+_FINALIZER: Final = all_of(
+    QUALIFIED_NAME,
+    invalid_if(lambda name: not objectmeta.is_standard_finalizer(name), objectmeta.NO_STANDARD_FINALIZER),
+)
+_SPEC: Final = struct(finalizers=each(_FINALIZER, indexed=False))
+_FINALIZED_SPEC: Final = struct(finalizers=each(_FINALIZER))
+
+
 class NamespaceStrategy(BuiltinStrategy):
     """Defaults and validates Namespaces, and keeps a deleted one Terminating while it has finalizers.
 
@@ -41,6 +49,8 @@ class NamespaceStrategy(BuiltinStrategy):
     """
 
     metadata_rules = CORE_METADATA_RULES
+    validate_name = staticmethod(names.dns1123_label)
+    spec_check = staticmethod(_SPEC)
     table_columns = (NAME_COLUMN, column("Status", "Active or Terminating.", string_field("status.phase")), AGE_COLUMN)
 
     @override
@@ -59,14 +69,6 @@ class NamespaceStrategy(BuiltinStrategy):
     @override
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
         copy_field(new, old, "spec")
-
-    @override
-    def validate_name(self, name: str) -> list[str]:
-        return names.dns1123_label(name)
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
@@ -113,11 +115,3 @@ class _FinalizeStrategy(SubresourceStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return _FINALIZED_SPEC(new["spec"], SPEC, self.parent.scope)
-
-
-_FINALIZER: Final = all_of(
-    QUALIFIED_NAME,
-    invalid_if(lambda name: not objectmeta.is_standard_finalizer(name), objectmeta.NO_STANDARD_FINALIZER),
-)
-_SPEC: Final = struct(finalizers=each(_FINALIZER, indexed=False))
-_FINALIZED_SPEC: Final = struct(finalizers=each(_FINALIZER))

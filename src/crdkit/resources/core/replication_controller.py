@@ -8,7 +8,7 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import SPEC, STATUS, FieldPath
+from crdkit.meta.paths import FieldPath
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.types import JsonObject
 from crdkit.registry.delete_options import ORPHAN
@@ -28,11 +28,24 @@ from crdkit.resources.core.workloads.validation import (
 )
 
 
+def _validate_selector_matches(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterable[FieldError]:
+    return validate_selector_matches(spec | {"selector": {"matchLabels": spec.get("selector")}}, path, scope)
+
+
+_TEMPLATE: Final = all_of(_validate_selector_matches, validate_pod_template, long_running("ReplicationController"))
+_SPEC: Final = all_of(
+    struct(minReadySeconds=NON_NEGATIVE, selector=Required(), replicas=NON_NEGATIVE),
+    first_failure(must_set("template"), _TEMPLATE),
+)
+
+
 class ReplicationControllerStrategy(WorkloadStrategy):
     """Defaults and validates ReplicationControllers, whose selector is a map of labels and may change."""
 
     metadata_rules = CORE_METADATA_RULES
     default_propagation = ORPHAN
+    spec_check = staticmethod(_SPEC)
+    status_check = staticmethod(REPLICA_SET_STATUS)
     table_columns = (NAME_COLUMN, *columns.REPLICA_COLUMNS, AGE_COLUMN)
 
     @override
@@ -48,16 +61,8 @@ class ReplicationControllerStrategy(WorkloadStrategy):
             obj["metadata"].setdefault("labels", dict(labels))
 
     @override
-    def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, self.spec_scope(old))
-
-    @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> list[FieldError]:
         return twice(self.validate_spec(new, old))
-
-    @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return REPLICA_SET_STATUS(new["status"], STATUS, self.scope)
 
     @override
     def scale_selector(self, obj: JsonObject) -> str:
@@ -66,14 +71,3 @@ class ReplicationControllerStrategy(WorkloadStrategy):
     @override
     def selectable_fields(self) -> Mapping[str, FieldGetter]:
         return {"status.replicas": lambda obj: str(obj["status"]["replicas"])}
-
-
-def _validate_selector_matches(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterable[FieldError]:
-    return validate_selector_matches(spec | {"selector": {"matchLabels": spec.get("selector")}}, path, scope)
-
-
-_TEMPLATE: Final = all_of(_validate_selector_matches, validate_pod_template, long_running("ReplicationController"))
-_SPEC: Final = all_of(
-    struct(minReadySeconds=NON_NEGATIVE, selector=Required(), replicas=NON_NEGATIVE),
-    first_failure(must_set("template"), _TEMPLATE),
-)

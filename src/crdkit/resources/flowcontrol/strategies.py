@@ -14,6 +14,7 @@ _LEVEL_DEFAULTS: Final = {
     "limited": {"nominalConcurrencyShares": 30, "lendablePercent": 0},
     "exempt": {"nominalConcurrencyShares": 0, "lendablePercent": 0},
 }
+_QUEUING: Final = "limited.limitResponse.queuing"
 _QUEUING_DEFAULTS: Final = {"queues": 64, "handSize": 8, "queueLengthLimit": 50}
 
 
@@ -64,17 +65,9 @@ class PriorityLevelConfigurationStrategy(_FlowControlStrategy):
         NAME_COLUMN,
         column("Type", "Whether requests are limited or exempt.", _spec_cell("type")),
         column("NominalConcurrencyShares", "The level's weight.", _spec_cell("limited.nominalConcurrencyShares")),
-        column("Queues", "The number of queues.", _spec_cell("limited.limitResponse.queuing.queues")),
-        column(
-            "HandSize",
-            "The number of queues that one flow can use.",
-            _spec_cell("limited.limitResponse.queuing.handSize"),
-        ),
-        column(
-            "QueueLengthLimit",
-            "The capacity of each queue.",
-            _spec_cell("limited.limitResponse.queuing.queueLengthLimit"),
-        ),
+        column("Queues", "The number of queues.", _spec_cell(f"{_QUEUING}.queues")),
+        column("HandSize", "The number of queues that one flow can use.", _spec_cell(f"{_QUEUING}.handSize")),
+        column("QueueLengthLimit", "The capacity of each queue.", _spec_cell(f"{_QUEUING}.queueLengthLimit")),
         AGE_COLUMN,
     )
 

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 from typing_extensions import override
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import SPEC, FieldPath
+from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import (
@@ -62,6 +62,7 @@ class IngressClassStrategy(BuiltinStrategy):
 
     tracks_generation = True
     metadata_rules = CORE_METADATA_RULES
+    spec_check = staticmethod(_SPEC)
     table_columns = (
         NAME_COLUMN,
         column("Controller", "The controller that implements the class.", string_field("spec.controller")),
@@ -73,10 +74,6 @@ class IngressClassStrategy(BuiltinStrategy):
     def set_defaults(self, obj: JsonObject) -> None:
         if (parameters := obj["spec"].get("parameters")) and parameters["scope"] is None:
             parameters["scope"] = "Cluster"
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:

@@ -5,7 +5,7 @@ crdkit stores these objects but, unlike Kubernetes, does not use them to allocat
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -79,17 +79,10 @@ class IPAddressStrategy(BuiltinStrategy):
     """Validates IPAddresses, which are named after their address."""
 
     metadata_rules = MetadataRules(standard_finalizers=True)
+    spec_check = staticmethod(_ADDRESS_SPEC)
+    immutable_paths = ("spec.parentRef",)
     table_columns = (NAME_COLUMN, column("ParentRef", "The object that has the address.", _parent_cell))
 
     @override
     def validate_name(self, name: str) -> list[str]:
         return [error.detail for error in validate_canonical_ip(name, ROOT, self.scope)]
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _ADDRESS_SPEC(obj["spec"], SPEC, self.scope)
-
-    @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from self.validate_object(new)
-        yield from self.validate_unchanged(new, old, "spec.parentRef")

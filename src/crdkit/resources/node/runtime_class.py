@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -10,7 +10,7 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import DNS_LABEL, LABELS
@@ -43,20 +43,13 @@ class RuntimeClassStrategy(BuiltinStrategy):
     allow_create_on_update = True
     allow_unconditional_update = False
     metadata_rules = MetadataRules(create_checks_on_update=True)
+    object_check = staticmethod(_FIELDS)
+    immutable_paths = ("handler",)
     table_columns = (
         NAME_COLUMN,
         column("Handler", "The container runtime configuration that runs the pods.", string_field("handler")),
         AGE_COLUMN,
     )
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _FIELDS(obj, ROOT, self.scope)
-
-    @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from self.validate_object(new)
-        yield from self.validate_unchanged(new, old, "handler")
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:

@@ -2,14 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import Final
 
-from typing_extensions import override
-
-from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import SPEC, STATUS
-from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.resources.builtin.checks import LABEL_SELECTOR, invalid_if, non_negative, one_of
@@ -49,6 +43,9 @@ class PodDisruptionBudgetStrategy(BuiltinStrategy):
     tracks_generation = True
     allow_unconditional_update = False
     metadata_rules = MetadataRules(update_checks=False)
+    validate_name = staticmethod(names.path_segment)
+    spec_check = staticmethod(_SPEC)
+    status_check = staticmethod(_STATUS)
     table_columns = (
         NAME_COLUMN,
         _bound_column("Min Available", "How many pods must stay available.", "minAvailable"),
@@ -56,15 +53,3 @@ class PodDisruptionBudgetStrategy(BuiltinStrategy):
         count_column("Allowed Disruptions", "How many pods may be evicted now.", "status.disruptionsAllowed"),
         AGE_COLUMN,
     )
-
-    @override
-    def validate_name(self, name: str) -> list[str]:
-        return names.path_segment(name)
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, self.scope)
-
-    @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return _STATUS(new["status"], STATUS, self.scope)

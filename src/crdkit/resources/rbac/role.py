@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -12,39 +12,12 @@ from crdkit.auth.escalation import EscalationChecker
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.request import Request
 from crdkit.resources.builtin.checks import LABEL_SELECTOR, invalid_if
 from crdkit.resources.builtin.rules import Required, Scope, each, struct
 from crdkit.resources.rbac.strategy import RbacStrategy
-
-
-class RoleStrategy(RbacStrategy):
-    """Validates Roles on create and update."""
-
-    @override
-    def keeps_empty_values(self, obj: JsonObject) -> bool:
-        return True
-
-    @override
-    async def check_escalation(
-        self, checker: EscalationChecker, request: Request, new: JsonObject, old: JsonObject | None
-    ) -> None:
-        attributes = RequestAttributes(request.verb, request.group, request.resource, request.namespace, request.name)
-        await checker.check_role(request.user, attributes, self.info.group_resource, new, old)
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _ROLE(obj, ROOT, self.scope)
-
-
-class ClusterRoleStrategy(RoleStrategy):
-    """Defaults and validates ClusterRoles, which may aggregate other ClusterRoles."""
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _CLUSTER_ROLE(obj, ROOT, self.scope)
 
 
 def _validate_resources_or_urls(rule: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
@@ -69,3 +42,26 @@ _CLUSTER_ROLE: Final = struct(
     rules=each(struct(verbs=_VERBS), _validate_resources_or_urls),
     aggregationRule=struct(clusterRoleSelectors=_SELECTORS),
 )
+
+
+class RoleStrategy(RbacStrategy):
+    """Validates Roles on create and update."""
+
+    object_check = staticmethod(_ROLE)
+
+    @override
+    def keeps_empty_values(self, obj: JsonObject) -> bool:
+        return True
+
+    @override
+    async def check_escalation(
+        self, checker: EscalationChecker, request: Request, new: JsonObject, old: JsonObject | None
+    ) -> None:
+        attributes = RequestAttributes(request.verb, request.group, request.resource, request.namespace, request.name)
+        await checker.check_role(request.user, attributes, self.info.group_resource, new, old)
+
+
+class ClusterRoleStrategy(RoleStrategy):
+    """Defaults and validates ClusterRoles, which may aggregate other ClusterRoles."""
+
+    object_check = staticmethod(_CLUSTER_ROLE)

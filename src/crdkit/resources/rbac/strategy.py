@@ -23,6 +23,7 @@ class RbacStrategy(BuiltinStrategy, ABC):
 
     metadata_rules = CORE_METADATA_RULES
     allow_create_on_update = True
+    validate_name = staticmethod(names.path_segment)
 
     @abstractmethod
     async def check_escalation(
@@ -35,10 +36,6 @@ class RbacStrategy(BuiltinStrategy, ABC):
         checker = ctx.cluster.access_control.escalation if ctx.cluster else None
         if checker is not None and not (old and _is_garbage_collection(new, old)):
             await self.check_escalation(checker, ctx.request, new, old)
-
-    @override
-    def validate_name(self, name: str) -> list[str]:
-        return names.path_segment(name)
 
 
 def _is_garbage_collection(new: JsonObject, old: JsonObject) -> bool:

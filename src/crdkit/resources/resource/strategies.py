@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Final
 
@@ -17,12 +17,12 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
 from crdkit.registry.metadata import reset_metadata
 from crdkit.registry.strategy import FieldGetter
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.resources.builtin.checks import DNS_LABEL, invalid_if
 from crdkit.resources.builtin.field_types.conditions import validate_conditions
 from crdkit.resources.builtin.field_types.resource_lists import is_extended
 from crdkit.resources.builtin.fields import items, string_field
-from crdkit.resources.builtin.rules import Check, struct
+from crdkit.resources.builtin.rules import struct
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules, StatusStrategy, SubresourceStrategy
 from crdkit.resources.builtin.updates import immutable_fields, without_existing
 from crdkit.resources.core.pod.validation.volume_sources import TEMPLATE_METADATA
@@ -47,9 +47,7 @@ class _ResourceStrategy(BuiltinStrategy):
 
     metadata_rules = MetadataRules(standard_finalizers=True)
     return_deleted_object = True
-    validate_spec: Check
-    immutable_paths: tuple[str, ...] = ()
-    table_columns = (NAME_COLUMN, AGE_COLUMN)
+    table_columns: Sequence[TableColumn] = (NAME_COLUMN, AGE_COLUMN)
 
     @cached_property
     def stored_type(self) -> str:
@@ -73,10 +71,6 @@ class _ResourceStrategy(BuiltinStrategy):
         return super().validate(ctx, self.to_storage(new), old and self.to_storage(old))
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        yield from self.validate_spec(obj["spec"], SPEC, self.scope)
-
-    @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from immutable_fields(self.stored_type, new, old, self.kube, *self.immutable_paths)
         if new["spec"] != old["spec"]:
@@ -87,14 +81,14 @@ class DeviceClassStrategy(_ResourceStrategy):
     """Validates DeviceClasses."""
 
     tracks_generation = True
-    validate_spec = staticmethod(_CLASS_SPEC)
+    spec_check = staticmethod(_CLASS_SPEC)
 
 
 class DeviceTaintRuleStrategy(_ResourceStrategy):
     """Defaults and validates DeviceTaintRules."""
 
     tracks_generation = True
-    validate_spec = staticmethod(_TAINT_RULE_SPEC)
+    spec_check = staticmethod(_TAINT_RULE_SPEC)
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -108,7 +102,7 @@ class DeviceTaintRuleStrategy(_ResourceStrategy):
 class ResourceClaimTemplateStrategy(_ResourceStrategy):
     """Defaults and validates ResourceClaimTemplates, whose spec is immutable."""
 
-    validate_spec = staticmethod(_TEMPLATE_SPEC)
+    spec_check = staticmethod(_TEMPLATE_SPEC)
     immutable_paths = ("spec",)
 
     @override
@@ -142,7 +136,7 @@ def _state_cell(claim: JsonObject) -> str:
 class ResourceClaimStrategy(ResourceClaimTemplateStrategy):
     """Defaults and validates ResourceClaims and their allocation."""
 
-    validate_spec = staticmethod(claims.validate_spec)
+    spec_check = staticmethod(claims.validate_spec)
     table_columns = (NAME_COLUMN, column("State", "The progress of the allocation.", _state_cell), AGE_COLUMN)
 
     @override
@@ -174,7 +168,7 @@ class ResourceSliceStrategy(_ResourceStrategy):
     """Defaults and validates ResourceSlices, whose pool name, driver and node are immutable."""
 
     tracks_generation = True
-    validate_spec = staticmethod(SLICE_SPEC)
+    spec_check = staticmethod(SLICE_SPEC)
     immutable_paths = ("spec.pool.name", "spec.driver", "spec.nodeName")
     table_columns = (
         NAME_COLUMN,

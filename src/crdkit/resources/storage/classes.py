@@ -10,7 +10,7 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.registry.tables.table import NAME
@@ -95,6 +95,7 @@ class StorageClassStrategy(BuiltinStrategy):
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES
+    object_check = staticmethod(_STORAGE_CLASS)
     table_columns = (
         (NAME, lambda obj: obj["metadata"]["name"] + (" (default)" if is_default_storage_class(obj) else "")),
         column("Provisioner", "The plugin that creates volumes.", string_field("provisioner")),
@@ -112,10 +113,6 @@ class StorageClassStrategy(BuiltinStrategy):
     def set_defaults(self, obj: JsonObject) -> None:
         obj.setdefault("reclaimPolicy", "Delete")
         obj.setdefault("volumeBindingMode", "Immediate")
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _STORAGE_CLASS(obj, ROOT, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
@@ -139,11 +136,8 @@ class VolumeAttributesClassStrategy(BuiltinStrategy):
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES
+    object_check = staticmethod(_ATTRIBUTES_CLASS)
     table_columns = (NAME_COLUMN, column("DriverName", "The CSI driver.", string_field("driverName")), AGE_COLUMN)
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _ATTRIBUTES_CLASS(obj, ROOT, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> list[FieldError]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -54,15 +54,12 @@ class CSINodeStrategy(BuiltinStrategy):
     allow_unconditional_update = False
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES
+    spec_check = staticmethod(_SPEC)
     table_columns = (
         NAME_COLUMN,
         column("Drivers", "The number of CSI drivers.", lambda obj: len(_drivers(obj)), cell_type="integer"),
         AGE_COLUMN,
     )
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:

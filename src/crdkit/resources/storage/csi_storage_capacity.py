@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 from typing_extensions import override
 
-from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.resources.builtin.checks import DNS_SUBDOMAIN, LABEL_SELECTOR
 from crdkit.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
@@ -24,15 +22,8 @@ class CSIStorageCapacityStrategy(BuiltinStrategy):
 
     allow_unconditional_update = False
     metadata_rules = CORE_METADATA_RULES
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _CAPACITY(obj, ROOT, self.scope)
-
-    @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from self.validate_object(new)
-        yield from self.validate_unchanged(new, old, "nodeTopology", "storageClassName")
+    object_check = staticmethod(_CAPACITY)
+    immutable_paths = ("nodeTopology", "storageClassName")
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:

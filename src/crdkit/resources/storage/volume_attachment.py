@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -10,7 +10,7 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import SPEC, STATUS, FieldPath
+from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.registry.tables.table import Column
@@ -61,6 +61,8 @@ class VolumeAttachmentStrategy(BuiltinStrategy):
     return_deleted_object = True
     status_resets_metadata = True
     metadata_rules = CORE_METADATA_RULES
+    spec_check = staticmethod(_NEW_SPEC)
+    status_check = staticmethod(_STATUS)
     table_columns = (
         NAME_COLUMN,
         (Column("Attacher", "string", "name", "The CSI driver."), string_field("spec.attacher")),
@@ -86,14 +88,6 @@ class VolumeAttachmentStrategy(BuiltinStrategy):
                 new["status"].get(name, {}).pop("errorCode", None)
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _NEW_SPEC(obj["spec"], SPEC, self.scope)
-
-    @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from twice(_SPEC(new["spec"], SPEC, self.scope))
         yield from self.validate_unchanged(new, old, "spec")
-
-    @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return _STATUS(new["status"], STATUS, self.scope)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -11,7 +11,7 @@ from typing_extensions import override
 from crdkit.gocompat import fmt
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import SPEC, STATUS
+from crdkit.meta.paths import STATUS
 from crdkit.meta.status import GroupResource
 from crdkit.meta.types import JsonObject
 from crdkit.registry.tables.builder import column, object_name
@@ -37,15 +37,12 @@ class StorageVersionMigrationStrategy(BuiltinStrategy):
     metadata_rules = CORE_METADATA_RULES
     allow_unconditional_update = False
     status_resets_metadata = True
+    spec_check = staticmethod(_SPEC)
     table_columns = (
         column("Name", NAME.description, object_name),
         column("Resource", "The resource being rewritten.", lambda obj: str(GroupResource(**obj["spec"]["resource"]))),
         column("Status", "The latest true condition.", lambda obj: ["Unknown", *_true_conditions(obj)][-1]),
     )
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:

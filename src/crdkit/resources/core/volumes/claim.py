@@ -9,7 +9,7 @@ from typing_extensions import override
 
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import ROOT, SPEC, STATUS, FieldPath
+from crdkit.meta.paths import ROOT, SPEC, FieldPath
 from crdkit.meta.quantity import Quantity
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
@@ -124,6 +124,8 @@ class PersistentVolumeClaimStrategy(BuiltinStrategy):
 
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES
+    spec_check = staticmethod(CLAIM_SPEC)
+    status_check = staticmethod(_STATUS)
     table_columns = (
         NAME_COLUMN,
         STATUS_COLUMN,
@@ -152,10 +154,6 @@ class PersistentVolumeClaimStrategy(BuiltinStrategy):
         _normalize_data_sources(new["spec"], old["spec"], self.kube)
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return CLAIM_SPEC(obj["spec"], SPEC, self.scope)
-
-    @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         spec, permitted = new["spec"], _permitted_spec(new, old, self.kube)
         yield from twice(self.validate_object(new))
@@ -176,10 +174,6 @@ class PersistentVolumeClaimStrategy(BuiltinStrategy):
             target = "nil" if name is None else "empty string"
             detail = f"update to {target} is forbidden when status.currentVolumeAttributesClassName is not nil"
             yield errors.forbidden(SPEC / "volumeAttributesClassName", detail)
-
-    @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return _STATUS(new["status"], STATUS, self.scope)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> list[str]:

@@ -19,7 +19,7 @@ from crdkit.resources.core.pod.defaults import set_spec_defaults
 from crdkit.resources.core.pod.template import drop_disabled_template_fields
 from crdkit.resources.core.pod.warnings import pod_warnings
 from crdkit.resources.core.workloads.columns import container_columns, selector_column
-from crdkit.resources.core.workloads.validation import WorkloadScope
+from crdkit.resources.core.workloads.validation import WorkloadScope, validate_collision_count
 
 TEMPLATE: Final = SPEC / "template"
 
@@ -27,8 +27,8 @@ TEMPLATE: Final = SPEC / "template"
 class WorkloadStrategy(BuiltinStrategy):
     """The base class for kinds with a pod template, such as Deployment.
 
-    It sets the template's defaults and warns about deprecated or ineffective pod settings. Subclasses implement
-    `validate_spec` with checks that include `validate_pod_template`.
+    It sets the template's defaults and warns about deprecated or ineffective pod settings. Subclasses set
+    ``spec_check``, or override `validate_spec`, with checks that include `validate_pod_template`.
     """
 
     tracks_generation = True
@@ -36,8 +36,6 @@ class WorkloadStrategy(BuiltinStrategy):
     template_path = TEMPLATE
     warns_about_name = True
     """Whether a name that is not a DNS label causes a warning."""
-    immutable_paths: tuple[str, ...] = ()
-    """The fields that an update may not change, such as ``spec.selector``."""
 
     def pod_template(self, obj: JsonObject) -> JsonObject:
         """Return an object's pod template."""
@@ -45,8 +43,8 @@ class WorkloadStrategy(BuiltinStrategy):
         return template
 
     def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterable[FieldError]:
-        """Validate a workload's spec, on create (``old`` is None) and on update. Each kind overrides this."""
-        return ()
+        """Validate a workload's spec, on create (``old`` is None) and on update."""
+        return self.spec_check(obj["spec"], SPEC, self.spec_scope(old)) if self.spec_check else ()
 
     def spec_scope(self, old: JsonObject | None) -> WorkloadScope:
         """Return the context for the checks of a spec, given the stored object, or None on create."""
@@ -81,6 +79,10 @@ class WorkloadStrategy(BuiltinStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return [*self.validate_spec(new, old), *self.validate_unchanged(new, old, *self.immutable_paths)]
+
+    @override
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return [*super().validate_status_update(new, old), *validate_collision_count(new, old)]
 
     @override
     def table(self) -> Table:
