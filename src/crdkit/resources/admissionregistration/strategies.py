@@ -54,6 +54,7 @@ class _ConfigurationStrategy(BuiltinStrategy):
 class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
     """Defaults and validates ValidatingWebhookConfigurations, and defines their ``kubectl get`` columns."""
 
+    always_keeps_empty_values = True
     table_columns = (
         NAME_COLUMN,
         column(
@@ -64,10 +65,6 @@ class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
         ),
         AGE_COLUMN,
     )
-
-    @override
-    def keeps_empty_values(self, obj: JsonObject) -> bool:
-        return True
 
     @override
     def changes_generation(self, new: JsonObject, old: JsonObject) -> bool:

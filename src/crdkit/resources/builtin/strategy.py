@@ -29,7 +29,8 @@ from crdkit.registry.info import ResourceInfo
 from crdkit.registry.metadata import METADATA_PATH, reset_metadata
 from crdkit.registry.resource import Resource
 from crdkit.registry.store import Store
-from crdkit.registry.strategy import Strategy, copy_field
+from crdkit.registry.strategy import FieldGetter, Strategy, copy_field
+from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.gated_fields import drop_disabled_fields
 from crdkit.resources.builtin.rules import Check, Scope
 from crdkit.resources.builtin.updates import immutable_fields
@@ -81,6 +82,10 @@ class BuiltinStrategy(Strategy):
     """Validates the status in a write to /status."""
     immutable_paths: tuple[str, ...] = ()
     """The fields that an update may not change, such as ``spec.selector``."""
+    selectable_paths: tuple[str, ...] = ()
+    """The string fields that field selectors may use, such as ``status.phase``."""
+    always_keeps_empty_values = False
+    """Whether `keeps_empty_values` is true for every object."""
 
     def __init__(self, info: ResourceInfo, kind: BuiltinKind) -> None:
         super().__init__(info)
@@ -100,7 +105,7 @@ class BuiltinStrategy(Strategy):
         By default they are dropped before validation. They are never stored, so keeping them makes an update differ
         from the stored object. kube-apiserver behaves that way for a few kinds, such as immutable ConfigMaps.
         """
-        return False
+        return self.always_keeps_empty_values
 
     def prepare_for_create(self, obj: JsonObject) -> None:
         """Set or clear the server-controlled fields of an object that is being created.
@@ -182,6 +187,10 @@ class BuiltinStrategy(Strategy):
     def from_storage(self, obj: JsonObject) -> JsonObject:
         """Return a stored object converted to the API version that is being served. ``obj`` must not be modified."""
         return obj
+
+    @override
+    def selectable_fields(self) -> Mapping[str, FieldGetter]:
+        return {path: string_field(path) for path in self.selectable_paths}
 
     @override
     def deprecation_warning(self) -> str | None:

@@ -14,7 +14,7 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
 from crdkit.registry.context import WriteContext
-from crdkit.registry.strategy import FieldGetter, copy_field
+from crdkit.registry.strategy import copy_field
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.registry.tables.durations import human_duration
 from crdkit.resources.builtin.fields import string_field
@@ -44,6 +44,7 @@ class CertificateSigningRequestStrategy(BuiltinStrategy):
     unowned_fields = ("spec",)
     validate_name = staticmethod(names.path_segment)
     spec_check = staticmethod(validation.CSR_SPEC)
+    selectable_paths = ("spec.signerName",)
     table_columns = (
         NAME_COLUMN,
         AGE_COLUMN,
@@ -78,10 +79,6 @@ class CertificateSigningRequestStrategy(BuiltinStrategy):
     @override
     def subresource_strategies(self) -> Mapping[str, SubresourceStrategy]:
         return {"approval": _ApprovalStrategy(self)}
-
-    @override
-    def selectable_fields(self) -> Mapping[str, FieldGetter]:
-        return {"spec.signerName": string_field("spec.signerName")}
 
 
 class _ApprovalStrategy(SubresourceStrategy):

@@ -14,7 +14,7 @@ from crdkit.meta.status import forbidden
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names, objectmeta
 from crdkit.registry.delete_options import DeleteOptions
-from crdkit.registry.strategy import FieldGetter, copy_field
+from crdkit.registry.strategy import copy_field
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import QUALIFIED_NAME, invalid_if
 from crdkit.resources.builtin.fields import string_field
@@ -51,6 +51,7 @@ class NamespaceStrategy(BuiltinStrategy):
     metadata_rules = CORE_METADATA_RULES
     validate_name = staticmethod(names.dns1123_label)
     spec_check = staticmethod(_SPEC)
+    selectable_paths = ("status.phase",)
     table_columns = (NAME_COLUMN, column("Status", "Active or Terminating.", string_field("status.phase")), AGE_COLUMN)
 
     @override
@@ -103,10 +104,6 @@ class NamespaceStrategy(BuiltinStrategy):
     @override
     def should_delete_during_update(self, new: JsonObject, old: JsonObject) -> bool:
         return super().should_delete_during_update(new, old) and not new["spec"].get("finalizers")
-
-    @override
-    def selectable_fields(self) -> Mapping[str, FieldGetter]:
-        return {"status.phase": string_field("status.phase")}
 
 
 class _FinalizeStrategy(SubresourceStrategy):

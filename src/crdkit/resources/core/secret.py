@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -15,7 +15,6 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import ROOT
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding import bodies
-from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import CONFIG_KEY
 from crdkit.resources.builtin.fields import string_field
@@ -35,6 +34,7 @@ class SecretStrategy(BuiltinStrategy):
     """Defaults and validates Secrets. ``stringData`` is merged into ``data`` and never stored."""
 
     metadata_rules = CORE_METADATA_RULES
+    selectable_paths = ("type",)
     table_columns = (
         NAME_COLUMN,
         column("Type", "What the secret is for.", string_field("type")),
@@ -76,10 +76,6 @@ class SecretStrategy(BuiltinStrategy):
             certificate, key = (base64.b64decode(new["data"][name]) for name in _TLS_KEYS)
             if message := key_pairs.key_pair_error(certificate, key):
                 yield message
-
-    @override
-    def selectable_fields(self) -> Mapping[str, FieldGetter]:
-        return {"type": string_field("type")}
 
 
 def _validate_required_keys(secret_type: str, data: JsonObject, annotations: JsonObject) -> Iterator[FieldError]:

@@ -99,6 +99,7 @@ class NetworkPolicyStrategy(BuiltinStrategy):
 
     tracks_generation = True
     metadata_rules = CORE_METADATA_RULES
+    always_keeps_empty_values = True
     table_columns = (
         NAME_COLUMN,
         column(
@@ -108,10 +109,6 @@ class NetworkPolicyStrategy(BuiltinStrategy):
         ),
         AGE_COLUMN,
     )
-
-    @override
-    def keeps_empty_values(self, obj: JsonObject) -> bool:
-        return True
 
     @override
     def changes_generation(self, new: JsonObject, old: JsonObject) -> bool:

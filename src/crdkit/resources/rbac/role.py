@@ -48,10 +48,7 @@ class RoleStrategy(RbacStrategy):
     """Validates Roles on create and update."""
 
     object_check = staticmethod(_ROLE)
-
-    @override
-    def keeps_empty_values(self, obj: JsonObject) -> bool:
-        return True
+    always_keeps_empty_values = True
 
     @override
     async def check_escalation(

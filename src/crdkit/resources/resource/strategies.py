@@ -16,7 +16,6 @@ from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
 from crdkit.registry.metadata import reset_metadata
-from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.resources.builtin.checks import DNS_LABEL, invalid_if
 from crdkit.resources.builtin.field_types.conditions import validate_conditions
@@ -170,6 +169,7 @@ class ResourceSliceStrategy(_ResourceStrategy):
     tracks_generation = True
     spec_check = staticmethod(SLICE_SPEC)
     immutable_paths = ("spec.pool.name", "spec.driver", "spec.nodeName")
+    selectable_paths = ("spec.nodeName", "spec.driver")
     table_columns = (
         NAME_COLUMN,
         column("Node", "The node that has the devices.", string_field("spec.nodeName")),
@@ -183,10 +183,6 @@ class ResourceSliceStrategy(_ResourceStrategy):
         for device in obj["spec"].get("devices") or ():
             for taint in device.get("basic", device).get("taints", ()):
                 taint.setdefault("timeAdded", time.now())
-
-    @override
-    def selectable_fields(self) -> Mapping[str, FieldGetter]:
-        return {path: string_field(path) for path in ("spec.nodeName", "spec.driver")}
 
     @override
     def unselectable_field_message(self, field: str) -> str:

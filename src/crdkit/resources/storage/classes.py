@@ -96,6 +96,7 @@ class StorageClassStrategy(BuiltinStrategy):
     return_deleted_object = True
     metadata_rules = CORE_METADATA_RULES
     object_check = staticmethod(_STORAGE_CLASS)
+    always_keeps_empty_values = True
     table_columns = (
         (NAME, lambda obj: obj["metadata"]["name"] + (" (default)" if is_default_storage_class(obj) else "")),
         column("Provisioner", "The plugin that creates volumes.", string_field("provisioner")),
@@ -104,10 +105,6 @@ class StorageClassStrategy(BuiltinStrategy):
         column("AllowVolumeExpansion", "Whether claims can grow.", lambda obj: obj.get("allowVolumeExpansion", False)),
         AGE_COLUMN,
     )
-
-    @override
-    def keeps_empty_values(self, obj: JsonObject) -> bool:
-        return True
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:

@@ -43,10 +43,7 @@ class LimitRangeStrategy(BuiltinStrategy):
 
     allow_create_on_update = True
     metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)
-
-    @override
-    def keeps_empty_values(self, obj: JsonObject) -> bool:
-        return True
+    always_keeps_empty_values = True
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:

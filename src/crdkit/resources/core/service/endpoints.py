@@ -54,6 +54,7 @@ class EndpointsStrategy(BuiltinStrategy):
 
     allow_create_on_update = True
     metadata_rules = CORE_METADATA_RULES
+    always_keeps_empty_values = True
     table_columns = (
         NAME_COLUMN,
         column("Endpoints", "The ready addresses and their ports.", _endpoints_cell),
@@ -63,10 +64,6 @@ class EndpointsStrategy(BuiltinStrategy):
     @override
     def deprecation_warning(self) -> str:
         return "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice"
-
-    @override
-    def keeps_empty_values(self, obj: JsonObject) -> bool:
-        return True
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:

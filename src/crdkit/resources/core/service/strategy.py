@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 
 from typing_extensions import override
 
@@ -16,7 +16,6 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
 from crdkit.registry.context import Cluster, WriteContext
 from crdkit.registry.request import Request
-from crdkit.registry.strategy import FieldGetter
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.cells import labels_cell
 from crdkit.resources.builtin.field_types.addresses import ip_warnings
@@ -62,6 +61,7 @@ class ServiceStrategy(BuiltinStrategy):
     return_deleted_object = True
     metadata_rules = MetadataRules(standard_finalizers=True)
     _allocator: Allocator | None = None
+    selectable_paths = ("spec.clusterIP", "spec.type")
     table_columns = (
         NAME_COLUMN,
         column("Type", "How the service is exposed.", string_field("spec.type")),
@@ -150,10 +150,6 @@ class ServiceStrategy(BuiltinStrategy):
         except StatusError as error:
             if error.status.get("reason") != "NotFound":
                 logger.warning("cannot delete the Endpoints of the deleted Service %s/%s: %s", namespace, name, error)
-
-    @override
-    def selectable_fields(self) -> Mapping[str, FieldGetter]:
-        return {name: string_field(name) for name in ("spec.clusterIP", "spec.type")}
 
 
 def _address_warnings(spec: JsonObject, kube: KubeVersion) -> Iterator[str]:
