@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from crdkit.admission.configurations import KINDS
 from crdkit.meta.version import V1_33, V1_36, KubeVersion
-from crdkit.resources.builtin.strategies import STRATEGIES
 from tests.resources.helpers import create_errors, decoded, resource_of, update_errors
 from tests.support.objects import Objects
 
@@ -246,7 +246,7 @@ def test_removing_param_kind_revalidates_conditions() -> None:
     assert "undeclared reference to 'params'" in message
 
 
-@pytest.mark.parametrize("kind", STRATEGIES["admissionregistration.k8s.io/v1"])
+@pytest.mark.parametrize("kind", [kind.kind for kind in KINDS])
 def test_reserved_name_warning(kind: str) -> None:
     reserved, free = {"metadata": {"name": "a.static.k8s.io"}}, {"metadata": {"name": "static.k8s.io"}}
     reason = "are reserved for static manifest-based configurations and cannot be managed via the API"
