@@ -18,6 +18,7 @@ from crdkit.meta.time_slice import time_sliced
 from crdkit.meta.types import JsonObject
 from crdkit.registry.field_management import APISERVER_MANAGER
 from crdkit.resources.apiregistration.availability import API_SERVICE, LOCAL_CONDITION, NOT_PROXIED
+from crdkit.resources.registry import Registry
 from crdkit.scheme.kinds import find_kind
 from crdkit.storage.types import Event
 
@@ -34,9 +35,8 @@ class APIServiceController(Controller):
     prefix = API_SERVICE.prefix
     field_manager = APISERVER_MANAGER
 
-    @override
-    async def start(self) -> None:
-        await super().start()
+    def __init__(self, registry: Registry) -> None:
+        super().__init__(registry)
         for kind in (_SERVICE, _ENDPOINTS, _SLICE):
             self.subscribe(kind.prefix, self._on_backend_event)
 

@@ -35,6 +35,7 @@ class Controller(ABC):
     def __init__(self, registry: Registry) -> None:
         self.registry, self.cache, self.client = registry, registry.cache, Client(registry, self.field_manager)
         self.queue = WorkQueue(self.reconcile, name=type(self).__name__, workers=self.workers)
+        self._subscriptions: list[tuple[str, Callable[[Event], None]]] = []
         self._unsubscribe: list[Callable[[], None]] = []
         self._initial_list: asyncio.Task[None]
 
@@ -51,7 +52,8 @@ class Controller(ABC):
 
     async def start(self) -> None:
         """Start the controller in the background."""
-        self.subscribe(self.prefix, self.on_event)
+        for prefix, callback in ((self.prefix, self.on_event), *self._subscriptions):
+            self._unsubscribe.append(self.cache.subscribe(prefix, callback))
         self._initial_list = asyncio.create_task(self._list_existing(), name=type(self).__name__)
 
     async def stop(self) -> None:
@@ -68,8 +70,8 @@ class Controller(ABC):
         await self.queue.drain()
 
     def subscribe(self, prefix: str, callback: Callable[[Event], None]) -> None:
-        """Call ``callback`` for each change to an object whose storage key starts with ``prefix``, until stopped."""
-        self._unsubscribe.append(self.cache.subscribe(prefix, callback))
+        """Call ``callback`` for each change to an object whose storage key starts with ``prefix``, from `start` on."""
+        self._subscriptions.append((prefix, callback))
 
     async def _list_existing(self) -> None:
         superseded: set[str] = set()

@@ -47,10 +47,6 @@ class CRDFinalizer(Controller):
         self._terminating: set[str] = set()
         self._waiting: set[str] = set()
         """Terminating CRDs whose remaining custom resources are held by finalizers."""
-
-    @override
-    async def start(self) -> None:
-        await super().start()
         self.subscribe("", self._on_instance_event)
 
     @override

@@ -34,10 +34,6 @@ class NamespaceDefaultsController(Controller):
     def __init__(self, registry: Registry, root_ca: str | None) -> None:
         super().__init__(registry)
         self._root_ca = root_ca
-
-    @override
-    async def start(self) -> None:
-        await super().start()
         self.subscribe(SERVICE_ACCOUNT.prefix, partial(self._on_content_event, _ACCOUNT))
         self.subscribe(CONFIG_MAP.prefix, partial(self._on_content_event, _ROOT_CA))
 

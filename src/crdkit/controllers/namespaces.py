@@ -108,10 +108,6 @@ class NamespaceController(Controller):
         self._grace = grace
         self._terminating: dict[str, bool] = {}
         """For each terminating namespace, whether its grace period is over."""
-
-    @override
-    async def start(self) -> None:
-        await super().start()
         self.subscribe("", self._on_content_event)
 
     @override

@@ -34,10 +34,6 @@ class QuotaStatusController(Controller):
     def __init__(self, registry: Registry) -> None:
         super().__init__(registry)
         self._counted_prefixes: dict[str, tuple[str, ...]] = {}
-
-    @override
-    async def start(self) -> None:
-        await super().start()
         self.subscribe("", self._on_content_event)
 
     @override

@@ -39,16 +39,12 @@ class _ProtectionController(Controller):
         super().__init__(registry)
         self._blockers: dict[str, str] = {}
         """For each object that is still in use, the key of one of its users."""
+        for kind in self.user_kinds:
+            self.subscribe(kind.prefix, self._on_user_event)
 
     @abstractmethod
     def uses(self, user: JsonObject, obj: JsonObject) -> bool:
         """Return whether the object ``user``, such as a pod, still uses the terminating ``obj``, such as a claim."""
-
-    @override
-    async def start(self) -> None:
-        await super().start()
-        for kind in self.user_kinds:
-            self.subscribe(kind.prefix, self._on_user_event)
 
     @override
     def on_event(self, event: Event) -> None:

@@ -38,10 +38,6 @@ class TokenSecretController(Controller):
         self._root_ca = root_ca
         self._accounts: dict[str, str] = {}
         """The storage key of each token Secret's ServiceAccount, by the storage key of the Secret."""
-
-    @override
-    async def start(self) -> None:
-        await super().start()
         self.subscribe(SERVICE_ACCOUNT.prefix, self._on_account_event)
 
     @override

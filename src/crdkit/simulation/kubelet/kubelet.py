@@ -187,16 +187,12 @@ class PodKubelet(Machine):
         """For each waiting pod's key: the storage key of the object that it needs."""
         self._addresses = (str(_POD_NETWORK[number % (_POD_NETWORK.num_addresses - 2) + 1]) for number in count())
         self.watch(NODE, lambda node: self.objects.indexed("node", name_of(node)))
+        for kind in (CONFIG_MAP, SECRET, CLAIM):
+            self.subscribe(kind.prefix, self._on_dependency_event)
 
     @override
     def user(self, obj: JsonObject) -> User:
         return _node_user(obj["spec"]["nodeName"])
-
-    @override
-    async def start(self) -> None:
-        await super().start()
-        for kind in (CONFIG_MAP, SECRET, CLAIM):
-            self.subscribe(kind.prefix, self._on_dependency_event)
 
     def _on_dependency_event(self, event: Event) -> None:
         self.queue.add(*(key for key, needed in self._waiting.items() if needed == event.key))
