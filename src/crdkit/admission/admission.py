@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from crdkit.admission.attributes import Attributes
 from crdkit.admission.configurations import Configurations
 from crdkit.admission.context import PluginContext
 from crdkit.admission.namespaces import Namespaces
@@ -26,7 +24,7 @@ class Admission:
     """Runs the admission webhooks and policies for a write.
 
     To save work, callers first ask ``mutating_prefilter`` or ``validating_prefilter`` whether any webhook or policy
-    might match the write. If none can, they skip `mutate` or `validate`.
+    might match the write. If none can, they skip `chain`.
     """
 
     def __init__(
@@ -42,21 +40,9 @@ class Admission:
         )
         self._context = PluginContext(kube, caller, authorizer, self.namespaces, source)
 
-    async def mutate(
-        self, attributes: Attributes, reinvoke_plugins: Callable[[], Awaitable[None]] | None = None
-    ) -> None:
-        """Run mutating admission, which may replace ``attributes.obj``. Raises `StatusError` to reject the request.
-
-        If the object changes, ``reinvoke_plugins`` is called before any webhook or policy runs a second time.
-        """
-        await self._chain.mutate(attributes, reinvoke_plugins)
-
-    async def validate(self, attributes: Attributes) -> None:
-        """Run validating admission. Raises `StatusError` to reject the request."""
-        await self._chain.validate(attributes)
-
     @cached_property
-    def _chain(self) -> Chain:
+    def chain(self) -> Chain:
+        """The webhooks and policies, which run through `Chain.mutate` and `Chain.validate`."""
         from crdkit.admission.chain import Chain  # noqa: PLC0415 (CEL is slow to import)
 
         return Chain(self.configurations, self._context)

@@ -112,7 +112,7 @@ class Chain:
     async def mutate(self, attributes: Attributes, reinvoke_plugins: Callable[[], Awaitable[None]] | None) -> None:
         """Run the mutating policies and webhooks. Raises `StatusError` if one rejects the request.
 
-        If they change the object, a second pass calls ``reinvoke_plugins`` and then runs those with
+        If they replace ``attributes.obj``, a second pass calls ``reinvoke_plugins`` and then runs those with
         ``reinvocationPolicy: IfNeeded``.
         """
         policies, webhooks = self._mutating.for_request(attributes, self._configurations, self._context.kube)

@@ -133,7 +133,7 @@ class RequestAdmission:
         attributes = self._attributes(
             sent, self._old and await self._ctx.run(self._endpoint.view_for_update, self._old)
         )
-        await dynamic.mutate(attributes, partial(self._reinvoke_plugins, attributes))
+        await dynamic.chain.mutate(attributes, partial(self._reinvoke_plugins, attributes))
         if attributes.obj is sent or attributes.obj is None:
             return view
         self._ctx.canonical = False  # Unknown fields from admission are stored, and pruned on each read.
@@ -159,7 +159,7 @@ class RequestAdmission:
         if dynamic := self._dynamic_if_selected(self._steps.validating, obj):
             view = self._with_raw_metadata(self._with_applied_values(await self._ctx.run(self._endpoint.view, obj)))
             old = self._old and await self._ctx.run(self._endpoint.view, self._old)
-            await dynamic.validate(self._attributes(view, old))
+            await dynamic.chain.validate(self._attributes(view, old))
         for plugin in self._steps.last_plugins:
             await plugin.validate(self._ctx, obj, self._old)
 
@@ -168,8 +168,8 @@ class RequestAdmission:
         if dynamic := self._dynamic_if_selected((*self._steps.mutating, *self._steps.validating), None):
             attributes = self._attributes(None, self._old and await self._ctx.run(self._endpoint.view, self._old))
             attributes.options = {"kind": "DeleteOptions", "apiVersion": "meta.k8s.io/v1", **options.fields}
-            await dynamic.mutate(attributes)
-            await dynamic.validate(attributes)
+            await dynamic.chain.mutate(attributes, None)
+            await dynamic.chain.validate(attributes)
 
     def _dynamic_if_selected(self, candidates: Sequence[Candidate], new: JsonObject | None) -> Admission | None:
         """Return the object that runs admission webhooks and policies, or None if none of them applies to this write.

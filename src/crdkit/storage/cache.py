@@ -80,11 +80,13 @@ class Cache:
         self._shared, self._local = (driver, None) if isinstance(driver, SharedDriver) else (None, driver)
         self.shared: Final = self._shared is not None
         """Whether other servers write to the same store."""
-        self._live = False
+        self.live = False
+        """Whether the cache has started and has neither closed nor failed."""
         self._poller = RevisionPoller(driver.revision)
         self._history_limits = history_count, history_size
         self._history = History(ABSENT)
-        self._revision = ABSENT
+        self.revision = ABSENT
+        """The revision of the cached state."""
         self._entries: dict[str, Entry] = {}
         self._sorted: SortedChunks = SortedChunks()
         self._watchers = Watchers()
@@ -107,8 +109,8 @@ class Cache:
         self._history = History(min(oldest, page.revision), loaded, count=count, size=size)
         self._entries = {entry.key: entry for entry in page.entries}
         self._sorted = SortedChunks(page.entries)
-        self._revision = page.revision
-        self._live = True
+        self.revision = page.revision
+        self.live = True
         if self._shared is not None:
             self._follower = asyncio.create_task(self._follow(self._shared), name="storage cache")
         if self._local is not None:
@@ -124,20 +126,10 @@ class Cache:
             await asyncio.gather(self._follower, return_exceptions=True)
         self._shut_down()
 
-    @property
-    def revision(self) -> Revision:
-        """The revision of the cached state."""
-        return self._revision
-
     async def catch_up(self) -> None:
         """Wait until the cache reflects every write committed so far by any server. Raises `Unavailable`."""
         if self._shared is not None:
             await self._wait_until_visible(await self._poller.poll())
-
-    @property
-    def live(self) -> bool:
-        """Whether the cache has started and has neither closed nor failed."""
-        return self._live
 
     def __len__(self) -> int:
         return len(self._entries)
@@ -168,7 +160,7 @@ class Cache:
     def list(self, prefix: str, *, after: str = "", limit: int = 0) -> Page:
         """Return up to ``limit`` entries (0 for all) under ``prefix`` whose keys sort after ``after``."""
         slices, remaining = self._sorted.slices(prefix, after, limit)
-        return Page([entry for part in slices for entry in part.entries], self._revision, remaining > 0, remaining)
+        return Page([entry for part in slices for entry in part.entries], self.revision, remaining > 0, remaining)
 
     def slices(self, prefix: str, *, after: str = "", limit: int = 0) -> tuple[Sequence[ChunkSlice], int]:
         """List the entries under ``prefix`` without copying them, as slices of the cache's own sorted lists.
@@ -183,8 +175,8 @@ class Cache:
 
         The page has up to ``limit`` entries (0 for all), starting after the key ``after``.
         """
-        if at > self._revision:
-            raise FutureRevision(self._revision)
+        if at > self.revision:
+            raise FutureRevision(self.revision)
         try:
             changed = self._history.changed(prefix, at)
         except Compacted:
@@ -236,9 +228,9 @@ class Cache:
             current = self._entries.get(entry.key)
             if current is None or current.value != entry.value:
                 await self.put(entry.key, entry.value, expected=ABSENT if current is None else current.revision)
-        await self._driver.compact(self._revision)
+        await self._driver.compact(self.revision)
         count, size = self._history_limits
-        self._history = History(self._revision, count=count, size=size)
+        self._history = History(self.revision, count=count, size=size)
 
     async def _commit(self, write: Awaitable[Revision]) -> Revision:
         """Await a write, and return its revision once reads from the cache reflect it.
@@ -256,7 +248,7 @@ class Cache:
             if conflict.key in self._unreadable:
                 raise Corrupted(self._unreadable[conflict.key]) from conflict
             raise
-        if revision > self._revision:
+        if revision > self.revision:
             await self._wait_until_visible(revision)
         return revision
 
@@ -265,14 +257,14 @@ class Cache:
 
         Raises `Unavailable` if that takes too long.
         """
-        if self._revision >= revision:
+        if self.revision >= revision:
             return
         try:
             with Timeout(self._timer, VISIBLE_SECONDS):
                 await self.wait_for_revision(revision)
         except TimeoutError as error:
             raise Unavailable(
-                f"timed out waiting for revision {revision}; the watch cache is at {self._revision}"
+                f"timed out waiting for revision {revision}; the watch cache is at {self.revision}"
             ) from error
 
     async def wait_for_revision(self, revision: Revision) -> None:
@@ -280,7 +272,7 @@ class Cache:
 
         Raises an error if the cache closes or fails before then.
         """
-        if self._revision >= revision:
+        if self.revision >= revision:
             return
         if not self.live:
             raise self._failure
@@ -299,9 +291,9 @@ class Cache:
         Raises `Compacted` or `FutureRevision` if that revision is outside the history.
         """
         if after is None:
-            after = self._revision
-        if after > self._revision:
-            raise FutureRevision(self._revision)
+            after = self.revision
+        if after > self.revision:
+            raise FutureRevision(self.revision)
         return self._watchers.join(prefix, backlog=self._history.after(after), limit=limit)
 
     def flush_watches(self) -> Awaitable[None]:
@@ -318,7 +310,7 @@ class Cache:
 
     def _on_change(self, change: Change) -> None:
         """Update the cache with a write that the memory or SQLite store has committed. On failure, stop the cache."""
-        if not self._live:
+        if not self.live:
             return
         try:
             self._apply(change)
@@ -334,7 +326,7 @@ class Cache:
                 try:
                     await self._apply_stream(driver)
                 except (Compacted, FutureRevision) as error:
-                    logger.warning("missed changes after revision %d, reloading the store: %s", self._revision, error)
+                    logger.warning("missed changes after revision %d, reloading the store: %s", self.revision, error)
                     await self._reload(driver)
                 except StorageClosed:
                     return
@@ -352,7 +344,7 @@ class Cache:
 
     async def _apply_stream(self, driver: SharedDriver) -> None:
         """Watch etcd from the cache's revision and apply each change to the cache, until the driver is closed."""
-        async for batch in driver.follow(after=self._revision):
+        async for batch in driver.follow(after=self.revision):
             for change in batch.changes:
                 self._apply(change)
             self._advance(batch.revision)
@@ -401,7 +393,7 @@ class Cache:
             entry = self._entries[key] = Entry(key, value, revision)
             self._sorted.put(entry)
             event = Event(EventKind.PUT, key, value, revision, previous)
-        self._revision = revision
+        self.revision = revision
         self._history.append(event)
         self._publish(event)
 
@@ -416,14 +408,14 @@ class Cache:
 
     def _advance(self, revision: Revision) -> None:
         """Move the cache to ``revision`` and wake the tasks waiting for it."""
-        self._revision = revision
+        self.revision = revision
         for future, awaited in self._waiting.items():
             if awaited <= revision and not future.done():
                 future.set_result(None)
 
     def _shut_down(self) -> None:
         """Stop following the driver, end all watches and fail all waiting tasks."""
-        self._live = False
+        self.live = False
         self._watchers.close()
         for future in self._waiting:
             if not future.done():

@@ -14,6 +14,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from queue import SimpleQueue
 
+from typing_extensions import override
+
 from crdkit.storage.sqlite import queries
 from crdkit.storage.sqlite.batches import Batch
 from crdkit.storage.sqlite.connections import storage_error
@@ -34,7 +36,7 @@ DoneCallback = Callable[[Batch | Job, object], None]
 """Called in the commit thread with a job's result, a batch's conflicting values, or an exception."""
 
 
-class Committer:
+class Committer(threading.Thread):
     """A thread that runs write transactions and maintenance jobs on a SQLite connection, one at a time.
 
     Each result is passed to the callback ``done``, which runs in this thread and not on the event loop. No other
@@ -42,26 +44,19 @@ class Committer:
     """
 
     def __init__(self, connection: sqlite3.Connection, path: Path, done: DoneCallback) -> None:
+        # A daemon thread is safe, since every acknowledged write is already on disk.
+        super().__init__(name="crdkit-commit", daemon=True)
         self._connection = connection
         self._path = path
         self._done = done
         self._queue: SimpleQueue[Batch | Job] = SimpleQueue()
-        # A daemon thread is safe, since every acknowledged write is already on disk.
-        self._thread = threading.Thread(target=self._run, name="crdkit-commit", daemon=True)
-
-    def start(self) -> None:
-        """Start the thread that commits SQLite transactions."""
-        self._thread.start()
 
     def submit(self, item: Batch | Job) -> None:
         """Queue a batch of writes or a maintenance job for the commit thread."""
         self._queue.put(item)
 
-    def join(self) -> None:
-        """Block until the thread that commits SQLite transactions has exited."""
-        self._thread.join()
-
-    def _run(self) -> None:
+    @override
+    def run(self) -> None:
         last = False
         while not last:
             item = self._queue.get()
