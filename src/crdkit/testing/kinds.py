@@ -7,6 +7,7 @@ from urllib.parse import quote
 
 from crdkit.meta.status import failure
 from crdkit.resources.registry import Registry
+from crdkit.scheme.kinds import BuiltinKind
 from crdkit.server.discovery.catalog import APIResource, build_catalog
 from crdkit.testing.errors import Rejected
 
@@ -45,7 +46,7 @@ def by_name(registry: Registry, name: str) -> RESTMapping:
     if not matches:
         raise Rejected(failure(400, "BadRequest", f'the server doesn\'t have a resource type "{name}"'))
     choices = sorted({f"{mapping.resource.plural}.{mapping.group}" for mapping in matches})
-    if len(choices) > 1 and not matches[0].resource.builtin:
+    if len(choices) > 1 and not isinstance(matches[0].resource, BuiltinKind):
         raise Rejected(failure(400, "BadRequest", f'"{name}" is ambiguous: use one of {", ".join(choices)}'))
     return matches[0]
 

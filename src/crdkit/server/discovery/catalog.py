@@ -1,6 +1,6 @@
 """Collects the served API groups, versions and resources, from which the discovery documents are built.
 
-Built-in kinds and CRDs are reduced to the same `APIResource` records.
+CRDs are reduced to records with the same fields as built-in kinds, so an `APIResource` can be either.
 """
 
 from __future__ import annotations
@@ -30,8 +30,8 @@ class CRDLister(Protocol):
         ...
 
 
-class APIResource(NamedTuple):
-    """The names, scope and verbs that API discovery lists for one resource, such as ``pods``."""
+class _CustomResource(NamedTuple):
+    """The names, scope and verbs that API discovery lists for one custom resource, such as ``crontabs``."""
 
     plural: str
     singular: str
@@ -42,9 +42,9 @@ class APIResource(NamedTuple):
     categories: Sequence[str]
     storage_version_hash: str
     subresources: Sequence[Subresource]
-    builtin: bool = False
 
 
+APIResource = BuiltinKind | _CustomResource
 Catalog = dict[str, dict[str, list[APIResource]]]
 """Resources by group and version. Built-in groups come first, and versions are in order of priority."""
 
@@ -57,7 +57,7 @@ def build_catalog(kinds: Iterable[BuiltinKind], crds: Iterable[CRD], stale: Iter
     """
     catalog: Catalog = {}
     for kind in kinds:
-        catalog.setdefault(kind.group, {}).setdefault(kind.version, []).append(_builtin_resource(kind))
+        catalog.setdefault(kind.group, {}).setdefault(kind.version, []).append(kind)
     custom: Catalog = {}
     for crd in sorted(crds, key=lambda crd: (crd.group, crd.spec_names.plural)):
         for version in crd.served_versions:
@@ -72,25 +72,10 @@ def build_catalog(kinds: Iterable[BuiltinKind], crds: Iterable[CRD], stale: Iter
     return catalog
 
 
-def _builtin_resource(kind: BuiltinKind) -> APIResource:
-    return APIResource(
-        kind.plural,
-        kind.singular,
-        kind.kind,
-        kind.namespaced,
-        kind.verbs,
-        kind.short_names,
-        kind.categories,
-        kind.storage_version_hash,
-        kind.subresources,
-        builtin=True,
-    )
-
-
-def _custom_resource(version: CRDVersion) -> APIResource:
+def _custom_resource(version: CRDVersion) -> _CustomResource:
     crd, storage = version.crd, version.crd.storage_version
     subresources = {Subresource("status"): version.has_status, SCALE_SUBRESOURCE: version.scale is not None}
-    return APIResource(
+    return _CustomResource(
         crd.names.plural,
         crd.names.singular,
         crd.names.kind,

@@ -10,7 +10,7 @@ from collections.abc import Container, Iterator
 from crdkit.meta.features import Feature
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
-from crdkit.scheme.kinds import Subresource
+from crdkit.scheme.kinds import BuiltinKind, Subresource
 from crdkit.server.discovery.catalog import APIResource, Catalog
 
 
@@ -104,7 +104,7 @@ def aggregated(catalog: Catalog, kube: KubeVersion, *, core: bool, stale: Contai
 
 
 def _aggregate(resource: APIResource, group: str, version: str) -> JsonObject:
-    if resource.builtin:  # An empty group and version mean those of the enclosing list.
+    if isinstance(resource, BuiltinKind):  # An empty group and version mean those of the enclosing list.
         group = version = ""
     kind = {"group": group, "version": version, "kind": resource.kind}
     subresources = [
