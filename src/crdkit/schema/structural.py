@@ -147,6 +147,8 @@ _SEQUENCES: Final = {
     "enum": "enum",
     "required": "required",
 }
+PLAIN_KEYWORDS: Final = frozenset((*_VERBATIM, *_SEQUENCES, "description"))
+"""The keywords of a structural schema whose values are not schemas."""
 _EMPTY_IS_SET: Final = ("required", "x-kubernetes-list-map-keys", "x-kubernetes-validations", "properties")
 _JUNCTORS: Final = {"allOf": "all_of", "anyOf": "any_of", "oneOf": "one_of"}
 

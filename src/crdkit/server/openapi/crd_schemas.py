@@ -12,33 +12,10 @@ from crdkit.crd.model import CRDVersion
 from crdkit.meta.features import Feature
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.version import KubeVersion
+from crdkit.schema.structural import PLAIN_KEYWORDS
 from crdkit.scheme.openapi import META, annotate, group_version_kind, reference
 from crdkit.server.openapi.builtin_schemas import descriptions
 
-_KEYWORDS: Final = frozenset(
-    {
-        "type",
-        "format",
-        "title",
-        "description",
-        "pattern",
-        "maximum",
-        "minimum",
-        "multipleOf",
-        "maxLength",
-        "minLength",
-        "maxItems",
-        "minItems",
-        "maxProperties",
-        "minProperties",
-        "enum",
-        "required",
-        "x-kubernetes-list-type",
-        "x-kubernetes-list-map-keys",
-        "x-kubernetes-map-type",
-        "x-kubernetes-validations",
-    }
-)
 _FLAGS: Final = frozenset(
     {
         "nullable",
@@ -155,7 +132,9 @@ class _Publisher:
     """Recursively converts a CRD schema to the form that kube-apiserver serves in OpenAPI v3, or in v2 if ``v2``."""
 
     def __init__(self, kube: KubeVersion, *, v2: bool) -> None:
-        self._keywords = _KEYWORDS | _DOCUMENTATION if kube.has(Feature.STRUCTURAL_DOCUMENTATION) else _KEYWORDS
+        self._keywords = (
+            PLAIN_KEYWORDS if kube.has(Feature.STRUCTURAL_DOCUMENTATION) else PLAIN_KEYWORDS - _DOCUMENTATION
+        )
         self._v2 = v2
 
     def __call__(self, node: JsonObject) -> JsonObject:
