@@ -109,20 +109,14 @@ class _Version(click.ParamType):  # type: ignore[type-arg]  # generic only since
         return [CompletionItem(version) for version in map(str, SUPPORTED) if version.startswith(incomplete)]
 
 
-def kube_version(command: _Command) -> _Command:
-    """Add ``--kube-version`` to a command."""
-    description = f"Kubernetes version to emulate: {', '.join(map(str, SUPPORTED))}."
-    return click.option("--kube-version", type=_Version(), default=str(DEFAULT), show_default=True, help=description)(
-        command
-    )
-
-
-def kube_versions(command: _Command) -> _Command:
-    """Add a repeatable ``--kube-version`` to a command."""
-    description = f"Kubernetes version to emulate: {', '.join(map(str, SUPPORTED))}. Repeatable.  [default: {DEFAULT}]"
-    return click.option(
-        "--kube-version", "kube_versions", type=_Version(), multiple=True, default=[str(DEFAULT)], help=description
-    )(command)
+_VERSION_HELP: Final = f"Kubernetes version to emulate: {', '.join(map(str, SUPPORTED))}."
+_version_option: Final = partial(click.option, "--kube-version", type=_Version())
+kube_version: Final = _version_option(default=str(DEFAULT), show_default=True, help=_VERSION_HELP)
+"""Adds ``--kube-version`` to a command."""
+kube_versions: Final = _version_option(
+    "kube_versions", multiple=True, default=[str(DEFAULT)], help=f"{_VERSION_HELP} Repeatable.  [default: {DEFAULT}]"
+)
+"""Adds a repeatable ``--kube-version`` to a command."""
 
 
 def gates(command: Callable[..., Any]) -> Callable[..., Any]:
@@ -171,24 +165,27 @@ class _DataDirOption(click.Option):
         return super().get_help_record(ctx)
 
 
-def data_dir(command: _Command) -> _Command:
-    """Add ``--data-dir`` to a command."""
-    return click.option(
-        "--data-dir", cls=_DataDirOption, help=_DATA_DIR_HELP, type=click.Path(file_okay=False, path_type=Path)
-    )(command)
+data_dir: Final = click.option(
+    "--data-dir", cls=_DataDirOption, help=_DATA_DIR_HELP, type=click.Path(file_okay=False, path_type=Path)
+)
+"""Adds ``--data-dir`` to a command."""
+services: Final = click.option(
+    "--service-resolver",
+    "services",
+    multiple=True,
+    metavar="NAME.NAMESPACE=HOST:PORT",
+    help="Address of a Service that a webhook's clientConfig refers to. Repeatable.",
+)
+"""Adds ``--service-resolver`` to a command."""
+inputs: Final = click.argument("paths", nargs=-1, type=SOURCE, metavar="PATH...")
+"""Adds PATH arguments to a command, which receives them as ``paths``."""
+verbose: Final = click.option("-v", "--verbose", is_flag=True, help="List what was skipped or checked only in part.")
+"""Adds ``--verbose`` to a command that prints a report."""
 
 
 def store_directory(data_dir: Path | None) -> Path:
     """Return the database directory inside the given or the default data directory."""
     return (data_dir or default_data_directory()) / STORE
-
-
-def services(command: _Command) -> _Command:
-    """Add ``--service-resolver`` to a command."""
-    description = "Address of a Service that a webhook's clientConfig refers to. Repeatable."
-    return click.option(
-        "--service-resolver", "services", multiple=True, metavar="NAME.NAMESPACE=HOST:PORT", help=description
-    )(command)
 
 
 def parsed(option: str, parse: Callable[[Sequence[str]], _Parsed], values: Sequence[str]) -> _Parsed:
@@ -203,16 +200,6 @@ def output(*formats: str) -> Callable[[_Command], _Command]:
     """Return a decorator that adds ``--output``, which accepts ``text`` and the given formats."""
     choices = click.Choice(("text", *formats))
     return click.option("-o", "--output", type=choices, default="text", show_default=True, help="Output format.")
-
-
-def inputs(command: _Command) -> _Command:
-    """Add PATH arguments to a command, which receives them as ``paths``."""
-    return click.argument("paths", nargs=-1, type=SOURCE, metavar="PATH...")(command)
-
-
-def verbose(command: _Command) -> _Command:
-    """Add ``--verbose`` to a command that prints a report."""
-    return click.option("-v", "--verbose", is_flag=True, help="List what was skipped or checked only in part.")(command)
 
 
 def examples(*commands: str) -> str:
