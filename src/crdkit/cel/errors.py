@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 
 class CelError(Exception):
     """The base class of CEL errors; ``str()`` is kube-apiserver's message."""
@@ -46,3 +48,16 @@ class CostLimitExceeded(CelError):
 def no_such_overload() -> EvaluationError:
     """Return CEL's "no such overload" error, which means that an operation got operands of the wrong types."""
     return EvaluationError("no such overload")
+
+
+def succeeds(parse: Callable[..., object], error: type[Exception]) -> Callable[..., bool]:
+    """Return a CEL function such as ``isIP``, which tests whether ``parse`` takes its arguments without ``error``."""
+
+    def test(*arguments: object) -> bool:
+        try:
+            parse(*arguments)
+        except error:
+            return False
+        return True
+
+    return test

@@ -7,7 +7,7 @@ from typing import Final
 
 from crdkit.cel.costs import CallSite, Cost, Interval, fixed, string_cost, traversal
 from crdkit.cel.declarations import Library
-from crdkit.cel.errors import EvaluationError, no_such_overload
+from crdkit.cel.errors import EvaluationError, no_such_overload, succeeds
 from crdkit.cel.libraries.addresses import CIDR, IP, Network, parse_address, parse_network
 from crdkit.cel.types import BOOL, INT, STRING
 from crdkit.cel.values import Value, size_of
@@ -55,16 +55,6 @@ def cidr(string: str) -> Network:
         raise EvaluationError(f"network address parse error during conversion from string: {error}") from error
 
 
-@LIBRARY.function("isCIDR", (STRING,), BOOL, cost=traversal(0))
-def is_cidr(string: str) -> bool:
-    """Return whether a string is a valid CIDR."""
-    try:
-        parse_network(string)
-    except AddressError:
-        return False
-    return True
-
-
 @LIBRARY.member("containsIP", (CIDR, STRING), BOOL, cost=_contains_cost(_comparison, parsed=True))
 def contains_ip_string(network: Network, string: str) -> bool:
     """Implement CEL's ``containsIP`` for an address given as a string.
@@ -91,6 +81,7 @@ LIBRARY.member("containsCIDR", (CIDR, CIDR), BOOL, cost=_contains_cost(_masked_c
 )
 
 
+LIBRARY.function("isCIDR", (STRING,), BOOL, cost=traversal(0))(succeeds(parse_network, AddressError))
 LIBRARY.member("masked", (CIDR,), CIDR)(Network.masked)
 LIBRARY.member("ip", (CIDR,), IP)(lambda network: network.address)
 LIBRARY.member("prefixLength", (CIDR,), INT)(lambda network: network.length)

@@ -6,7 +6,7 @@ from typing import Final
 
 from crdkit.cel.costs import fixed, traversal
 from crdkit.cel.declarations import Library
-from crdkit.cel.errors import EvaluationError
+from crdkit.cel.errors import EvaluationError, succeeds
 from crdkit.cel.libraries.addresses import IP, Address, parse_address
 from crdkit.cel.types import BOOL, INT, STRING
 from crdkit.gocompat.netip import AddressError
@@ -25,22 +25,13 @@ def ip(string: str) -> Address:
         raise EvaluationError(str(error)) from error
 
 
-@LIBRARY.function("isIP", (STRING,), BOOL, cost=traversal(0))
-def is_ip(string: str) -> bool:
-    """Return whether a string is a valid IP address."""
-    try:
-        parse_address(string)
-    except AddressError:
-        return False
-    return True
-
-
 @LIBRARY.function("ip.isCanonical", (STRING,), BOOL, cost=traversal(0, 0.2))
 def is_canonical(string: str) -> bool:
     """Return whether an IP address has its canonical spelling: ``2001:db8::1`` does, but ``2001:DB8::1`` does not."""
     return str(ip(string)) == string
 
 
+LIBRARY.function("isIP", (STRING,), BOOL, cost=traversal(0))(succeeds(parse_address, AddressError))
 LIBRARY.member("isUnspecified", (IP,), BOOL)(Address.is_unspecified)
 LIBRARY.member("isLoopback", (IP,), BOOL)(Address.is_loopback)
 LIBRARY.member("isLinkLocalMulticast", (IP,), BOOL)(Address.is_link_local_multicast)

@@ -9,7 +9,7 @@ from typing_extensions import override
 
 from crdkit.cel.costs import fixed, traversal
 from crdkit.cel.declarations import Library
-from crdkit.cel.errors import EvaluationError, no_such_overload
+from crdkit.cel.errors import EvaluationError, no_such_overload, succeeds
 from crdkit.cel.types import BOOL, DOUBLE, INT, STRING, Type, object_type
 from crdkit.cel.values import Opaque, Value
 from crdkit.meta.quantity import DECIMAL_EXPONENT, Quantity, QuantityError, parse_quantity
@@ -53,16 +53,6 @@ def to_quantity(string: str) -> QuantityValue:
         raise EvaluationError(str(error)) from error
 
 
-@LIBRARY.function("isQuantity", (STRING,), BOOL, cost=traversal(0))
-def is_quantity(string: str) -> bool:
-    """Return whether a string is a valid quantity."""
-    try:
-        parse_quantity(string)
-    except QuantityError:
-        return False
-    return True
-
-
 @LIBRARY.member("compareTo", (QUANTITY, QUANTITY), INT)
 def compare(left: QuantityValue, right: QuantityValue) -> int:
     """Return -1, 0 or 1 as the quantity ``left`` is less than, equal to or greater than ``right``.
@@ -96,6 +86,7 @@ def _declare_arithmetic(name: str, operation: Callable[[Quantity, Quantity], Qua
 
 _declare_arithmetic("add", Quantity.add)
 _declare_arithmetic("sub", Quantity.subtract)
+LIBRARY.function("isQuantity", (STRING,), BOOL, cost=traversal(0))(succeeds(parse_quantity, QuantityError))
 LIBRARY.function("sign", (QUANTITY,), INT)(lambda value: value.quantity.sign())
 LIBRARY.member("asApproximateFloat", (QUANTITY,), DOUBLE)(lambda value: value.quantity.as_float())
 LIBRARY.member("isInteger", (QUANTITY,), BOOL)(lambda value: value.quantity.as_int64() is not None)

@@ -6,7 +6,7 @@ from typing import Final
 
 from crdkit.cel.costs import fixed, traversal
 from crdkit.cel.declarations import Library
-from crdkit.cel.errors import EvaluationError
+from crdkit.cel.errors import EvaluationError, succeeds
 from crdkit.cel.libraries.semver_parser import SEMVER, Semver, SemverError, parse, parse_normalized
 from crdkit.cel.types import BOOL, INT, STRING
 
@@ -24,35 +24,16 @@ def semver(string: str, normalize: bool = False) -> Semver:
         raise EvaluationError(str(error)) from error
 
 
-@LIBRARY.function("isSemver", (STRING,), BOOL, cost=traversal(0))
-@LIBRARY.function("isSemver", (STRING, BOOL), BOOL, cost=traversal(0))
-def is_semver(string: str, normalize: bool = False) -> bool:
-    """Return whether a string is a valid version, optionally after normalizing it."""
-    try:
-        semver(string, normalize)
-    except EvaluationError:
-        return False
-    return True
-
-
 def _signed(number: int) -> int:
     """Convert a part of a version number to a CEL int, overflowing as in Go: ``2**64 - 1`` becomes -1."""
     return number - 2**64 if number >= 2**63 else number
 
 
+LIBRARY.function("isSemver", (STRING, BOOL), BOOL, cost=traversal(0))(succeeds(semver, EvaluationError))
+LIBRARY.function("isSemver", (STRING,), BOOL, cost=traversal(0))(succeeds(semver, EvaluationError))
 LIBRARY.member("compareTo", (SEMVER, SEMVER), INT)(Semver.compare)
 LIBRARY.member("major", (SEMVER,), INT)(lambda version: _signed(version.numbers[0]))
 LIBRARY.member("minor", (SEMVER,), INT)(lambda version: _signed(version.numbers[1]))
 LIBRARY.member("patch", (SEMVER,), INT)(lambda version: _signed(version.numbers[2]))
-
-
-@LIBRARY.member("isGreaterThan", (SEMVER, SEMVER), BOOL)
-def is_greater(left: Semver, right: Semver) -> bool:
-    """Return whether the left version has higher precedence than the right."""
-    return left.compare(right) > 0
-
-
-@LIBRARY.member("isLessThan", (SEMVER, SEMVER), BOOL)
-def is_less(left: Semver, right: Semver) -> bool:
-    """Return whether the left version has lower precedence than the right."""
-    return left.compare(right) < 0
+LIBRARY.member("isGreaterThan", (SEMVER, SEMVER), BOOL)(lambda left, right: left.compare(right) > 0)
+LIBRARY.member("isLessThan", (SEMVER, SEMVER), BOOL)(lambda left, right: left.compare(right) < 0)

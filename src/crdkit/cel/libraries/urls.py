@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from functools import cache
+from functools import cache, partial
 from typing import ClassVar, Final
 
 from typing_extensions import override
 
 from crdkit.cel.costs import CallSite, Cost, Interval, fixed, same_size, string_cost, traversal
 from crdkit.cel.declarations import Library
-from crdkit.cel.errors import EvaluationError, no_such_overload
+from crdkit.cel.errors import EvaluationError, no_such_overload, succeeds
 from crdkit.cel.limits import ELEMENT_BYTES, reserve
 from crdkit.cel.types import BOOL, STRING, Type, list_of, map_of, object_type
 from crdkit.cel.values import Opaque, Value
@@ -66,39 +66,15 @@ def parsers(kube: KubeVersion) -> Library:
         except net_url.UrlError as error:
             raise EvaluationError(f"URL parse error during conversion from string: {error}") from error
 
-    @library.function("isURL", (STRING,), BOOL)
-    def is_url(string: str) -> bool:
-        try:
-            net_url.parse_request_uri(string, strict_port=strict_port)
-        except net_url.UrlError:
-            return False
-        return True
-
+    parse = partial(net_url.parse_request_uri, strict_port=strict_port)
+    library.function("isURL", (STRING,), BOOL)(succeeds(parse, net_url.UrlError))
     return library
 
 
-@LIBRARY.member("getScheme", (URL,), STRING)
-def scheme(value: UrlValue) -> str:
-    """Return a URL's scheme in lower case, such as ``https``, or an empty string if the URL is only a path."""
-    return value.url.scheme
-
-
-@LIBRARY.member("getHost", (URL,), STRING)
-def host(value: UrlValue) -> str:
-    """Return a URL's host including any port, such as ``example.com:80`` or ``[::1]:80``."""
-    return value.url.host
-
-
-@LIBRARY.member("getHostname", (URL,), STRING)
-def hostname(value: UrlValue) -> str:
-    """Return the host without its port and brackets, such as ``::1``."""
-    return value.url.hostname
-
-
-@LIBRARY.member("getPort", (URL,), STRING)
-def port(value: UrlValue) -> str:
-    """Return the port, or an empty string."""
-    return value.url.port
+LIBRARY.member("getScheme", (URL,), STRING)(lambda value: value.url.scheme)
+LIBRARY.member("getHost", (URL,), STRING)(lambda value: value.url.host)
+LIBRARY.member("getHostname", (URL,), STRING)(lambda value: value.url.hostname)
+LIBRARY.member("getPort", (URL,), STRING)(lambda value: value.url.port)
 
 
 @LIBRARY.member("getEscapedPath", (URL,), STRING)
