@@ -161,25 +161,15 @@ def _two_variables(arguments: Sequence[Node]) -> tuple[Names, Sequence[Node]]:
 SplitArguments = Callable[[Sequence[Node]], tuple[Names, Sequence[Node]]]
 
 
-def _all(split: SplitArguments) -> Expand:
+def _quantifier(split: SplitArguments, *, every: bool) -> Expand:
+    """Return the expansion of ``all`` if ``every`` is true, and otherwise that of ``exists``."""
+
     def expand(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
         names, (predicate,) = split(arguments)
-        init = factory.literal(True)
-        condition = factory.call("@not_strictly_false", factory.accumulator())
-        step = factory.call("_&&_", factory.accumulator(), predicate)
-        return factory.comprehension(
-            target, names, init=init, condition=condition, step=step, result=factory.accumulator()
-        )
-
-    return expand
-
-
-def _exists(split: SplitArguments) -> Expand:
-    def expand(factory: NodeFactory, target: Node, arguments: Sequence[Node]) -> Node:
-        names, (predicate,) = split(arguments)
-        init = factory.literal(False)
-        condition = factory.call("@not_strictly_false", factory.call("!_", factory.accumulator()))
-        step = factory.call("_||_", factory.accumulator(), predicate)
+        init = factory.literal(every)
+        undecided = factory.accumulator() if every else factory.call("!_", factory.accumulator())
+        condition = factory.call("@not_strictly_false", undecided)
+        step = factory.call("_&&_" if every else "_||_", factory.accumulator(), predicate)
         return factory.comprehension(
             target, names, init=init, condition=condition, step=step, result=factory.accumulator()
         )
@@ -261,8 +251,8 @@ def _opt_flat_map(factory: NodeFactory, target: Node, arguments: Sequence[Node])
 expand_map: Final = _map(_transform_variable)
 STANDARD: Final = (
     Macro("has", 1, False, _has),
-    Macro("all", 2, True, _all(_one_variable)),
-    Macro("exists", 2, True, _exists(_one_variable)),
+    Macro("all", 2, True, _quantifier(_one_variable, every=True)),
+    Macro("exists", 2, True, _quantifier(_one_variable, every=False)),
     Macro("exists_one", 2, True, _exists_one(_one_variable)),
     Macro("map", 2, True, expand_map),
     Macro("map", 3, True, expand_map),
@@ -270,8 +260,8 @@ STANDARD: Final = (
 )
 OPTIONAL: Final = (Macro("optMap", 2, True, _opt_map), Macro("optFlatMap", 2, True, _opt_flat_map))
 TWO_VARIABLES: Final = (
-    Macro("all", 3, True, _all(_two_variables)),
-    Macro("exists", 3, True, _exists(_two_variables)),
+    Macro("all", 3, True, _quantifier(_two_variables, every=True)),
+    Macro("exists", 3, True, _quantifier(_two_variables, every=False)),
     Macro("existsOne", 3, True, _exists_one(_two_variables)),
     Macro("exists_one", 3, True, _exists_one(_two_variables)),
     Macro("transformList", 3, True, _map(_two_variables)),
