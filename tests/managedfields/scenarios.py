@@ -49,7 +49,7 @@ def make_crd(
     ]
     raw = {
         "metadata": {"name": "things.g"},
-        "spec": {"group": "g", "versions": versions},
+        "spec": {"group": "g", "scope": "Namespaced", "versions": versions},
         "status": {"acceptedNames": names},
     }
     return CRD(raw, 1, kube)

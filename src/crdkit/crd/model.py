@@ -1,8 +1,7 @@
-"""Read-only views of a stored CRD and its versions. Derived values are computed on first use."""
+"""Read-only views of a stored CRD and its versions. Costly values are computed on first use."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -71,38 +70,27 @@ def empty_schema(kube: KubeVersion) -> CompiledSchema:
     return CompiledSchema({}, kube=kube)
 
 
-@dataclass(frozen=True, eq=False, repr=False)
 class CRDVersion:
     """One version of a CRD. ``raw`` is its entry in ``spec.versions`` and must not be modified."""
 
-    crd: CRD
-    raw: JsonObject
-
-    @cached_property
-    def name(self) -> str:
+    def __init__(self, crd: CRD, raw: JsonObject) -> None:
+        self.crd, self.raw = crd, raw
+        self.name: str = raw["name"]
         """The version's name, such as ``v1``."""
-        name: str = self.raw["name"]
-        return name
-
-    @property
-    def served(self) -> bool:
+        self.served = bool(raw.get("served"))
         """Whether the version is served."""
-        return bool(self.raw.get("served"))
-
-    @cached_property
-    def storage(self) -> bool:
+        self.storage = bool(raw.get("storage"))
         """Whether this is the storage version."""
-        return bool(self.raw.get("storage"))
-
-    @property
-    def deprecated(self) -> bool:
+        self.deprecated = bool(raw.get("deprecated"))
         """Whether the version is deprecated."""
-        return bool(self.raw.get("deprecated"))
-
-    @cached_property
-    def api_version(self) -> str:
+        self.api_version = f"{crd.group}/{self.name}"
         """The apiVersion of custom resources in this version."""
-        return f"{self.crd.group}/{self.name}"
+        self.schema: JsonObject = version_schema(raw) or {}
+        """The version's openAPIV3Schema, which is empty if a legacy CRD has none."""
+        self._preserve_unknown_fields = bool(crd.spec.get("preserveUnknownFields"))
+        self._subresources: JsonObject = raw.get("subresources") or {}
+        self.has_status = self._subresources.get("status") is not None
+        """Whether the status subresource is enabled."""
 
     @cached_property
     def deprecation_warning(self) -> str | None:
@@ -125,20 +113,11 @@ class CRDVersion:
         )
 
     @cached_property
-    def schema(self) -> JsonObject:
-        """The version's openAPIV3Schema, which is empty if a legacy CRD has none."""
-        return version_schema(self.raw) or {}
-
-    @cached_property
     def compiled(self) -> CompiledSchema:
         """The schema, compiled for pruning, defaulting and validation."""
         from crdkit.schema.compiled import CompiledSchema  # noqa: PLC0415 (keeps start-up fast)
 
         return CompiledSchema(self.schema, kube=self.crd.kube, preserve_unknown_fields=self._preserve_unknown_fields)
-
-    @property
-    def _preserve_unknown_fields(self) -> bool:
-        return bool(self.crd.spec.get("preserveUnknownFields"))
 
     def reuse_compiled(self, previous: CRDVersion) -> None:
         """Reuse the compiled schema of ``previous``, this version before a CRD update, if the schema is unchanged."""
@@ -147,15 +126,6 @@ class CRDVersion:
             return
         if deep_equal(self.schema, previous.schema):
             self.__dict__["compiled"] = compiled
-
-    @cached_property
-    def _subresources(self) -> JsonObject:
-        return self.raw.get("subresources") or {}
-
-    @cached_property
-    def has_status(self) -> bool:
-        """Whether the status subresource is enabled."""
-        return self._subresources.get("status") is not None
 
     @cached_property
     def scale(self) -> Scale | None:
@@ -187,70 +157,45 @@ def _column(raw: JsonObject) -> PrinterColumn:
     )
 
 
-@dataclass(frozen=True, eq=False, repr=False)
 class CRD:
     """One revision of a stored CustomResourceDefinition. ``raw`` is the stored object and must not be modified."""
 
-    raw: JsonObject
-    revision: int
-    kube: KubeVersion
-
-    @cached_property
-    def name(self) -> str:
+    def __init__(self, raw: JsonObject, revision: int, kube: KubeVersion) -> None:
+        self.raw, self.revision, self.kube = raw, revision, kube
+        self.name: str = raw["metadata"]["name"]
         """The CRD's name, ``<plural>.<group>``."""
-        name: str = self.raw["metadata"]["name"]
-        return name
-
-    @cached_property
-    def uid(self) -> str:
+        self.uid: str = raw["metadata"].get("uid", "")
         """The CRD's UID, which is empty if it was never stored."""
-        uid: str = self.raw["metadata"].get("uid", "")
-        return uid
-
-    @cached_property
-    def spec(self) -> JsonObject:
+        self.spec: JsonObject = raw["spec"]
         """The CRD's spec."""
-        spec: JsonObject = self.raw["spec"]
-        return spec
-
-    @cached_property
-    def status(self) -> JsonObject:
+        self.status: JsonObject = raw.get("status") or {}
         """The CRD's status, which may be empty."""
-        status: JsonObject = self.raw.get("status") or {}
-        return status
-
-    @cached_property
-    def group(self) -> str:
+        self.group: str = self.spec["group"]
         """The API group of the custom resources."""
-        group: str = self.spec["group"]
-        return group
-
-    @property
-    def scope(self) -> str:
+        self.scope: str = self.spec["scope"]
         """Either ``Namespaced`` or ``Cluster``."""
-        scope: str = self.spec["scope"]
-        return scope
-
-    @cached_property
-    def namespaced(self) -> bool:
+        self.namespaced: bool = self.scope == "Namespaced"
         """Whether the custom resources are namespaced."""
-        return self.scope == "Namespaced"
-
-    @cached_property
-    def names(self) -> Names:
+        self.names = Names.of(self.status.get("acceptedNames") or {})
         """The names in ``status.acceptedNames``, which URL routing and discovery use."""
-        return Names.of(self.status.get("acceptedNames") or {})
+        self.spec_names = Names.of(self.spec.get("names") or {})
+        """The names requested in ``spec.names``, which may not have been accepted yet."""
+        self.established = conditions.is_true(raw, "Established")
+        """Whether the CRD is established, so that discovery lists its resource."""
+        self.names_accepted = conditions.is_true(raw, "NamesAccepted")
+        """Whether the NamesAccepted condition is true: no other CRD in the group uses this CRD's names."""
+        self.served = self.established or self.names_accepted
+        """Whether the CRD's API endpoints are active, which requires the Established or NamesAccepted condition."""
+        self.terminating = conditions.is_true(raw, "Terminating")
+        """Whether the CRD is being deleted, so that no custom resources may be created."""
+        self.conversion: JsonObject = self.spec.get("conversion") or {"strategy": "None"}
+        """The conversion strategy and its webhook, if any."""
 
     @cached_property
     def fully_named(self) -> bool:
         """Whether the CRD's plural, singular, kind and listKind are all set in ``status.acceptedNames``."""
         names = self.names
         return bool(names.plural and names.singular and names.kind and names.list_kind)
-
-    @cached_property
-    def spec_names(self) -> Names:
-        """The names requested in ``spec.names``, which may not have been accepted yet."""
-        return Names.of(self.spec.get("names") or {})
 
     @cached_property
     def versions(self) -> tuple[CRDVersion, ...]:
@@ -281,29 +226,3 @@ class CRD:
         """The served versions, in the order in which discovery lists them."""
         names = versions.sort_by_priority([version.name for version in self.versions if version.served])
         return tuple(self._by_name[name] for name in names)
-
-    @cached_property
-    def established(self) -> bool:
-        """Whether the CRD is established, so that discovery lists its resource."""
-        return conditions.is_true(self.raw, "Established")
-
-    @cached_property
-    def names_accepted(self) -> bool:
-        """Whether the NamesAccepted condition is true: no other CRD in the group uses this CRD's names."""
-        return conditions.is_true(self.raw, "NamesAccepted")
-
-    @cached_property
-    def served(self) -> bool:
-        """Whether the CRD's API endpoints are active, which requires the Established or NamesAccepted condition."""
-        return self.established or self.names_accepted
-
-    @cached_property
-    def terminating(self) -> bool:
-        """Whether the CRD is being deleted, so that no custom resources may be created."""
-        return conditions.is_true(self.raw, "Terminating")
-
-    @cached_property
-    def conversion(self) -> JsonObject:
-        """The conversion strategy and its webhook, if any."""
-        conversion: JsonObject = self.spec.get("conversion") or {"strategy": "None"}
-        return conversion
