@@ -18,6 +18,14 @@ class Converter(Protocol):
         """
 
 
+class NoneConverter:
+    """The ``None`` conversion strategy, which converts objects by changing only their apiVersion."""
+
+    async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
+        """Return a shallow copy with the new apiVersion."""
+        return {**obj, "apiVersion": api_version}
+
+
 def webhook_error(obj: JsonObject, detail: str) -> ConversionFailed:
     """Build the error for a webhook that failed to convert an object."""
     return ConversionFailed(f"conversion webhook for {obj.get('apiVersion', '')}, Kind={obj['kind']} {detail}")

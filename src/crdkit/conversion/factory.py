@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from dataclasses import field
 
-from crdkit.conversion.converter import Converter
+from crdkit.conversion.converter import Converter, NoneConverter
 from crdkit.conversion.metrics import ConversionMetrics
-from crdkit.conversion.none import NoneConverter
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion

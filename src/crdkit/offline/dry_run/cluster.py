@@ -12,9 +12,8 @@ from typing_extensions import override
 
 from crdkit.auth.user import AUTHENTICATED, MASTERS, User
 from crdkit.controllers.manager import CRDControllers
-from crdkit.conversion.converter import Converter
+from crdkit.conversion.converter import Converter, NoneConverter
 from crdkit.conversion.factory import ConverterFactory
-from crdkit.conversion.none import NoneConverter
 from crdkit.gocompat import json
 from crdkit.managedfields import last_applied
 from crdkit.manifests import kubectl_apply

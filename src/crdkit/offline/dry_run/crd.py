@@ -8,9 +8,8 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from crdkit.conversion.converter import Converter
+from crdkit.conversion.converter import Converter, NoneConverter
 from crdkit.conversion.function import ConversionFunction, FunctionConverter
-from crdkit.conversion.none import NoneConverter
 from crdkit.crd import decoding, model, status
 from crdkit.manifests import documents
 from crdkit.meta import time

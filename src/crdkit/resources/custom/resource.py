@@ -6,8 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from typing_extensions import override
 
-from crdkit.conversion.converter import Converter
-from crdkit.conversion.none import NoneConverter
+from crdkit.conversion.converter import Converter, NoneConverter
 from crdkit.crd.model import CRDVersion
 from crdkit.gocompat import fmt, json
 from crdkit.managedfields.kinds import CRDVersions
