@@ -12,8 +12,7 @@ from crdkit.meta.features import Feature
 from crdkit.meta.offload import BudgetExceeded
 from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.resources.admissionregistration import bindings, policies, webhooks
 from crdkit.resources.admissionregistration.param_authorization import authorize_param_kind, authorize_param_ref
 from crdkit.resources.builtin.fields import string_field
@@ -94,9 +93,19 @@ class MutatingWebhookConfigurationStrategy(ValidatingWebhookConfigurationStrateg
             webhook.setdefault("reinvocationPolicy", "Never")
 
 
-class _PolicyStrategy(_ConfigurationStrategy):
-    counted_field: str
+def _param_kind_cell(policy: JsonObject) -> str:
+    kind = policy["spec"].get("paramKind")
+    return "<unset>" if kind is None else f"{kind.get('apiVersion', '')}/{kind.get('kind', '')}"
 
+
+def _policy_columns(field: str) -> tuple[TableColumn, ...]:
+    count = column(
+        field.capitalize(), f"The number of {field}.", lambda obj: len(obj["spec"].get(field, ())), cell_type="integer"
+    )
+    return NAME_COLUMN, count, column("ParamKind", "The kind of the policy's parameters.", _param_kind_cell), AGE_COLUMN
+
+
+class _PolicyStrategy(_ConfigurationStrategy):
     @override
     def set_defaults(self, obj: JsonObject) -> None:
         policies.default_policy(obj)
@@ -114,26 +123,11 @@ class _PolicyStrategy(_ConfigurationStrategy):
         old_spec = old["spec"] if old else {}
         return authorize_param_kind(ctx.cluster, ctx.request.user, new["spec"], old_spec) if ctx.cluster else []
 
-    @override
-    def table(self) -> Table:
-        field = self.counted_field
-        return build_table(
-            NAME_COLUMN,
-            column(
-                field.capitalize(),
-                f"The number of {field}.",
-                lambda obj: len(obj["spec"].get(field, ())),
-                cell_type="integer",
-            ),
-            column("ParamKind", "The kind of the policy's parameters.", _param_kind_cell),
-            AGE_COLUMN,
-        )
-
 
 class ValidatingAdmissionPolicyStrategy(_PolicyStrategy):
     """Defaults and validates ValidatingAdmissionPolicies, and defines their ``kubectl get`` columns."""
 
-    counted_field = "validations"
+    table_columns = _policy_columns("validations")
     status_resets_metadata = True
     status_check = staticmethod(policies.POLICY_STATUS)
 
@@ -141,7 +135,7 @@ class ValidatingAdmissionPolicyStrategy(_PolicyStrategy):
 class MutatingAdmissionPolicyStrategy(_PolicyStrategy):
     """Defaults and validates MutatingAdmissionPolicies, and defines their ``kubectl get`` columns."""
 
-    counted_field = "mutations"
+    table_columns = _policy_columns("mutations")
 
 
 def _param_ref_cell(binding: JsonObject) -> str:
@@ -179,8 +173,3 @@ class MutatingAdmissionPolicyBindingStrategy(_BindingStrategy):
 
     policy_kind = MUTATING_POLICY
     spec_check = staticmethod(bindings.MUTATING_SPEC)
-
-
-def _param_kind_cell(policy: JsonObject) -> str:
-    kind = policy["spec"].get("paramKind")
-    return "<unset>" if kind is None else f"{kind.get('apiVersion', '')}/{kind.get('kind', '')}"

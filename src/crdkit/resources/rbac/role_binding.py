@@ -10,7 +10,7 @@ from typing_extensions import override
 from crdkit.auth.escalation import EscalationChecker
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.request import Request
 from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
@@ -31,47 +31,6 @@ def _subjects_column(kind: str) -> TableColumn:
         )
 
     return column(f"{kind}s", f"The subjects of kind {kind}.", cell, wide=True)
-
-
-class RoleBindingStrategy(RbacStrategy):
-    """Defaults and validates RoleBindings, and defines their ``kubectl get`` columns."""
-
-    table_columns = (
-        NAME_COLUMN,
-        column("Role", "The granted role.", lambda obj: "{kind}/{name}".format_map(obj["roleRef"])),
-        AGE_COLUMN,
-        *(_subjects_column(kind) for kind in ("User", "Group", "ServiceAccount")),
-    )
-
-    @override
-    def set_defaults(self, obj: JsonObject) -> None:
-        obj["roleRef"]["apiGroup"] = obj["roleRef"]["apiGroup"] or _GROUP
-        for index, subject in enumerate(obj.get("subjects", ())):
-            if subject["kind"] in ("User", "Group"):
-                obj["subjects"][index] = {"kind": subject["kind"], "apiGroup": _GROUP, **subject}
-
-    @override
-    async def check_escalation(
-        self, checker: EscalationChecker, request: Request, new: JsonObject, old: JsonObject | None
-    ) -> None:
-        await checker.check_binding(request.user, self.info.group_resource, new, request.namespace)
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return (_ROLE_BINDING if self.info.namespaced else _CLUSTER_ROLE_BINDING)(obj, ROOT, self.scope)
-
-    @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from self.validate_object(new)
-        if new["roleRef"] != old["roleRef"]:
-            go_names = {"apiGroup": "APIGroup", "kind": "Kind", "name": "Name"}
-            yield errors.invalid(
-                "roleRef", internal_struct("rbac.RoleRef", new["roleRef"], go_names), "cannot change roleRef"
-            )
-
-
-class ClusterRoleBindingStrategy(RoleBindingStrategy):
-    """Defaults and validates ClusterRoleBindings, and defines their ``kubectl get`` columns."""
 
 
 def _validate_subject(subject: JsonObject, path: FieldPath, scope: Scope) -> Iterable[FieldError]:
@@ -97,3 +56,43 @@ _CLUSTER_ROLE_BINDING: Final = struct(
     roleRef=struct(apiGroup=one_of(_GROUP), kind=one_of("ClusterRole"), name=Required(PATH_SEGMENT)),
     subjects=each(_validate_subject, _validate_account_namespace),
 )
+
+
+class RoleBindingStrategy(RbacStrategy):
+    """Defaults and validates RoleBindings, and defines their ``kubectl get`` columns."""
+
+    object_check = staticmethod(_ROLE_BINDING)
+    table_columns = (
+        NAME_COLUMN,
+        column("Role", "The granted role.", lambda obj: "{kind}/{name}".format_map(obj["roleRef"])),
+        AGE_COLUMN,
+        *(_subjects_column(kind) for kind in ("User", "Group", "ServiceAccount")),
+    )
+
+    @override
+    def set_defaults(self, obj: JsonObject) -> None:
+        obj["roleRef"]["apiGroup"] = obj["roleRef"]["apiGroup"] or _GROUP
+        for index, subject in enumerate(obj.get("subjects", ())):
+            if subject["kind"] in ("User", "Group"):
+                obj["subjects"][index] = {"kind": subject["kind"], "apiGroup": _GROUP, **subject}
+
+    @override
+    async def check_escalation(
+        self, checker: EscalationChecker, request: Request, new: JsonObject, old: JsonObject | None
+    ) -> None:
+        await checker.check_binding(request.user, self.info.group_resource, new, request.namespace)
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        yield from self.validate_object(new)
+        if new["roleRef"] != old["roleRef"]:
+            go_names = {"apiGroup": "APIGroup", "kind": "Kind", "name": "Name"}
+            yield errors.invalid(
+                "roleRef", internal_struct("rbac.RoleRef", new["roleRef"], go_names), "cannot change roleRef"
+            )
+
+
+class ClusterRoleBindingStrategy(RoleBindingStrategy):
+    """Defaults and validates ClusterRoleBindings, and defines their ``kubectl get`` columns."""
+
+    object_check = staticmethod(_CLUSTER_ROLE_BINDING)
