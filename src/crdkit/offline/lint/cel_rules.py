@@ -6,12 +6,13 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.offline.diff.terms import IMMUTABLE, LOOPS, Term, parse_term, substitute, subterms
-from crdkit.offline.lint.rules import Node, NodeRule, Violation, rule
+from crdkit.offline.lint.rules import Node, Rules, Violation
 
 _CONDITIONALS: Final = ("_||_", "_?_:_", "!_")
+RULES: Final = Rules[Node]()
 
 
-@rule(
+@RULES.rule(
     "rule-reads-optional-field",
     why="If the field is omitted, the rule fails with 'no such key' and the object is rejected.",
     fix="Guard the access, as in !has(self.a) || self.a > 0, or make the field required, or give it a default.",
@@ -34,7 +35,7 @@ def rule_reads_optional_field(node: Node) -> Iterator[Violation]:
             yield Violation(path, f"the rule reads the optional {', '.join(sorted(fields))} without has()")
 
 
-@rule(
+@RULES.rule(
     "immutable-but-optional",
     why="A transition rule runs only if both values exist, so the field can be removed and then set to another value.",
     fix="Make the field required, or add a rule such as !has(oldSelf.a) || has(self.a) to its parent.",
@@ -126,6 +127,3 @@ def _protects(term: Term, ancestor: Node, node: Node) -> bool:
         return True
     selected = (_resolve(part, ancestor) for part in subterms(term))
     return any(child and child.field == node.field for child in selected)
-
-
-RULES: Final[tuple[NodeRule, ...]] = (rule_reads_optional_field, immutable_but_optional)

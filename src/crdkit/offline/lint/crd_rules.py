@@ -8,13 +8,15 @@ from typing import Final
 from crdkit.conversion.losses import find_pruned_fields
 from crdkit.crd.model import CRD, CRDVersion
 from crdkit.meta.records import record
-from crdkit.offline.lint.rules import CRDRule, Rule, Violation, rule
+from crdkit.offline.lint.rules import Rules, Violation
 from crdkit.report.findings import Severity
 from crdkit.report.formats import abbreviate
 from crdkit.scheme.kinds import all_kinds
 
+RULES: Final = Rules[CRD]()
 
-@rule(
+
+@RULES.rule(
     "conversion-loses-fields",
     why="With conversion strategy None, fields missing from the target version's schema are silently pruned.",
     fix="Declare the same fields in all versions, or use a conversion webhook.",
@@ -27,7 +29,7 @@ def conversion_loses_fields(crd: CRD) -> Iterator[Violation]:
             yield Violation(path, f"storing as {storage.name} drops these {version.name} fields: {abbreviate(lost)}")
 
 
-@rule(
+@RULES.rule(
     "version-lacks-fields",
     why="A client that reads and updates an object in this version removes the fields that the version lacks.",
     fix="Declare the same fields in all versions, or stop serving this one.",
@@ -63,7 +65,10 @@ class CRDWithPeers:
     previous: Sequence[CRD]
 
 
-@rule(
+PEER_RULES: Final = Rules[CRDWithPeers]()
+
+
+@PEER_RULES.rule(
     "short-name-taken",
     why="kubectl resolves a short name to only one resource. Within one group, the second CRD is not served.",
     fix="Choose another short name.",
@@ -83,7 +88,3 @@ def short_name_taken(target: CRDWithPeers) -> Iterator[Violation]:
 def _names(crd: CRD) -> tuple[str, ...]:
     names = crd.spec_names
     return (*names.short_names, names.plural, names.singular)
-
-
-RULES: Final[tuple[CRDRule, ...]] = (conversion_loses_fields, version_lacks_fields)
-PEER_RULES: Final[tuple[Rule[CRDWithPeers], ...]] = (short_name_taken,)

@@ -5,15 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.offline.lint.rules import Node, NodeRule, Violation, rule
+from crdkit.offline.lint.rules import Node, Rules, Violation
 from crdkit.report.findings import Severity
 from crdkit.report.formats import abbreviate
 
 _START_ANCHORS: Final = ("^", r"\A", "(?i)^", "(?s)^")
 _END_ANCHORS: Final = ("$", r"\z")
+RULES: Final = Rules[Node]()
 
 
-@rule(
+@RULES.rule(
     "unbounded-rule",
     why="Without a limit, cost estimation assumes as many items as fit in a request, which can exceed the budget.",
     fix="Set maxItems on the list or maxProperties on the map.",
@@ -29,7 +30,7 @@ def unbounded_rule(node: Node) -> Iterator[Violation]:
         yield Violation(node.path, f"the {container} {node.field} has rules but no {limit}")
 
 
-@rule(
+@RULES.rule(
     "rule-without-message",
     why="Without a message, users see the rule's CEL source as the error.",
     fix="Add a message or messageExpression that states the requirement.",
@@ -44,7 +45,7 @@ def rule_without_message(node: Node) -> Iterator[Violation]:
             )
 
 
-@rule(
+@RULES.rule(
     "preserve-unknown-root",
     why="Misspelled top-level fields are stored without a warning.",
     fix="Declare the fields, and set x-kubernetes-preserve-unknown-fields only on free-form values.",
@@ -56,7 +57,7 @@ def preserve_unknown_root(node: Node) -> Iterator[Violation]:
         yield Violation(f"{node.path}.x-kubernetes-preserve-unknown-fields", "unknown fields are preserved at the root")
 
 
-@rule(
+@RULES.rule(
     "default-under-nullable",
     why="An explicit null in a nullable field is kept, so neither its default nor nested defaults apply.",
     fix="Remove nullable so that null is defaulted, or remove the default.",
@@ -74,7 +75,7 @@ def default_under_nullable(node: Node) -> Iterator[Violation]:
             yield Violation(path, f"{node.field} may be null, and then {node.field}.{name} does not get its default")
 
 
-@rule(
+@RULES.rule(
     "object-without-fields",
     why="If an object's schema declares no fields, all its content is pruned.",
     fix="Add properties, additionalProperties or x-kubernetes-preserve-unknown-fields.",
@@ -97,7 +98,7 @@ def object_without_fields(node: Node) -> Iterator[Violation]:
         yield Violation(node.path, f"all fields of {node.field} are pruned")
 
 
-@rule(
+@RULES.rule(
     "list-without-type",
     why="Server-side apply treats the list as atomic, so field managers cannot own separate items.",
     fix="Set x-kubernetes-list-type to map (with x-kubernetes-list-map-keys), set or atomic.",
@@ -114,7 +115,7 @@ def list_without_type(node: Node) -> Iterator[Violation]:
         )
 
 
-@rule(
+@RULES.rule(
     "int-or-string-without-pattern",
     why="Only the type is validated, so 'banana' is accepted as well as '25%'.",
     fix="Add a pattern; it applies only to strings.",
@@ -132,7 +133,7 @@ def _branch_has(node: Node, keyword: str) -> bool:
     return any(keyword in (branch or {}) for branch in branches)
 
 
-@rule(
+@RULES.rule(
     "enum-with-empty-string",
     why="Go clients can send an empty string for an unset field, and this enum accepts it.",
     fix="Remove the empty string and make the field optional, unless it is a meaningful value.",
@@ -144,7 +145,7 @@ def enum_with_empty_string(node: Node) -> Iterator[Violation]:
         yield Violation(f"{node.path}.enum", f'{node.field} may be ""')
 
 
-@rule(
+@RULES.rule(
     "required-but-undefined",
     why="The field is pruned before validation, so the requirement can never be met.",
     fix="Add the field to properties, or remove it from required.",
@@ -162,7 +163,7 @@ def required_but_undefined(node: Node) -> Iterator[Violation]:
             yield Violation(f"{node.path}.required", f"{node.field}.{name} is required but missing from properties")
 
 
-@rule(
+@RULES.rule(
     "pattern-unanchored",
     why="A pattern can match any substring: [a-z]+ accepts '!!a!!'.",
     fix="Start the pattern with ^ and end it with $; use .* to allow any prefix or suffix.",
@@ -173,17 +174,3 @@ def pattern_unanchored(node: Node) -> Iterator[Violation]:
     pattern = node.schema.get("pattern")
     if pattern and not (pattern.startswith(_START_ANCHORS) and pattern.endswith(_END_ANCHORS)):
         yield Violation(f"{node.path}.pattern", f"the pattern {pattern!r} of {node.field} is not anchored")
-
-
-RULES: Final[tuple[NodeRule, ...]] = (
-    unbounded_rule,
-    rule_without_message,
-    preserve_unknown_root,
-    default_under_nullable,
-    object_without_fields,
-    list_without_type,
-    int_or_string_without_pattern,
-    enum_with_empty_string,
-    required_but_undefined,
-    pattern_unanchored,
-)

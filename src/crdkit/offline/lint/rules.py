@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import Generic, NamedTuple, TypeAlias, TypeVar
+from typing import Generic, NamedTuple, TypeVar
 
-from crdkit.crd.model import CRD, CRDVersion
+from crdkit.crd.model import CRDVersion
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.report.findings import Severity
@@ -35,11 +35,19 @@ class Rule(Generic[Target]):
     """Warning for a likely bug; note for a style rule, which runs only on request."""
 
 
-def rule(
-    name: str, *, why: str, fix: str, severity: Severity = Severity.WARNING
-) -> Callable[[Callable[[Target], Iterator[Violation]]], Rule[Target]]:
-    """Return a decorator that turns a check function into a `Rule`."""
-    return lambda check: Rule(name, why, fix, check, severity)
+class Rules(list[Rule[Target]]):
+    """The lint rules for one kind of target, in the order in which they are defined."""
+
+    def rule(
+        self, name: str, *, why: str, fix: str, severity: Severity = Severity.WARNING
+    ) -> Callable[[Callable[[Target], Iterator[Violation]]], Rule[Target]]:
+        """Return a decorator that turns a check function into a `Rule` and adds it to this list."""
+
+        def add(check: Callable[[Target], Iterator[Violation]]) -> Rule[Target]:
+            self.append(Rule(name, why, fix, check, severity))
+            return self[-1]
+
+        return add
 
 
 @record
@@ -110,8 +118,3 @@ class Node:
 def root(version: CRDVersion) -> Node:
     """Return the root node of a version's schema."""
     return Node(version.schema, "schema.openAPIV3Schema", "")
-
-
-NodeRule: TypeAlias = Rule[Node]
-VersionRule: TypeAlias = Rule[CRDVersion]
-CRDRule: TypeAlias = Rule[CRD]

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.gocompat.regexp import split_alternatives
-from crdkit.offline.lint.rules import Node, NodeRule, Violation, rule
+from crdkit.offline.lint.rules import Node, Rules, Violation
 from crdkit.report.findings import Severity
 from crdkit.report.formats import abbreviate
 
@@ -31,9 +31,10 @@ _BOUNDS: Final = (
     ("minItems", "maxItems"),
     ("minProperties", "maxProperties"),
 )
+RULES: Final = Rules[Node]()
 
 
-@rule(
+@RULES.rule(
     "pattern-alternation",
     why="An anchor applies only to its own alternative: ^on|off$ accepts 'onion'.",
     fix="Group the alternatives: ^(on|off)$.",
@@ -49,7 +50,7 @@ def _is_anchored(pattern: str) -> bool:
     return bool(_START_ANCHOR.match(pattern) and _END_ANCHOR.search(pattern))
 
 
-@rule(
+@RULES.rule(
     "enum-type",
     why="A value of another type never matches. YAML reads unquoted yes, no, on and off as booleans.",
     fix="Quote the values or correct the type. For a list, move the enum to its items.",
@@ -63,7 +64,7 @@ def enum_type(node: Node) -> Iterator[Violation]:
         yield Violation(f"{node.path}.enum", f"{node.field} has type {declared}, but its enum has {abbreviate(wrong)}")
 
 
-@rule("empty-range", why="No value can satisfy both bounds.", fix="Swap or correct the bounds.")
+@RULES.rule("empty-range", why="No value can satisfy both bounds.", fix="Swap or correct the bounds.")
 def empty_range(node: Node) -> Iterator[Violation]:
     """Report lower and upper bounds that contradict each other."""
     schema = node.schema
@@ -76,7 +77,7 @@ def empty_range(node: Node) -> Iterator[Violation]:
             yield Violation(f"{node.path}.{lower}", f"no value of {node.field} meets {lower} {low} and {upper} {high}")
 
 
-@rule(
+@RULES.rule(
     "default-under-optional",
     why="Defaults inside an object are not applied if the object itself is omitted.",
     fix="Add default: {} to the object, or describe what happens when it is omitted.",
@@ -87,7 +88,7 @@ def default_under_optional(node: Node) -> Iterator[Violation]:
         yield Violation(node.path, f"omitting {node.field} skips the default of {abbreviate(switches)}")
 
 
-@rule("skipped-default", why=default_under_optional.why, fix=default_under_optional.fix, severity=Severity.NOTE)
+@RULES.rule("skipped-default", why=default_under_optional.why, fix=default_under_optional.fix, severity=Severity.NOTE)
 def skipped_default(node: Node) -> Iterator[Violation]:
     """Report other defaults, such as for ``spec.log.level``, that are skipped if their parent is omitted."""
     if names := [child.name for child in _skipped_defaults(node) if not _is_on(child)]:
@@ -111,12 +112,3 @@ def _skipped_defaults(node: Node) -> list[Node]:
     children = list(node.children())
     defaulted = [child for child in children if child.name and child.schema.get("default")]
     return defaulted if 2 * len(defaulted) >= len(children) else []
-
-
-RULES: Final[tuple[NodeRule, ...]] = (
-    pattern_alternation,
-    enum_type,
-    empty_range,
-    default_under_optional,
-    skipped_default,
-)

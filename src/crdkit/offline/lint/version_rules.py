@@ -7,7 +7,7 @@ from typing import Final
 
 from crdkit.crd.model import CRDVersion
 from crdkit.offline.lint import schema_paths
-from crdkit.offline.lint.rules import VersionRule, Violation, root, rule
+from crdkit.offline.lint.rules import Rules, Violation, root
 from crdkit.offline.lint.schema_paths import Unresolved
 from crdkit.report.findings import Severity
 from crdkit.schema.formats.recognized import is_recognized
@@ -19,9 +19,10 @@ _COLUMN_TYPES: Final = {
     "date": ("string",),
 }
 """The field types that each column type can display. A string column displays any type."""
+RULES: Final = Rules[CRDVersion]()
 
 
-@rule(
+@RULES.rule(
     "status-without-subresource",
     why="Users can set the status, status changes increment the generation, and requests to /status return 404.",
     fix="Add subresources: {status: {}} to the version.",
@@ -35,7 +36,7 @@ def status_without_subresource(version: CRDVersion) -> Iterator[Violation]:
         )
 
 
-@rule(
+@RULES.rule(
     "column-path",
     why="kubectl get shows an empty column if the field does not exist.",
     fix="Correct the column's jsonPath, or add the field to the schema.",
@@ -48,7 +49,7 @@ def column_path(version: CRDVersion) -> Iterator[Violation]:
             yield Violation(f"additionalPrinterColumns[{index}].jsonPath", message)
 
 
-@rule(
+@RULES.rule(
     "column-type",
     why="kubectl get shows an empty column if the value does not have the column's type.",
     fix="Use the field's type for the column, or string, which displays any value.",
@@ -66,7 +67,7 @@ def column_type(version: CRDVersion) -> Iterator[Violation]:
         yield Violation(f"additionalPrinterColumns[{index}].type", message)
 
 
-@rule(
+@RULES.rule(
     "scale-path",
     why="kubectl scale and autoscalers use these paths. An undeclared field is pruned, so scaling has no effect.",
     fix="Correct the path, or declare the field: integer for replicas, string for the selector.",
@@ -89,7 +90,7 @@ def scale_path(version: CRDVersion) -> Iterator[Violation]:
             yield Violation(f"subresources.scale.{name}", f"{path} has type {node['type']}, not {expected}")
 
 
-@rule(
+@RULES.rule(
     "deprecated-without-replacement",
     why="Clients get a warning on every request that does not say what to use instead.",
     fix="Serve a newer version that is not deprecated, or give instructions in deprecationWarning.",
@@ -106,7 +107,7 @@ def deprecated_without_replacement(version: CRDVersion) -> Iterator[Violation]:
         yield Violation("deprecated", f"{version.name} is deprecated and no newer version is served")
 
 
-@rule(
+@RULES.rule(
     "no-description",
     why="kubectl explain and generated documentation show nothing for these fields.",
     fix="Add a description to the schema and its fields.",
@@ -129,7 +130,7 @@ def no_description(version: CRDVersion) -> Iterator[Violation]:
         )
 
 
-@rule(
+@RULES.rule(
     "unknown-format",
     why="The API server ignores formats that it does not recognize.",
     fix="Correct the format, or validate the values with a pattern or a CEL rule.",
@@ -143,14 +144,3 @@ def unknown_format(version: CRDVersion) -> Iterator[Violation]:
         if name and name not in reported and not is_recognized(name, node.schema.get("type", ""), version.crd.kube):
             reported.add(name)
             yield Violation(f"{node.path}.format", f"the format {name!r} of {node.field} is not checked")
-
-
-RULES: Final[tuple[VersionRule, ...]] = (
-    status_without_subresource,
-    column_path,
-    column_type,
-    scale_path,
-    deprecated_without_replacement,
-    no_description,
-    unknown_format,
-)
