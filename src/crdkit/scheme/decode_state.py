@@ -26,6 +26,7 @@ class Decoder(ABC):
 
     go_name = ""
     reflect_kind = "struct"
+    zero_value: str | int | None = None
     passthrough: type | None = None
     """A Python type whose values decode to themselves, so that callers can skip `decode`."""
 
@@ -38,7 +39,7 @@ class Decoder(ABC):
 
     def zero(self) -> Json:
         """Return the JSON that Go writes for an unset value of this type, such as ``""`` for a string."""
-        return None
+        return self.zero_value
 
 
 class FieldStep(NamedTuple):

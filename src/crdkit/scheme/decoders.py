@@ -38,15 +38,11 @@ class ScalarDecoder(Decoder):
     def __init__(self, go_name: str, zero: str | bool) -> None:
         self.go_name = self.reflect_kind = go_name
         self.passthrough = type(zero)
-        self._zero = zero
+        self.zero_value = zero
 
     @override
     def decode(self, value: Json, state: DecodeState) -> Json:
         return value if type(value) is self.passthrough else state.mismatch(value, self)
-
-    @override
-    def zero(self) -> Json:
-        return self._zero
 
 
 class IntegerDecoder(Decoder):
@@ -55,6 +51,7 @@ class IntegerDecoder(Decoder):
     def __init__(self, bits: int) -> None:
         self.go_name = self.reflect_kind = f"int{bits}"
         self._limit = 1 << (bits - 1)
+        self.zero_value = 0
 
     @override
     def decode(self, value: Json, state: DecodeState) -> Json:
@@ -63,25 +60,18 @@ class IntegerDecoder(Decoder):
         is_number = isinstance(value, int | float) and not isinstance(value, bool)
         return state.mismatch(value, self, f"number {number_literal(value)}" if is_number else "")
 
-    @override
-    def zero(self) -> Json:
-        return 0
-
 
 class FloatDecoder(Decoder):
     """Decodes a float64 field of a built-in kind. As in Go's JSON output, ``2.0`` becomes ``2``."""
 
     go_name = reflect_kind = "float64"
+    zero_value = 0
 
     @override
     def decode(self, value: Json, state: DecodeState) -> Json:
         if isinstance(value, int | float) and not isinstance(value, bool):
             return round_trip(float(value))
         return state.mismatch(value, self)
-
-    @override
-    def zero(self) -> Json:
-        return 0
 
 
 class BytesDecoder(Decoder):

@@ -96,15 +96,11 @@ class _CustomDecoder(Decoder):
 
     def __init__(self, function: Callable[[Json, DecodeState], Json], zero: str | int | None = None) -> None:
         self._function = function
-        self._zero = zero
+        self.zero_value = zero
 
     @override
     def decode(self, value: Json, state: DecodeState) -> Json:
         return self._function(value, state)
-
-    @override
-    def zero(self) -> Json:
-        return self._zero
 
 
 def _nested(expression: str, value: Json, state: DecodeState) -> Json:
