@@ -12,9 +12,8 @@ from typing_extensions import override
 
 from crdkit.auth.user import AUTHENTICATED, MASTERS, User
 from crdkit.controllers.manager import CRDControllers
-from crdkit.conversion.converter import Converter
+from crdkit.conversion.converter import Converter, NoneConverter
 from crdkit.conversion.factory import ConverterFactory
-from crdkit.conversion.none import NoneConverter
 from crdkit.gocompat import json
 from crdkit.managedfields import last_applied
 from crdkit.manifests import kubectl_apply
@@ -254,7 +253,8 @@ def validates_spec(resource: Resource) -> bool:
         return True
     strategy = type(resource.strategy)
     return (
-        strategy.validate_object is not BuiltinStrategy.validate_object
+        (strategy.spec_check or strategy.object_check) is not None
+        or strategy.validate_object is not BuiltinStrategy.validate_object
         or strategy.validate is not BuiltinStrategy.validate
     )
 

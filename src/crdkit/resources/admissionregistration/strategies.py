@@ -10,11 +10,9 @@ from typing_extensions import override
 from crdkit.meta.errors import FieldError, invalid
 from crdkit.meta.features import Feature
 from crdkit.meta.offload import BudgetExceeded
-from crdkit.meta.paths import SPEC, STATUS
 from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.resources.admissionregistration import bindings, policies, webhooks
 from crdkit.resources.admissionregistration.param_authorization import authorize_param_kind, authorize_param_ref
 from crdkit.resources.builtin.fields import string_field
@@ -55,9 +53,17 @@ class _ConfigurationStrategy(BuiltinStrategy):
 class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
     """Defaults and validates ValidatingWebhookConfigurations, and defines their ``kubectl get`` columns."""
 
-    @override
-    def keeps_empty_values(self, obj: JsonObject) -> bool:
-        return True
+    always_keeps_empty_values = True
+    table_columns = (
+        NAME_COLUMN,
+        column(
+            "Webhooks",
+            "The number of webhooks.",
+            lambda obj: len(obj.get("webhooks", ())),
+            cell_type="integer",
+        ),
+        AGE_COLUMN,
+    )
 
     @override
     def changes_generation(self, new: JsonObject, old: JsonObject) -> bool:
@@ -76,16 +82,6 @@ class ValidatingWebhookConfigurationStrategy(_ConfigurationStrategy):
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return webhooks.validate_configuration(new, old, self.kube)
 
-    @override
-    def table(self) -> Table:
-        count = column(
-            "Webhooks",
-            "The number of webhooks.",
-            lambda obj: len(obj.get("webhooks", ())),
-            cell_type="integer",
-        )
-        return build_table(NAME_COLUMN, count, AGE_COLUMN)
-
 
 class MutatingWebhookConfigurationStrategy(ValidatingWebhookConfigurationStrategy):
     """Handles MutatingWebhookConfigurations like validating ones, but also defaults ``reinvocationPolicy``."""
@@ -97,9 +93,19 @@ class MutatingWebhookConfigurationStrategy(ValidatingWebhookConfigurationStrateg
             webhook.setdefault("reinvocationPolicy", "Never")
 
 
-class _PolicyStrategy(_ConfigurationStrategy):
-    counted_field: str
+def _param_kind_cell(policy: JsonObject) -> str:
+    kind = policy["spec"].get("paramKind")
+    return "<unset>" if kind is None else f"{kind.get('apiVersion', '')}/{kind.get('kind', '')}"
 
+
+def _policy_columns(field: str) -> tuple[TableColumn, ...]:
+    count = column(
+        field.capitalize(), f"The number of {field}.", lambda obj: len(obj["spec"].get(field, ())), cell_type="integer"
+    )
+    return NAME_COLUMN, count, column("ParamKind", "The kind of the policy's parameters.", _param_kind_cell), AGE_COLUMN
+
+
+class _PolicyStrategy(_ConfigurationStrategy):
     @override
     def set_defaults(self, obj: JsonObject) -> None:
         policies.default_policy(obj)
@@ -117,41 +123,34 @@ class _PolicyStrategy(_ConfigurationStrategy):
         old_spec = old["spec"] if old else {}
         return authorize_param_kind(ctx.cluster, ctx.request.user, new["spec"], old_spec) if ctx.cluster else []
 
-    @override
-    def table(self) -> Table:
-        field = self.counted_field
-        return build_table(
-            NAME_COLUMN,
-            column(
-                field.capitalize(),
-                f"The number of {field}.",
-                lambda obj: len(obj["spec"].get(field, ())),
-                cell_type="integer",
-            ),
-            column("ParamKind", "The kind of the policy's parameters.", _param_kind_cell),
-            AGE_COLUMN,
-        )
-
 
 class ValidatingAdmissionPolicyStrategy(_PolicyStrategy):
     """Defaults and validates ValidatingAdmissionPolicies, and defines their ``kubectl get`` columns."""
 
-    counted_field = "validations"
+    table_columns = _policy_columns("validations")
     status_resets_metadata = True
-
-    @override
-    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
-        return policies.POLICY_STATUS(new["status"], STATUS, self.scope)
+    status_check = staticmethod(policies.POLICY_STATUS)
 
 
 class MutatingAdmissionPolicyStrategy(_PolicyStrategy):
     """Defaults and validates MutatingAdmissionPolicies, and defines their ``kubectl get`` columns."""
 
-    counted_field = "mutations"
+    table_columns = _policy_columns("mutations")
+
+
+def _param_ref_cell(binding: JsonObject) -> str:
+    ref = binding["spec"].get("paramRef")
+    return "<unset>" if ref is None else f"{ref.get('namespace') or '*'}/{ref.get('name', '')}"
 
 
 class _BindingStrategy(_ConfigurationStrategy):
     policy_kind: BuiltinKind
+    table_columns = (
+        NAME_COLUMN,
+        column("PolicyName", "The bound policy.", string_field("spec.policyName")),
+        column("ParamRef", "The objects that supply the policy's parameters.", _param_ref_cell),
+        AGE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -161,41 +160,16 @@ class _BindingStrategy(_ConfigurationStrategy):
     def validate_references(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> list[FieldError]:
         return authorize_param_ref(ctx.cluster, ctx.request.user, new["spec"], self.policy_kind) if ctx.cluster else []
 
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("PolicyName", "The bound policy.", string_field("spec.policyName")),
-            column("ParamRef", "The objects that supply the policy's parameters.", _param_ref_cell),
-            AGE_COLUMN,
-        )
-
 
 class ValidatingAdmissionPolicyBindingStrategy(_BindingStrategy):
     """Defaults and validates ValidatingAdmissionPolicyBindings, and defines their ``kubectl get`` columns."""
 
     policy_kind = VALIDATING_POLICY
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return bindings.VALIDATING_SPEC(obj["spec"], SPEC, self.scope)
+    spec_check = staticmethod(bindings.VALIDATING_SPEC)
 
 
 class MutatingAdmissionPolicyBindingStrategy(_BindingStrategy):
     """Defaults and validates MutatingAdmissionPolicyBindings, and defines their ``kubectl get`` columns."""
 
     policy_kind = MUTATING_POLICY
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return bindings.MUTATING_SPEC(obj["spec"], SPEC, self.scope)
-
-
-def _param_kind_cell(policy: JsonObject) -> str:
-    kind = policy["spec"].get("paramKind")
-    return "<unset>" if kind is None else f"{kind.get('apiVersion', '')}/{kind.get('kind', '')}"
-
-
-def _param_ref_cell(binding: JsonObject) -> str:
-    ref = binding["spec"].get("paramRef")
-    return "<unset>" if ref is None else f"{ref.get('namespace') or '*'}/{ref.get('name', '')}"
+    spec_check = staticmethod(bindings.MUTATING_SPEC)

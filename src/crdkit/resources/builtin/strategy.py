@@ -15,6 +15,7 @@ from typing_extensions import override
 from crdkit.auth.access_control import AccessControl
 from crdkit.auth.user import User
 from crdkit.meta.errors import FieldError
+from crdkit.meta.paths import ROOT, SPEC, STATUS
 from crdkit.meta.selectors import structured_selectors
 from crdkit.meta.status import GroupResource, conflict, invalid
 from crdkit.meta.types import JsonObject
@@ -28,9 +29,10 @@ from crdkit.registry.info import ResourceInfo
 from crdkit.registry.metadata import METADATA_PATH, reset_metadata
 from crdkit.registry.resource import Resource
 from crdkit.registry.store import Store
-from crdkit.registry.strategy import Strategy, copy_field
+from crdkit.registry.strategy import FieldGetter, Strategy, copy_field
+from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.gated_fields import drop_disabled_fields
-from crdkit.resources.builtin.rules import Scope
+from crdkit.resources.builtin.rules import Check, Scope
 from crdkit.resources.builtin.updates import immutable_fields
 from crdkit.scheme.decoding import decode, normalize
 from crdkit.scheme.equality import semantic_equal
@@ -72,6 +74,18 @@ class BuiltinStrategy(Strategy):
     """The top-level fields, besides status, that managedFields do not track."""
     status_resets_metadata = False
     """Whether a write to /status ignores changes to metadata."""
+    object_check: Check | None = None
+    """Validates a whole object, for a kind without a spec. Wrap this and the next two checks in `staticmethod`."""
+    spec_check: Check | None = None
+    """Validates the spec."""
+    status_check: Check | None = None
+    """Validates the status in a write to /status."""
+    immutable_paths: tuple[str, ...] = ()
+    """The fields that an update may not change, such as ``spec.selector``."""
+    selectable_paths: tuple[str, ...] = ()
+    """The string fields that field selectors may use, such as ``status.phase``."""
+    always_keeps_empty_values = False
+    """Whether `keeps_empty_values` is true for every object."""
 
     def __init__(self, info: ResourceInfo, kind: BuiltinKind) -> None:
         super().__init__(info)
@@ -91,7 +105,7 @@ class BuiltinStrategy(Strategy):
         By default they are dropped before validation. They are never stored, so keeping them makes an update differ
         from the stored object. kube-apiserver behaves that way for a few kinds, such as immutable ConfigMaps.
         """
-        return False
+        return self.always_keeps_empty_values
 
     def prepare_for_create(self, obj: JsonObject) -> None:
         """Set or clear the server-controlled fields of an object that is being created.
@@ -110,17 +124,19 @@ class BuiltinStrategy(Strategy):
         ignored = dict.fromkeys(("metadata", "status"))
         return not semantic_equal(self.kind.type_name, new | ignored, old | ignored, self.kube)
 
-    def validate_name(self, name: str) -> list[str]:
+    def validate_name(self, name: str, /) -> list[str]:
         """Return the reasons why a name is invalid."""
         return names.dns1123_subdomain(name)
 
     def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
         """Validate a new object, apart from its metadata."""
-        return ()
+        if self.spec_check:
+            return self.spec_check(obj["spec"], SPEC, self.scope)
+        return self.object_check(obj, ROOT, self.scope) if self.object_check else ()
 
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         """Validate an update, apart from its metadata."""
-        return self.validate_object(new)
+        return [*self.validate_object(new), *self.validate_unchanged(new, old, *self.immutable_paths)]
 
     # Hooks for subresources and versions
 
@@ -132,7 +148,7 @@ class BuiltinStrategy(Strategy):
 
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         """Validate a write to /status, apart from its metadata."""
-        return ()
+        return self.status_check(new["status"], STATUS, self.scope) if self.status_check else ()
 
     def status_warnings(self, new: JsonObject, old: JsonObject) -> Iterable[str]:
         """Return the warnings for a valid write to /status."""
@@ -171,6 +187,10 @@ class BuiltinStrategy(Strategy):
     def from_storage(self, obj: JsonObject) -> JsonObject:
         """Return a stored object converted to the API version that is being served. ``obj`` must not be modified."""
         return obj
+
+    @override
+    def selectable_fields(self) -> Mapping[str, FieldGetter]:
+        return {path: string_field(path) for path in self.selectable_paths}
 
     @override
     def deprecation_warning(self) -> str | None:

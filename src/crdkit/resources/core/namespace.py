@@ -14,9 +14,8 @@ from crdkit.meta.status import forbidden
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names, objectmeta
 from crdkit.registry.delete_options import DeleteOptions
-from crdkit.registry.strategy import FieldGetter, copy_field
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.strategy import copy_field
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import QUALIFIED_NAME, invalid_if
 from crdkit.resources.builtin.fields import string_field
 from crdkit.resources.builtin.rules import all_of, each, struct
@@ -35,6 +34,14 @@ TERMINATING: Final = "Terminating"
 _PROTECTED: Final = ("default", "kube-system", "kube-public")
 
 
+_FINALIZER: Final = all_of(
+    QUALIFIED_NAME,
+    invalid_if(lambda name: not objectmeta.is_standard_finalizer(name), objectmeta.NO_STANDARD_FINALIZER),
+)
+_SPEC: Final = struct(finalizers=each(_FINALIZER, indexed=False))
+_FINALIZED_SPEC: Final = struct(finalizers=each(_FINALIZER))
+
+
 class NamespaceStrategy(BuiltinStrategy):
     """Defaults and validates Namespaces, and keeps a deleted one Terminating while it has finalizers.
 
@@ -42,6 +49,10 @@ class NamespaceStrategy(BuiltinStrategy):
     """
 
     metadata_rules = CORE_METADATA_RULES
+    validate_name = staticmethod(names.dns1123_label)
+    spec_check = staticmethod(_SPEC)
+    selectable_paths = ("status.phase",)
+    table_columns = (NAME_COLUMN, column("Status", "Active or Terminating.", string_field("status.phase")), AGE_COLUMN)
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -59,14 +70,6 @@ class NamespaceStrategy(BuiltinStrategy):
     @override
     def prepare_for_update(self, new: JsonObject, old: JsonObject) -> None:
         copy_field(new, old, "spec")
-
-    @override
-    def validate_name(self, name: str) -> list[str]:
-        return names.dns1123_label(name)
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _SPEC(obj["spec"], SPEC, self.scope)
 
     @override
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
@@ -102,15 +105,6 @@ class NamespaceStrategy(BuiltinStrategy):
     def should_delete_during_update(self, new: JsonObject, old: JsonObject) -> bool:
         return super().should_delete_during_update(new, old) and not new["spec"].get("finalizers")
 
-    @override
-    def selectable_fields(self) -> Mapping[str, FieldGetter]:
-        return {"status.phase": string_field("status.phase")}
-
-    @override
-    def table(self) -> Table:
-        phase = column("Status", "Active or Terminating.", string_field("status.phase"))
-        return build_table(NAME_COLUMN, phase, AGE_COLUMN)
-
 
 class _FinalizeStrategy(SubresourceStrategy):
     """The /finalize subresource, which is the only way to change a Namespace's ``spec.finalizers``."""
@@ -118,11 +112,3 @@ class _FinalizeStrategy(SubresourceStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return _FINALIZED_SPEC(new["spec"], SPEC, self.parent.scope)
-
-
-_FINALIZER: Final = all_of(
-    QUALIFIED_NAME,
-    invalid_if(lambda name: not objectmeta.is_standard_finalizer(name), objectmeta.NO_STANDARD_FINALIZER),
-)
-_SPEC: Final = struct(finalizers=each(_FINALIZER, indexed=False))
-_FINALIZED_SPEC: Final = struct(finalizers=each(_FINALIZER))

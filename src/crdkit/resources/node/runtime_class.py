@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Final
 
 from typing_extensions import override
@@ -10,10 +10,9 @@ from typing_extensions import override
 from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.features import Feature
-from crdkit.meta.paths import ROOT, FieldPath
+from crdkit.meta.paths import FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
 from crdkit.resources.builtin.checks import DNS_LABEL, LABELS
 from crdkit.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
 from crdkit.resources.builtin.fields import string_field
@@ -44,23 +43,16 @@ class RuntimeClassStrategy(BuiltinStrategy):
     allow_create_on_update = True
     allow_unconditional_update = False
     metadata_rules = MetadataRules(create_checks_on_update=True)
-
-    @override
-    def validate_object(self, obj: JsonObject) -> Iterable[FieldError]:
-        return _FIELDS(obj, ROOT, self.scope)
-
-    @override
-    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
-        yield from self.validate_object(new)
-        yield from self.validate_unchanged(new, old, "handler")
+    object_check = staticmethod(_FIELDS)
+    immutable_paths = ("handler",)
+    table_columns = (
+        NAME_COLUMN,
+        column("Handler", "The container runtime configuration that runs the pods.", string_field("handler")),
+        AGE_COLUMN,
+    )
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
         for key in new.get("scheduling", {}).get("nodeSelector", ()):
             if key in DEPRECATED_LABELS:
                 yield f"scheduling.nodeSelector: {DEPRECATED_LABELS[key]}"
-
-    @override
-    def table(self) -> Table:
-        handler = column("Handler", "The container runtime configuration that runs the pods.", string_field("handler"))
-        return build_table(NAME_COLUMN, handler, AGE_COLUMN)

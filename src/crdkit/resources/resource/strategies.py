@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Final
 
@@ -16,14 +16,12 @@ from crdkit.meta.paths import SPEC, STATUS, FieldPath
 from crdkit.meta.types import JsonObject
 from crdkit.registry.context import WriteContext
 from crdkit.registry.metadata import reset_metadata
-from crdkit.registry.strategy import FieldGetter
-from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, build_table, column
-from crdkit.registry.tables.table import Table
+from crdkit.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, TableColumn, column
 from crdkit.resources.builtin.checks import DNS_LABEL, invalid_if
 from crdkit.resources.builtin.field_types.conditions import validate_conditions
 from crdkit.resources.builtin.field_types.resource_lists import is_extended
 from crdkit.resources.builtin.fields import items, string_field
-from crdkit.resources.builtin.rules import Check, struct
+from crdkit.resources.builtin.rules import struct
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules, StatusStrategy, SubresourceStrategy
 from crdkit.resources.builtin.updates import immutable_fields, without_existing
 from crdkit.resources.core.pod.validation.volume_sources import TEMPLATE_METADATA
@@ -48,8 +46,7 @@ class _ResourceStrategy(BuiltinStrategy):
 
     metadata_rules = MetadataRules(standard_finalizers=True)
     return_deleted_object = True
-    validate_spec: Check
-    immutable_paths: tuple[str, ...] = ()
+    table_columns: Sequence[TableColumn] = (NAME_COLUMN, AGE_COLUMN)
 
     @cached_property
     def stored_type(self) -> str:
@@ -73,32 +70,24 @@ class _ResourceStrategy(BuiltinStrategy):
         return super().validate(ctx, self.to_storage(new), old and self.to_storage(old))
 
     @override
-    def validate_object(self, obj: JsonObject) -> Iterator[FieldError]:
-        yield from self.validate_spec(obj["spec"], SPEC, self.scope)
-
-    @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
         yield from immutable_fields(self.stored_type, new, old, self.kube, *self.immutable_paths)
         if new["spec"] != old["spec"]:
             yield from without_existing(self.validate_object(new), self.validate_object(old), self.kube)
-
-    @override
-    def table(self) -> Table:
-        return build_table(NAME_COLUMN, AGE_COLUMN)
 
 
 class DeviceClassStrategy(_ResourceStrategy):
     """Validates DeviceClasses."""
 
     tracks_generation = True
-    validate_spec = staticmethod(_CLASS_SPEC)
+    spec_check = staticmethod(_CLASS_SPEC)
 
 
 class DeviceTaintRuleStrategy(_ResourceStrategy):
     """Defaults and validates DeviceTaintRules."""
 
     tracks_generation = True
-    validate_spec = staticmethod(_TAINT_RULE_SPEC)
+    spec_check = staticmethod(_TAINT_RULE_SPEC)
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -112,7 +101,7 @@ class DeviceTaintRuleStrategy(_ResourceStrategy):
 class ResourceClaimTemplateStrategy(_ResourceStrategy):
     """Defaults and validates ResourceClaimTemplates, whose spec is immutable."""
 
-    validate_spec = staticmethod(_TEMPLATE_SPEC)
+    spec_check = staticmethod(_TEMPLATE_SPEC)
     immutable_paths = ("spec",)
 
     @override
@@ -134,10 +123,20 @@ class ResourceClaimTemplateStrategy(_ResourceStrategy):
         return [] if old else _authorize_admin_access(ctx, new, paths)
 
 
+def _state_cell(claim: JsonObject) -> str:
+    states = {
+        "deleted": "deletionTimestamp" in claim["metadata"],
+        "allocated": "allocation" in claim["status"],
+        "reserved": "reservedFor" in claim["status"],
+    }
+    return ",".join(state for state, applies in states.items() if applies) or "pending"
+
+
 class ResourceClaimStrategy(ResourceClaimTemplateStrategy):
     """Defaults and validates ResourceClaims and their allocation."""
 
-    validate_spec = staticmethod(claims.validate_spec)
+    spec_check = staticmethod(claims.validate_spec)
+    table_columns = (NAME_COLUMN, column("State", "The progress of the allocation.", _state_cell), AGE_COLUMN)
 
     @override
     def subresource_strategies(self) -> Mapping[str, SubresourceStrategy]:
@@ -154,10 +153,6 @@ class ResourceClaimStrategy(ResourceClaimTemplateStrategy):
     def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return claims.validate_status(self.stored_type, new, old, self.kube)
 
-    @override
-    def table(self) -> Table:
-        return build_table(NAME_COLUMN, column("State", "The progress of the allocation.", _state_cell), AGE_COLUMN)
-
 
 class _ClaimStatusStrategy(StatusStrategy):
     @override
@@ -172,8 +167,16 @@ class ResourceSliceStrategy(_ResourceStrategy):
     """Defaults and validates ResourceSlices, whose pool name, driver and node are immutable."""
 
     tracks_generation = True
-    validate_spec = staticmethod(SLICE_SPEC)
+    spec_check = staticmethod(SLICE_SPEC)
     immutable_paths = ("spec.pool.name", "spec.driver", "spec.nodeName")
+    selectable_paths = ("spec.nodeName", "spec.driver")
+    table_columns = (
+        NAME_COLUMN,
+        column("Node", "The node that has the devices.", string_field("spec.nodeName")),
+        column("Driver", "The driver that published the slice.", string_field("spec.driver")),
+        column("Pool", "The pool that the slice is part of.", string_field("spec.pool.name")),
+        AGE_COLUMN,
+    )
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -182,22 +185,8 @@ class ResourceSliceStrategy(_ResourceStrategy):
                 taint.setdefault("timeAdded", time.now())
 
     @override
-    def selectable_fields(self) -> Mapping[str, FieldGetter]:
-        return {path: string_field(path) for path in ("spec.nodeName", "spec.driver")}
-
-    @override
     def unselectable_field_message(self, field: str) -> str:
         return f"field label not supported for {self.info.api_version}, Kind=ResourceSlice: {field}"
-
-    @override
-    def table(self) -> Table:
-        return build_table(
-            NAME_COLUMN,
-            column("Node", "The node that has the devices.", string_field("spec.nodeName")),
-            column("Driver", "The driver that published the slice.", string_field("spec.driver")),
-            column("Pool", "The pool that the slice is part of.", string_field("spec.pool.name")),
-            AGE_COLUMN,
-        )
 
 
 def _default_tolerations(request: JsonObject) -> None:
@@ -214,12 +203,3 @@ def _authorize_admin_access(ctx: WriteContext, obj: JsonObject, paths: list[Fiel
         return []
     detail = f"admin access to devices requires the `{_ADMIN_ACCESS}: true` label on the containing namespace"
     return [errors.forbidden(paths[0] / "adminAccess", detail)]
-
-
-def _state_cell(claim: JsonObject) -> str:
-    states = {
-        "deleted": "deletionTimestamp" in claim["metadata"],
-        "allocated": "allocation" in claim["status"],
-        "reserved": "reservedFor" in claim["status"],
-    }
-    return ",".join(state for state, applies in states.items() if applies) or "pending"

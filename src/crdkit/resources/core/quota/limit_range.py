@@ -11,8 +11,6 @@ from crdkit.meta import errors
 from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC, FieldPath
 from crdkit.meta.types import JsonObject
-from crdkit.registry.tables.builder import CREATED_AT_COLUMN, NAME_COLUMN, build_table
-from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.checks import QUALIFIED_NAME, invalid_if
 from crdkit.resources.builtin.field_types.resource_lists import (
     can_overcommit,
@@ -45,10 +43,7 @@ class LimitRangeStrategy(BuiltinStrategy):
 
     allow_create_on_update = True
     metadata_rules = CORE_METADATA_RULES._replace(update_checks=False)
-
-    @override
-    def keeps_empty_values(self, obj: JsonObject) -> bool:
-        return True
+    always_keeps_empty_values = True
 
     @override
     def set_defaults(self, obj: JsonObject) -> None:
@@ -70,10 +65,6 @@ class LimitRangeStrategy(BuiltinStrategy):
             if index in duplicates:
                 yield errors.duplicate(path / "type", limit["type"])
             yield from _validate_limit(limit, path, self.scope)
-
-    @override
-    def table(self) -> Table:
-        return build_table(NAME_COLUMN, CREATED_AT_COLUMN)
 
 
 def _validate_limit(limit: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:

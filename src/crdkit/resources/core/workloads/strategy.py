@@ -12,13 +12,14 @@ from crdkit.meta.errors import FieldError
 from crdkit.meta.paths import SPEC
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation import names
-from crdkit.registry.tables.builder import TableColumn
+from crdkit.registry.tables.builder import build_table
+from crdkit.registry.tables.table import Table
 from crdkit.resources.builtin.strategy import BuiltinStrategy, MetadataRules
 from crdkit.resources.core.pod.defaults import set_spec_defaults
 from crdkit.resources.core.pod.template import drop_disabled_template_fields
 from crdkit.resources.core.pod.warnings import pod_warnings
 from crdkit.resources.core.workloads.columns import container_columns, selector_column
-from crdkit.resources.core.workloads.validation import WorkloadScope
+from crdkit.resources.core.workloads.validation import WorkloadScope, validate_collision_count
 
 TEMPLATE: Final = SPEC / "template"
 
@@ -26,8 +27,8 @@ TEMPLATE: Final = SPEC / "template"
 class WorkloadStrategy(BuiltinStrategy):
     """The base class for kinds with a pod template, such as Deployment.
 
-    It sets the template's defaults and warns about deprecated or ineffective pod settings. Subclasses implement
-    `validate_spec` with checks that include `validate_pod_template`.
+    It sets the template's defaults and warns about deprecated or ineffective pod settings. Subclasses set
+    ``spec_check``, or override `validate_spec`, with checks that include `validate_pod_template`.
     """
 
     tracks_generation = True
@@ -35,8 +36,6 @@ class WorkloadStrategy(BuiltinStrategy):
     template_path = TEMPLATE
     warns_about_name = True
     """Whether a name that is not a DNS label causes a warning."""
-    immutable_paths: tuple[str, ...] = ()
-    """The fields that an update may not change, such as ``spec.selector``."""
 
     def pod_template(self, obj: JsonObject) -> JsonObject:
         """Return an object's pod template."""
@@ -44,16 +43,12 @@ class WorkloadStrategy(BuiltinStrategy):
         return template
 
     def validate_spec(self, obj: JsonObject, old: JsonObject | None) -> Iterable[FieldError]:
-        """Validate a workload's spec, on create (``old`` is None) and on update. Each kind overrides this."""
-        return ()
+        """Validate a workload's spec, on create (``old`` is None) and on update."""
+        return self.spec_check(obj["spec"], SPEC, self.spec_scope(old)) if self.spec_check else ()
 
     def spec_scope(self, old: JsonObject | None) -> WorkloadScope:
         """Return the context for the checks of a spec, given the stored object, or None on create."""
         return WorkloadScope(self.kube, old["spec"] if old else {}, self.options.allow_privileged)
-
-    def pod_columns(self) -> tuple[TableColumn, ...]:
-        """Return the Containers, Images and Selector columns of ``kubectl get -o wide``."""
-        return *container_columns(self.pod_template), selector_column(self.scale_selector)
 
     def spec_warnings(self, obj: JsonObject) -> Iterable[str]:
         """Return the API warnings for a new or changed workload spec. By default, only the pod template is checked."""
@@ -84,6 +79,16 @@ class WorkloadStrategy(BuiltinStrategy):
     @override
     def validate_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
         return [*self.validate_spec(new, old), *self.validate_unchanged(new, old, *self.immutable_paths)]
+
+    @override
+    def validate_status_update(self, new: JsonObject, old: JsonObject) -> Iterable[FieldError]:
+        return [*super().validate_status_update(new, old), *validate_collision_count(new, old)]
+
+    @override
+    def table(self) -> Table:
+        """Return ``table_columns`` and the Containers, Images and Selector columns of ``kubectl get -o wide``."""
+        wide = *container_columns(self.pod_template), selector_column(self.scale_selector)
+        return build_table(*self.table_columns, *wide)
 
     @override
     def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
