@@ -72,6 +72,12 @@ CASES = {
         "metadata.annotations",
         {"a": "b"},
     ),
+    "own annotation": Case(
+        with_metadata(config_map("a"), annotations={"a": "b"}),
+        [with_metadata(config_map("a"), annotations={"c": "d"})],
+        "metadata.annotations",
+        {"a": "b", "c": "d"},
+    ),
     "union": Case(workload(), [workload({"type": "Recreate"})], "spec.strategy", {"type": "Recreate"}),
     "union in a list": Case(
         workload(volume=CONFIG_MAP), [workload(volume=EMPTY_DIR)], "spec.template.spec.volumes", [EMPTY_DIR]

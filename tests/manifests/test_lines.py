@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.gocompat import yaml
-from crdkit.manifests import lines
+from crdkit.manifests import documents, lines
 
 TEXT = b"""kind: A
 metadata:
@@ -67,3 +67,8 @@ def test_empty_document_maps_to_the_first_line() -> None:
 )
 def test_extracts_the_path_from_root_errors(path: str, message: str, expected: str) -> None:
     assert lines.error_path(path, message) == expected
+
+
+def test_only_unquoted_keys_are_resolved_as_yaml_does() -> None:
+    (document,) = documents.scan_bytes(b"a: 1\ny: 1\n'on': 1\n010: 1\n", "a.yaml")
+    assert [document.line(name) for name in ("true", "on", "8")] == [2, 3, 4]

@@ -24,7 +24,10 @@ from tests.manifests.repository import (
 )
 
 COMPONENT = {"apiVersion": "kustomize.config.k8s.io/v1alpha1", "kind": "Component"}
-BASE = {"base/kustomization.yaml": {"resources": ["a.yaml"]}, "base/a.yaml": config_map("a")}
+BASE = {
+    "base/kustomization.yaml": COMPONENT | {"kind": "Kustomization", "resources": ["a.yaml"]},
+    "base/a.yaml": config_map("a"),
+}
 
 
 def places(*paths: str, **options: Any) -> dict[str, str]:
@@ -134,7 +137,13 @@ def test_overlay_does_not_depend_on_how_its_path_is_written() -> None:
 
 @pytest.mark.usefixtures("without_kustomize")
 @pytest.mark.parametrize(
-    "content", [{"resources": ["gone.yaml"]}, {"resources": ["a.yaml"], "namespace": "a"}, {"resources": ["dir"]}]
+    "content",
+    [
+        {"resources": ["gone.yaml"]},
+        {"resources": ["a\0"]},
+        {"resources": ["a.yaml"], "namespace": "a"},
+        {"resources": ["dir"]},
+    ],
 )
 def test_kustomization_that_does_more_than_list_files_needs_kustomize(content: dict[str, Any]) -> None:
     write({"kustomization.yaml": content, "a.yaml": config_map("a"), "dir/README": ""})
@@ -185,6 +194,7 @@ def test_unused_patch_is_skipped(name: str, content: object, *, is_patch: bool) 
     "reference",
     [
         {"resources": ["git@example.com:a/b"]},
+        {"Resources": ["https://example.com/a?b=c"]},
         {"bases": ["git::example.com/a"]},
         {"components": ["../remote"]},
         {"helmCharts": [{"repo": "oci://example.com"}]},
@@ -237,3 +247,11 @@ def test_unsafe_reference_is_an_error(reference: dict[str, Any], message: str) -
 def test_flux_kustomization_with_the_file_name_of_a_kustomization_is_a_manifest() -> None:
     write({"kustomization.yaml": obj("Kustomization", "a", "kustomize.toolkit.fluxcd.io/v1", spec={})})
     assert names() == ["a"]
+
+
+@needs_links
+def test_kustomize_is_preferred_to_kubectl(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    write(BASE | {"../bin/kustomize": '#!/bin/sh\necho "$1" >&2; exit 1'})
+    Path("../bin/kustomize").chmod(0o700)
+    monkeypatch.setenv("PATH", str(tmp_path / "bin"))
+    assert errors(load())["base/kustomization.yaml"].startswith("'kustomize build' failed: build")

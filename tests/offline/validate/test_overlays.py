@@ -69,6 +69,7 @@ def test_overlays_that_share_a_cluster(new: Places, old: Places, expected: list[
         ({"x.yaml": [A], "y": [B, STRICT], "z": [B, STRICT], "-w": [LAX]}, {}, {"shop": "z"}),
         ({"-x": [A], "y": [B, STRICT]}, {}, {"shop": "y"}),
         ({"x.yaml": [A], "y": [B, STRICT], "z": [B, LAX]}, {}, {}),
+        ({"x.yaml": [A], "y": [B]}, {"y": [STRICT]}, {"shop": "y"}),
         ({"x.yaml": [A], "y": [B, STRICT]}, {"old/y": [LAX]}, {"shop": "y"}),
     ],
 )

@@ -142,6 +142,12 @@ def pod(**spec: Any) -> dict[str, Any]:
         (pod(priorityClassName="gone", hostname=X), [""]),
         (obj("Service", X, spec={"type": X, "ports": [{"port": X, "nodePort": 30000}]}), []),
         (obj("Secret", "a", data={"a": X}), []),
+        (
+            deployment(resources={"requests": {"memory": "${X}Ti"}, "limits": {"memory": "1Gi"}}, name="A"),
+            [f"{CONTAINER}.name"],
+        ),
+        (obj("Secret", "a", sops=SOPS, data={"a": CIPHERTEXT}, stringData={"b": "${Y:=a}"}), []),
+        (obj("Secret", "A", sops=SOPS, stringData={"a": "b"}), ["metadata.name"]),
         (obj("Secret", "a", sops=SOPS, data={"a": CIPHERTEXT, "b": X}), []),
         (obj("Secret", "a", sops=SOPS, data={"a": CIPHERTEXT, "b!": ""}), ["data[b!]"]),
         (

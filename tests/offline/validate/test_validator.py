@@ -355,3 +355,20 @@ def test_size_warning_is_only_for_kubectl(text: str, warnings: int, *, has_deplo
 )
 def test_documents_that_are_skipped(value: dict[str, Any], reason: str) -> None:
     assert validate(inputs(value), Settings()).skipped == {reason: 1}
+
+
+def test_status_in_an_old_built_in_manifest_does_not_make_it_an_export() -> None:
+    job = obj(
+        "Job",
+        "a",
+        "batch/v1",
+        spec={"template": {"spec": {"restartPolicy": "Never", "containers": [{"name": "a", "image": "a"}]}}},
+    )
+    assert validate(inputs(job), Settings(), against=inputs(job | {"status": {"active": 0}})).findings == []
+
+
+def test_warning_about_an_unusable_existing_object_is_given_once() -> None:
+    overlays = [item for name in "xy" for item in placed(name, obj("Namespace", name), obj("Secret", "a"))]
+    old = inputs(obj("Namespace", "a", spec={"finalizers": ["!"]}))
+    report = validate([*inputs(obj("Namespace", "a")), *overlays], Settings(), against=old)
+    assert [(it.severity, "as a create" in it.message) for it in report.findings] == [("warning", True)]
