@@ -96,3 +96,85 @@ def test_text_is_empty_without_findings() -> None:
 def test_junit_replaces_characters_that_xml_forbids(character: str) -> None:
     xml = formats.render(Report(checked=[Subject(f"a{character}.yaml", 0)]), Output.JUNIT)
     assert ET.fromstring(xml.encode())[0].attrib["name"] == "a\ufffd.yaml"
+
+
+@pytest.mark.parametrize(
+    ("severity", "fails_at"),
+    [
+        (Severity.ERROR, ["error", "warning", "note"]),
+        (Severity.WARNING, ["warning", "note"]),
+        (Severity.NOTE, ["note"]),
+    ],
+)
+def test_finding_fails_at_its_severity_and_below(severity: Severity, fails_at: list[str]) -> None:
+    report = Report([Finding(BAD, 1, it, "", "bad") for it in (Severity.NOTE, severity)])
+    assert (list(filter(report.fails_at, Severity)), report.has_errors) == (fails_at, "error" in fails_at)
+
+
+def test_what_was_not_checked_is_reported() -> None:
+    report = Report(
+        [Finding(BAD, 1, Severity.NOTE, "", "odd")],
+        [BAD],
+        {GOOD: "no CRD"},
+        partial={BAD: "placeholders: spec.a"},
+        files={"a.yaml": "", "b.yaml": "excluded"},
+        hints=["use --crds"],
+    )
+    assert formats.summary(report).splitlines() == [
+        "1 object checked, 0 errors, 0 warnings, 1 note, 1 skipped (no CRD: 1)",
+        "1 object checked only in part (placeholders: 1)",
+        "1 file skipped (excluded: 1); --verbose lists them",
+        "use --crds",
+    ]
+    assert formats.unchecked_text(report).splitlines() == [
+        "a.yaml: partial: CronTab default/bad: placeholders: spec.a",
+        "a.yaml: skipped: CronTab default/good: no CRD",
+        "b.yaml: skipped: excluded",
+    ]
+    decoded = json.loads(formats.render(report, Output.JSON))
+    assert (decoded["files"], decoded["hints"], len(decoded["unchecked"])) == (["a.yaml"], ["use --crds"], 3)
+    assert formats.render(report, Output.GITHUB).startswith("::notice ")
+
+
+def test_summary_names_the_most_frequent_reasons() -> None:
+    report = Report(skip_reasons={Subject("a.yaml", number): reason for number, reason in enumerate("jihgfedcbaj")})
+    expected = "11 skipped (j: 2; a: 1; b: 1; c: 1; d: 1; e: 1; f: 1; g: 1; other reasons: 2)"
+    assert formats.summary(report).endswith(expected)
+
+
+def test_text_groups_objects_and_explains_a_rule_once() -> None:
+    places = (FILE, 1), (BAD, 2), (GOOD, 2)
+    findings = [Finding(subject, line, Severity.WARNING, "", "odd", "a", "because") for subject, line in places]
+    assert formats.render(Report(findings, [BAD]), Output.TEXT).splitlines() == [
+        "a.yaml:2: warning: CronTab default/bad and 1 more: odd [a]",
+        "    why: because",
+        "b,c.yaml:1: warning: odd [a]",
+    ]
+
+
+def test_markdown_is_escaped(report: Report) -> None:
+    assert formats.render(report, Output.MARKDOWN).splitlines()[2:] == [
+        "- **error** a.yaml:7: CronTab default/bad: &lt;nil&gt;: Invalid value: &lt;b&gt; &amp; c",
+        r"- **warning** a.yaml:9: CronTab default/bad: spec.b: 50% odd really \[some-rule\]",
+        r"- **error** b,c.yaml:4: yaml: line 4: broken\\x07",
+    ]
+
+
+@pytest.mark.parametrize(("text", "escaped"), [(" ::a::b", r" \::a::b"), ("a::b", "a::b"), ("##[a]", r"##\[a]")])
+def test_commands_of_ci_runners_are_escaped(text: str, escaped: str) -> None:
+    assert formats.printable(text) == escaped
+
+
+def test_long_lists_are_abbreviated() -> None:
+    assert [formats.abbreviate(list(it)) for it in ("abc", "abcd")] == ["a, b, c", "a, b, c and 1 more"]
+
+
+@pytest.mark.parametrize(("file", "uri"), [("https://a/b?c", "https://a/b?c"), ("/a b", "file:///a%20b")])
+def test_sarif_describes_the_rule_and_locates_the_file(file: str, uri: str) -> None:
+    finding = Finding(Subject(file, 0, "Pod a"), 1, Severity.NOTE, "", "odd", "a", "because", "do that")
+    (run,) = json.loads(formats.render(Report([finding]), Output.SARIF))["runs"]
+    texts = {"shortDescription": "a", "fullDescription": "because", "help": "do that"}
+    assert run["tool"]["driver"]["rules"] == [{"id": "a"} | {key: {"text": text} for key, text in texts.items()}]
+    (result,) = run["results"]
+    assert (result["ruleId"], result["message"]) == ("a", {"text": "Pod a: odd [a]"})
+    assert result["locations"][0]["physicalLocation"]["artifactLocation"] == {"uri": uri}

@@ -11,6 +11,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from crdkit.cli.main import main
+from tests.offline.widgets import integer, manifest, struct, version
 from tests.registry.conftest import kiln_crd
 
 ROOT = Path(__file__).parents[3]
@@ -29,9 +30,9 @@ def run(content: str, *arguments: str) -> Result:
     return CliRunner().invoke(main, ["test", *arguments], catch_exceptions=False)
 
 
-@pytest.mark.parametrize("version", ["1.33", "1.36"])
-def test_the_example_passes_with_full_coverage(version: str) -> None:
-    result = run("", str(EXAMPLE), "--min-coverage", "100", "--kube-version", version)
+@pytest.mark.parametrize("kube", ["1.33", "1.36"])
+def test_the_example_passes_with_full_coverage(kube: str) -> None:
+    result = run("", str(EXAMPLE), "--min-coverage", "100", "--kube-version", kube)
     assert (result.exit_code, result.output) == (0, "6 passed, 0 failed, 100% of 2 rules covered\n")
 
 
@@ -128,3 +129,73 @@ def test_coverage_is_per_field_and_combined_across_files(repeats: int) -> None:
     result = run(json.dumps({"crd": "kilns.json", "cases": [case]}))
     assert result.stdout.endswith("map[*]: rule never failed in v1: 10 / self > 0\n")
     assert result.stderr == "2 passed, 0 failed, 50% of 2 rules covered\n"
+
+
+def run_widgets(crds: list[object], *cases: dict[str, object], options: str = "") -> Result:
+    Path("crds.json").write_text("\n".join(map(json.dumps, crds)))
+    return run(json.dumps({"crd": "crds.json", "cases": [{"name": "a", **it} for it in cases]}), *options.split())
+
+
+@pytest.mark.parametrize(
+    ("case", "passes"),
+    [
+        ({"object": {}}, False),
+        ({"object": {"apiVersion": "example.com/v1"}}, False),
+        ({"object": {"kind": "Widget"}}, False),
+        ({"object": {"apiVersion": "example.org/v1"}}, True),
+        ({"object": {"kind": "Gadget"}, "expect": {"object": {"apiVersion": "example.com/v1"}}}, True),
+        ({"object": {"kind": "Gadget"}, "expect": {"object": {"metadata": {"name": "test"}}}}, True),
+        (
+            {
+                "object": {"kind": "Gadget", "metadata": {"name": "b"}},
+                "expect": {"object": {"metadata": {"name": "b"}}},
+            },
+            True,
+        ),
+        (
+            {
+                "object": {"kind": "Gadget", "metadata": {"generateName": "b"}},
+                "expect": {"object": {"metadata": {"name": None}}},
+            },
+            True,
+        ),
+        ({"object": {"kind": "Gadget", "apiVersion": "example.com/v2", "spec": 1}, "old": {"spec": 1}}, True),
+        ({"object": {"kind": "Gadget", "apiVersion": "example.com/v2", "spec": 2}, "old": {"spec": 1}}, False),
+    ],
+)
+def test_object_selects_its_crd_and_gets_an_identity(case: dict[str, object], *, passes: bool) -> None:
+    other_group = json.loads(json.dumps(manifest()).replace("example.com", "example.org"))
+    gadgets = manifest(version(integer("self == oldSelf"), "v2"), version(), plural="gadgets")
+    assert run_widgets([manifest(), other_group, gadgets], case).exit_code == (0 if passes else 1)
+
+
+@pytest.mark.parametrize(("minimum", "code", "severity"), [(33, 0, "warning"), (34, 1, "error")])
+def test_coverage_of_served_versions_is_rounded_down(minimum: int, code: int, severity: str) -> None:
+    spec = struct({"a": integer("self > 0"), "b": integer("self  > 1"), "c": integer("self > 2")})
+    result = run_widgets(
+        [manifest(version(spec), version(spec, "v2", served=False))],
+        {"object": {"spec": {"a": 1}}},
+        {"object": {"spec": {"a": 0, "b": 0}}, "expect": {"errors": ["failed rule"]}},
+        options=f"--min-coverage {minimum}",
+    )
+    assert [line.split(": ", 1)[1] for line in result.stdout.splitlines()] == [
+        f"{severity}: CustomResourceDefinition widgets.example.com: spec.b: rule never passed in v1: self > 1",
+        f"{severity}: CustomResourceDefinition widgets.example.com: spec.c: rule never passed or failed in v1: self > 2",
+    ]
+    errors = "2 errors, " if code else ""
+    assert (result.exit_code, result.stderr) == (code, f"2 passed, 0 failed, {errors}33% of 3 rules covered\n")
+
+
+def test_crd_without_rules_is_fully_covered() -> None:
+    result = run_widgets([manifest()], {"object": {}}, options="--min-coverage 100")
+    assert (result.exit_code, result.output) == (0, "1 passed, 0 failed\n")
+
+
+def test_invalid_crd_beside_a_valid_one_is_an_error() -> None:
+    result = run_widgets([manifest(), manifest(plural="gadgets", scope="Nowhere")], {"object": {}})
+    assert (result.exit_code, result.stderr) == (1, "1 passed, 0 failed, 1 error\n")
+
+
+def test_remote_crd_needs_permission() -> None:
+    result = run("crd: http://127.0.0.1:1/a.yaml\ncases: [1]")
+    assert (result.exit_code, "use --allow-remote" in result.stdout) == (1, True)
