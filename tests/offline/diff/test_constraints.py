@@ -74,6 +74,7 @@ def none_of(*branches):
         (string(), {"format": "password"}, {"format": "byte"}),
         (number(), {"format": "double"}, {"format": "float"}),
         (integer(), {"format": "int64"}, {"format": "int32"}),
+        (integer(minimum=-(2**31), maximum=2**31 - 1), {"format": "int32"}, {"maximum": 0}),
         (integer(minimum=0), {"format": "int64"}, {"format": "int32"}),
         (integer(minimum=0, maximum=2**31), {"format": "int64"}, {"format": "int32"}),
         (integer(minimum=-(2**31) - 1, maximum=0), {"format": "int64"}, {"format": "int32"}),

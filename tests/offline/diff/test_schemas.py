@@ -133,6 +133,11 @@ def test_embedded_resource_needs_review():
     assert differences(embedded, struct({}, **PRESERVE))[0] == expected
 
 
+def test_null_that_is_no_longer_defaulted_is_not_compatible():
+    old, new = (Node(build(string(default="a", nullable=it)), DEFAULT) for it in (False, True))
+    assert [it.verdict for it in compare_schemas(old, new)] == ["review"]
+
+
 @pytest.mark.parametrize(("old", "new"), [(integer(), number()), (integer(), integer(nullable=True))], ids=str)
 @pytest.mark.parametrize(
     ("parent", "verdict"),

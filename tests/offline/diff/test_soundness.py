@@ -60,6 +60,10 @@ def test_unsupported_patterns_are_undecided(pattern):
     assert check_inclusion(pattern, "a") == (False, None)
 
 
+def test_empty_string_is_a_counterexample():
+    assert check_inclusion("$^", "a") == (False, "")
+
+
 def test_implied_rules_accept_all_that_their_premise_accepts():
     fields = {"n": integer(), "s": string(), "b": boolean(nullable=True), "l": array(integer(minimum=0))}
     rows = product([..., 0, 1, 2, 3], [..., "", "a", "b", "ca"], [..., None, True, False], [..., [], [0, 1]])

@@ -31,7 +31,7 @@ def webhook(*versions, **client):
 
 
 def scaled(**paths):
-    return manifest(version(subresources={"scale": SCALE | paths}))
+    return manifest(version(struct(A), subresources={"scale": SCALE | paths}))
 
 
 def selectable(*names, **settings):
@@ -139,9 +139,25 @@ def selectable(*names, **settings):
             manifest(),
             [f"breaking {V1}.subresources.status: the status subresource was removed"],
         ),
+        (
+            manifest(version(integer()), version(integer(), "v2")),
+            manifest(version(integer(maximum=1)), version(integer(maximum=2), "v2")),
+            ["breaking spec: maximum 1 added", "breaking spec: maximum 2 added"],
+        ),
         (scaled(), scaled(), []),
-        (scaled(), manifest(), [f"breaking {V1}.subresources.scale: the scale subresource was removed"]),
-        (manifest(), scaled(), [f"compatible {V1}.subresources.scale: the scale subresource was added"]),
+        (
+            scaled(),
+            manifest(version(struct(A))),
+            [f"breaking {V1}.subresources.scale: the scale subresource was removed"],
+        ),
+        (
+            manifest(version(struct(A))),
+            scaled(),
+            [
+                f"compatible {V1}.subresources.scale: the scale subresource was added",
+                "breaking spec.a: the scale subresource requires a non-negative int32",
+            ],
+        ),
         (
             scaled(),
             scaled(**SELECTOR),
@@ -220,3 +236,34 @@ def test_status_is_proven_through_its_subresource():
 def test_different_crds_are_not_compared():
     with pytest.raises(ValueError, match="are different CRDs"):
         changes(manifest(), manifest(plural="gadgets"))
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "outcomes"),
+    [
+        (struct({"a": integer(nullable=True)}), struct(A), ["pruned: the null in spec.a"]),
+        (
+            struct({"a": integer(nullable=True)}),
+            struct({"a": integer(default=1)}),
+            ["pruned: the null in spec.a", None],
+        ),
+        (struct(A), struct(A, "self == oldSelf"), ["rejected: spec"]),
+        (array(struct(A), maxItems=2), array(struct(A), "self == oldSelf", maxItems=2), ["rejected: spec"]),
+        (
+            struct(AB, required=["a", "b"]),
+            struct(dict.fromkeys(AB, integer(minimum=5)), required=["a", "b"]),
+            ["rejected: spec.a", "rejected: spec.b"],
+        ),
+        (string(enum=["a"], nullable=True), string(enum=["a"]), [None]),
+        (array(integer(nullable=True)), array(integer()), ["rejected: spec[0]"]),
+        (integer(), integer("self % 1009 != 500 + 77", multipleOf=1, maximum=5), ["rejected: spec", None, None]),
+        (integer("self != 0"), string(), ["rejected: spec"]),
+        (integer("self > 5"), {"type": "number"}, [None, None]),
+        (struct(A, "!has(self.a)"), struct({"a": integer(maximum=5)}), [None, None]),
+        (integer("self == oldSelf"), integer("self >= oldSelf"), [None, None]),
+    ],
+    ids=str,
+)
+def test_proof_shows_the_effect_of_its_own_change(old, new, outcomes):
+    found = changes(manifest(version(old)), manifest(version(new)))
+    assert [it.proof and ": ".join(it.proof.outcome.split(": ")[:2]) for it in found] == outcomes

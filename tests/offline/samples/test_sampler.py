@@ -66,6 +66,30 @@ def test_minimal_has_required_fields_and_full_has_all():
     assert sample(crd, full=True)["spec"] == {"a": 1, "b": 1, "tags": ["example"], "labels": {"key": "example"}}
 
 
+@pytest.mark.parametrize(
+    ("spec", "expected"),
+    [
+        (string(default="a", example="b"), "b"),
+        (string(default="a"), "a"),
+        (string(default=""), "example"),
+        (string(enum=["", "a"]), "a"),
+        (array(integer(), enum=[[7]]), [7]),
+        (struct(AB, enum=[{"b": 7}]), {"b": 7}),
+        ({"type": "boolean"}, True),
+    ],
+    ids=str,
+)
+def test_documented_and_non_empty_values_are_preferred(spec, expected):
+    assert sample(crdkit.load(manifest(version(spec))))["spec"] == expected
+
+
+def test_version_must_be_served():
+    crd = crdkit.load(manifest(version(), version(name="v2")))
+    assert [sample(crd, it)["apiVersion"] for it in (None, "example.com/v1")] == ["example.com/v2", "example.com/v1"]
+    with pytest.raises(SampleError, match="serves no version"):
+        sample(crdkit.load(manifest(version(served=False))))
+
+
 def test_name_follows_root_rules():
     crd = crdkit.load(manifest(version(root=struct({}, "self.metadata.name == 'cluster'"))))
     assert sample(crd)["metadata"] == {"name": "cluster"}

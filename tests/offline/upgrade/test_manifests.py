@@ -314,3 +314,63 @@ def test_mistyped_fields_are_reported_by_validation(odd: dict[str, Any]) -> None
 
 def test_crlf_file_keeps_its_line_endings_and_layout() -> None:
     assert manifests.upgrade(OLD.replace("\n", "\r\n").encode()).data.decode() == NEW.replace("\n", "\r\n")
+
+
+KEEP = {"x-kubernetes-preserve-unknown-fields": True}
+OBJECT = {"type": "object"}
+EITHER = [{"type": "integer"}, {"type": "string"}]
+
+
+@pytest.mark.parametrize(
+    ("old", "added"),
+    [
+        ({"description": "Anything."}, KEEP),
+        ({"minimum": 1}, {}),
+        ({"items": {"type": "string"}}, {"type": "array"}),
+        ({"additionalProperties": {"type": "string"}}, OBJECT),
+        ({"items": {"type": "string"}} | KEEP, {}),
+        ({"items": {"type": "string"}, "x-kubernetes-int-or-string": True}, {}),
+        ({"type": "string", "anyOf": EITHER}, {}),
+        ({"anyOf": [{"type": "integer", "minimum": 1}, {"type": "string"}]}, {}),
+        ({"x-kubernetes-embedded-resource": True, "properties": {"metadata": OBJECT}}, OBJECT | KEEP),
+    ],
+    ids=str,
+)
+def test_adds_only_the_keywords_that_a_field_needs(old: dict[str, Any], added: dict[str, Any]) -> None:
+    def nested(field: dict[str, Any]) -> dict[str, Any]:
+        return OBJECT | {"additionalProperties": {"type": "array", "items": field}}
+
+    spec, _, _ = upgraded(**schema(nested(old)), preserveUnknownFields=True)
+    assert schema_of(spec) == nested(old | added)
+
+
+def test_field_that_is_merely_named_metadata_keeps_unknown_fields() -> None:
+    root = {"properties": {"spec": {"properties": {"metadata": OBJECT}}}}
+    spec, _, _ = upgraded(**schema(root), preserveUnknownFields=True)
+    assert schema_of(spec)["properties"]["spec"]["properties"]["metadata"] == OBJECT | KEEP
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ({"strategy": "None", "conversionReviewVersions": ["v1"], "webhookClientConfig": {}}, {"strategy": "None"}),
+        (
+            {"strategy": "Webhook", "conversionReviewVersions": ["v1"]},
+            {"strategy": "Webhook", "webhook": {"conversionReviewVersions": ["v1"]}},
+        ),
+    ],
+)
+def test_conversion_settings_depend_on_the_strategy(old: dict[str, Any], new: dict[str, Any]) -> None:
+    assert upgraded(version="v1", conversion=old)[0]["conversion"] == new
+
+
+def test_version_keeps_its_own_settings() -> None:
+    versions = [{"name": "v1", "subresources": {}}, {"name": "v2"}]
+    spec, _, _ = upgraded(versions=versions, subresources={"status": {}}, additionalPrinterColumns=None)
+    assert [it["subresources"] for it in spec["versions"]] == [{}, {"status": {}}]
+    assert "additionalPrinterColumns" not in spec["versions"][0]
+
+
+def test_reports_unknown_fields_and_a_missing_version() -> None:
+    assert "the server will drop the unknown field spec.typo" in upgraded(version="v1", typo=1)[1]
+    assert "neither spec.version nor spec.versions is set" in upgraded()[2]
