@@ -55,6 +55,7 @@ def test_json_includes_every_attribute(report: Report) -> None:
         "fix": "do that",
     }
     assert decoded["findings"][0]["field"] == ""
+    assert decoded["findings"][0].keys() == {"file", "line", "severity", "object", "field", "message"}
 
 
 def test_junit_has_a_suite_for_each_file_and_a_case_for_each_object(report: Report) -> None:

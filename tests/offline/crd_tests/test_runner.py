@@ -199,3 +199,10 @@ def test_invalid_crd_beside_a_valid_one_is_an_error() -> None:
 def test_remote_crd_needs_permission() -> None:
     result = run("crd: http://127.0.0.1:1/a.yaml\ncases: [1]")
     assert (result.exit_code, "use --allow-remote" in result.stdout) == (1, True)
+
+
+def test_malformed_crd_file_and_nameless_case_are_reported() -> None:
+    Path("crds.yaml").write_text(Path("backups.yaml").read_text() + "---\na: [")
+    result = run("crd: crds.yaml\ncases: [{object: {}}]")
+    assert result.stderr.startswith("0 passed, 1 failed, 1 error, ")
+    assert "error: cases[0]: cases[0].name: is required" in result.stdout

@@ -65,6 +65,7 @@ def webhook(url, review_version="v1"):
         (crd(A), crd(struct({"a": integer(default=1)})), widget({}), []),
         (crd(A), manifest(plural="gadgets"), widget({}), [REJECTED, "its CRD is removed"]),
         (crd(A), manifest(version(A, "v2", storage=True)), widget({}), [REJECTED, "apiVersion"]),
+        (with_status(integer()), with_status(integer("self > oldSelf")), widget({}, status=1), [REJECTED, "status"]),
         (with_status(A), with_status(SMALL), widget({}), []),
         (with_status(A), with_status(SMALL), widget({}, status={"a": 6}), [RATCHETS, "status.a"]),
         (
@@ -99,7 +100,7 @@ def test_malformed_object_is_an_error(metadata, message):
 
 def test_copies_of_a_crd_may_differ_only_in_the_webhook_address():
     assert list(revision("a.json", webhook("https://a"), webhook("https://b")).documents) == ["widgets.example.com"]
-    with pytest.raises(NoInput, match="differently"):
+    with pytest.raises(NoInput, match=r"a\.json and a\.json define widgets\.example\.com differently"):
         revision("a.json", webhook("https://a"), webhook("https://a", "v1beta1"))
 
 

@@ -74,6 +74,7 @@ def test_finding_has_the_line_of_the_change(version, path, line):
 
 def test_text_has_the_worst_changes_first():
     changes = COMPATIBLE, UNDECIDED, REVIEW, BREAKING, replace(REVIEW, version=None, path="spec.scope")
+    objects = "1 of 2 objects affected, 1 of other kinds or versions skipped"
     assert render(Output.TEXT, *changes, objects=OBJECTS).splitlines() == [
         "widgets",
         "  review      spec.scope: changed",
@@ -90,8 +91,7 @@ def test_text_has_the_worst_changes_first():
         "  compatible  spec.a: changed",
         "a.yaml:1: Widget one loses fields",
         "  spec.a: pruned",
-        "1 CRD compared: 1 breaking, 2 review, 1 undecided, 1 compatible; 1 of 2 objects affected,"
-        " 1 of other kinds or versions skipped",
+        "1 CRD compared: 1 breaking, 2 review, 1 undecided, 1 compatible; " + objects,
     ]
 
 

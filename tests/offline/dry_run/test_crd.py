@@ -302,3 +302,48 @@ def test_a_cluster_scoped_object_has_no_namespace() -> None:
     stored = loaded.admit({**crontab(), "metadata": {"name": "a", "namespace": "b"}}).object
     assert stored is not None
     assert stored["metadata"] == {"name": "a", "generation": 1}
+
+
+def test_object_keeps_its_namespace_and_resource_version(crontabs: crdkit.CRD) -> None:
+    old = crontab() | {"metadata": {"name": "a", "namespace": "other", "resourceVersion": "7"}}
+    results = crontabs.admit(old), crontabs.admit(old, old)
+    assert [(it.code, it.object and it.object["metadata"]) for it in results] == [
+        (201, {"name": "a", "namespace": "other", "generation": 1}),
+        (200, {"name": "a", "namespace": "other", "generation": 1, "resourceVersion": "7"}),
+    ]
+
+
+def test_duplicate_owner_references_are_removed_with_a_warning(crontabs: crdkit.CRD) -> None:
+    owner = {"apiVersion": "v1", "kind": "Pod", "name": "a", "uid": "1"}
+    result = crontabs.admit(crontab() | {"metadata": {"name": "a", "ownerReferences": [owner, owner]}})
+    assert result.object is not None
+    assert (result.object["metadata"]["ownerReferences"], len(result.warnings)) == ([owner], 1)
+
+
+@pytest.mark.parametrize(("validation", "unknown"), [("Warn", ["spec.typo"]), ("Ignore", [])])
+def test_unknown_field_does_not_hide_errors(crontabs: crdkit.CRD, validation: str, unknown: list[str]) -> None:
+    result = crontabs.admit(crontab(typo=1, replicas=0), field_validation=validation)
+    assert ([error.path for error in result.errors], result.unknown_fields) == (["spec.replicas"], unknown)
+
+
+def test_only_shared_fields_get_the_defaults_of_the_storage_version() -> None:
+    shared = {"schedule": {"type": "string"}, "replicas": {"type": "integer"}}
+    defaulted = {name: {"type": "integer", "default": 3} for name in ("replicas", "hidden")}
+    v1, v2 = (schema({"type": "object", "properties": it}) for it in (shared | defaulted, shared))
+    crd = crdkit.load(make_crd(version("v1", v1), version("v2", v2, storage=False)))
+    stored = crd.admit(crontab(api="example.com/v2")).object
+    assert stored is not None
+    assert (stored["apiVersion"], stored["spec"]) == ("example.com/v2", {"schedule": "* *", "replicas": 3})
+
+
+def test_old_object_is_pruned_and_defaulted(crontabs: crdkit.CRD) -> None:
+    stored = crontabs.admit(crontab(), crontab(typo=1)).object
+    assert stored is not None
+    assert stored["metadata"]["generation"] == 1
+
+
+def test_other_group_is_not_served(crontabs: crdkit.CRD) -> None:
+    other = crontab(api="example.org/v1")
+    assert crontabs.admit(other).message == 'no matches for kind "CronTab" in version "example.org/v1"'
+    with pytest.raises(ValueError, match="is not a version of"):
+        crontabs.admit(crontab(), other)

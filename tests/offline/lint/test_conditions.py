@@ -77,6 +77,7 @@ FIELD_CASES = {
         ],
         [
             struct(BC, "has(self.b)", "self.b != 'x' || has(self.c)"),
+            mapping(SHORT, "self.b != 'x'", maxProperties=2),
             struct(BC, "has(self.b)", "!(self.b == 'x')"),
             struct(BC, "!has(self.c) || size(self.b) != 0 && true"),
             struct(BC, "!has(self.c) || size(self.b) == 2"),

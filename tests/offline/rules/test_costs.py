@@ -112,6 +112,13 @@ def test_text_has_errors_first_and_then_the_most_expensive_rules():
     ]
 
 
+def test_one_unbounded_rule_makes_the_total_unbounded():
+    text = as_text(Costs([version(estimate(), estimate(10**18, is_unbounded=True))]))
+    assert text.startswith(
+        "a.yaml: widgets v1: 2 expressions, unbounded cost (rejected)\n  line 2: a rule 1: true\n    unbounded"
+    )
+
+
 def test_json():
     rules = version(estimate(error="undefined"), estimate(10, cardinality=100, suggestion=STRINGS))
     malformed, costs = json.loads(as_json(Costs([version(error="malformed"), rules])))

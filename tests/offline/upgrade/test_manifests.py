@@ -374,3 +374,9 @@ def test_version_keeps_its_own_settings() -> None:
 def test_reports_unknown_fields_and_a_missing_version() -> None:
     assert "the server will drop the unknown field spec.typo" in upgraded(version="v1", typo=1)[1]
     assert "neither spec.version nor spec.versions is set" in upgraded()[2]
+    assert upgraded()[0]["versions"] == []
+
+
+def test_missing_spec_needs_action() -> None:
+    (crd,) = manifests.upgrade(b"apiVersion: apiextensions.k8s.io/v1beta1\nkind: CustomResourceDefinition").rewritten
+    assert (crd.notes[0].message, crd.notes[0].needs_action) == ("spec is missing", True)
