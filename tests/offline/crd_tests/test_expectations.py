@@ -6,7 +6,7 @@ import pytest
 
 from crdkit.meta.paths import ROOT
 from crdkit.offline.crd_tests.expectations import failures
-from crdkit.offline.crd_tests.file_format import validate_case, validate_suite
+from crdkit.offline.crd_tests.file_format import json_schema, validate_case, validate_suite
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult
 from crdkit.offline.validate.results import RULES_NOT_CHECKED
 
@@ -95,3 +95,10 @@ def test_format_of_a_case(fields, expected):
 )
 def test_format_of_a_suite(suite, expected):
     assert [f"{path}: {message}" for path, message in validate_suite(suite)] == expected
+
+
+def test_json_schema_requires_the_same_fields():
+    suite = json_schema()
+    case = suite["properties"]["cases"]["items"]
+    assert (suite["required"], case["required"]) == (["crd", "cases"], ["name", "object"])
+    assert case["properties"]["expect"]["additionalProperties"] is False

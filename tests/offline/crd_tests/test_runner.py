@@ -206,3 +206,8 @@ def test_malformed_crd_file_and_nameless_case_are_reported() -> None:
     result = run("crd: crds.yaml\ncases: [{object: {}}]")
     assert result.stderr.startswith("0 passed, 1 failed, 1 error, ")
     assert "error: cases[0]: cases[0].name: is required" in result.stdout
+
+
+def test_null_is_kept_without_a_base() -> None:
+    crd = manifest(version(struct({"a": integer(nullable=True)}, required=["a"])))
+    assert run_widgets([crd], {"object": {"spec": {"a": None}}}).exit_code == 0

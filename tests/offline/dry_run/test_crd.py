@@ -347,3 +347,10 @@ def test_other_group_is_not_served(crontabs: crdkit.CRD) -> None:
     assert crontabs.admit(other).message == 'no matches for kind "CronTab" in version "example.org/v1"'
     with pytest.raises(ValueError, match="is not a version of"):
         crontabs.admit(crontab(), other)
+
+
+@pytest.mark.parametrize("identity", [{"apiVersion": "example.com/v1"}, {"kind": "ConversionReview"}])
+def test_crd_is_recognized_by_both_its_group_and_its_kind(tmp_path: Path, identity: dict[str, str]) -> None:
+    (file := tmp_path / "a.json").write_text(json.dumps(make_crd() | identity))
+    with pytest.raises(ValueError, match="contains no CRD"):
+        crdkit.load(file)

@@ -74,6 +74,7 @@ FIELD_CASES = {
             struct(BC, "size(self.b) > 0 || has(self.c)"),
             struct(BC, "self.b == 'x' || size(self.c) > 0"),
             struct({"x": struct(BC)}, "has(self.x.b)"),
+            struct(BC, "['x'].all(x, self.b != x)"),
         ],
         [
             struct(BC, "has(self.b)", "self.b != 'x' || has(self.c)"),
