@@ -286,3 +286,8 @@ def test_schema_of_a_json_path(path, expected):
     fields = {"list": array(struct(A)), "map": mapping(string()), "dotted.name": boolean(), "empty": {}}
     root = struct(fields | {"embedded": struct(A, **EMBEDDED), "open": mapping(True)})
     assert schema_paths.find(root, path) == expected
+
+
+def test_first_field_without_a_description_is_named():
+    expected = "1 of 2 fields of v1 have no description, including .a"
+    assert messages("no-description", rooted(struct(A, description="a"))) == [expected]

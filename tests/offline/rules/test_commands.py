@@ -211,3 +211,9 @@ def test_cost_does_not_skip_a_v1beta1_crd(tmp_path: Path) -> None:
     result = crdkit("cost", tmp_path)
     assert result.exit_code == 1
     assert "crdkit versions upgrade-v1beta1" in result.output
+
+
+def test_cost_exits_with_2_for_a_malformed_file(jobs: Path, tmp_path: Path) -> None:
+    (bad := tmp_path / "bad.yaml").write_text("a: [")
+    result = crdkit("cost", jobs, bad)
+    assert (result.exit_code, "bad.yaml:1: " in result.stderr) == (2, True)

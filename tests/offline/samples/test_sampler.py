@@ -47,6 +47,8 @@ def load(spec):
         array(struct(AB, required=["a"]), minItems=3, **keyed("a")),
         array(integer(), "self.size() == 4"),
         mapping(string(), minProperties=2),
+        string("self.startsWith('a-') && self.endsWith('-z')"),
+        struct(AB, enum=[{"a": 7, "b": 8}]),
         mapping(string(), "'app' in self"),
         struct(AB, "self.a < self.b"),
         struct(AB, oneOf=[{"required": ["a"]}, {"required": ["b"]}]),
