@@ -47,6 +47,8 @@ def load(spec):
         array(struct(AB, required=["a"]), minItems=3, **keyed("a")),
         array(integer(), "self.size() == 4"),
         mapping(string(), minProperties=2),
+        string("self.startsWith('a-') && self.endsWith('-z')"),
+        struct(AB, enum=[{"a": 7, "b": 8}]),
         mapping(string(), "'app' in self"),
         struct(AB, "self.a < self.b"),
         struct(AB, oneOf=[{"required": ["a"]}, {"required": ["b"]}]),
@@ -64,6 +66,30 @@ def test_minimal_has_required_fields_and_full_has_all():
     crd = load(struct({**AB, "tags": array(string()), "labels": mapping(string())}, required=["a"]))
     assert sample(crd)["spec"] == {"a": 1}
     assert sample(crd, full=True)["spec"] == {"a": 1, "b": 1, "tags": ["example"], "labels": {"key": "example"}}
+
+
+@pytest.mark.parametrize(
+    ("spec", "expected"),
+    [
+        (string(default="a", example="b"), "b"),
+        (string(default="a"), "a"),
+        (string(default=""), "example"),
+        (string(enum=["", "a"]), "a"),
+        (array(integer(), enum=[[7]]), [7]),
+        (struct(AB, enum=[{"b": 7}]), {"b": 7}),
+        ({"type": "boolean"}, True),
+    ],
+    ids=str,
+)
+def test_documented_and_non_empty_values_are_preferred(spec, expected):
+    assert sample(crdkit.load(manifest(version(spec))))["spec"] == expected
+
+
+def test_version_must_be_served():
+    crd = crdkit.load(manifest(version(), version(name="v2")))
+    assert [sample(crd, it)["apiVersion"] for it in (None, "example.com/v1")] == ["example.com/v2", "example.com/v1"]
+    with pytest.raises(SampleError, match="serves no version"):
+        sample(crdkit.load(manifest(version(served=False))))
 
 
 def test_name_follows_root_rules():
