@@ -92,7 +92,7 @@ bench-parts: $(STAMP) ## Time start-up, the test server, the simulation and the 
 
 .PHONY: tools lint-workflows dist smoke
 
-tools: ## Install kubectl, Helm, actionlint and shellcheck from conda-forge; needs micromamba
+tools: ## Install Kubernetes' programs, Helm, actionlint and shellcheck from conda-forge; needs micromamba
 	scripts/install-tools '$(TOOLS)'
 
 lint-workflows: ## Check the GitHub workflows and the shell scripts; needs actionlint and shellcheck

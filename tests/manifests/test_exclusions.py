@@ -61,7 +61,7 @@ def test_directories_above_the_working_directory_do_not_match(monkeypatch: pytes
 
 @pytest.mark.parametrize("path", ["tests/testdata/a.yaml", "tests/testdata", "tests/testdata/*.yaml"])
 def test_configuration_file_does_not_exclude_what_is_named(path: str, apiserver: Server) -> None:
-    write({".crdkit.yaml": "exclude: [testdata, b.yaml]", "tests/testdata/a.yaml": config_map("a")})
+    write({".crdkit.yaml": "exclude: [testdata, tests/testdata/*, b.yaml]", "tests/testdata/a.yaml": config_map("a")})
     write({"tests/testdata/b.yaml": "kind: [", "deploy/testdata/c.yaml": "kind: ["})
     assert [it["metadata"]["name"] for it in apiserver.apply(path)] == ["a"]
     assert crdkit("validate", "deploy", path).exit_code == 0
@@ -76,10 +76,11 @@ def test_base_beside_a_named_kustomization_is_not_excluded(monkeypatch: pytest.M
     write({"testdata/prod/kustomization.yaml": {"resources": ["../base"]}, "testdata/base/a.yaml": config_map("a")})
     write({"testdata/base/kustomization.yaml": {"resources": ["a.yaml"]}})
     monkeypatch.setenv("PATH", "")
-    assert names("testdata/prod", exclude=("testdata",)) == ["a"]
-    assert load("testdata/prod", exclude=("base",)).skipped == {"testdata/base/a.yaml": "excluded"}
+    assert names("testdata/prod", exclude=("testdata", "base")) == ["a"]
+    assert load("testdata/prod", exclude=("base",), exclude_named=True).skipped == {"testdata/base/a.yaml": "excluded"}
 
 
-def test_malformed_pattern_is_rejected() -> None:
+@pytest.mark.parametrize("pattern", ["a\\", "[z-a]"])
+def test_malformed_pattern_is_rejected(pattern: str) -> None:
     with pytest.raises(NoInput, match="--exclude: "):
-        load(exclude=("a\\",))
+        load(exclude=(pattern,))

@@ -18,6 +18,7 @@ from tests.support.programs import KUBECTL, needs_kubectl
 
 OPEN_CRD = make_crd(version(openapi=schema({"type": "object", "x-kubernetes-preserve-unknown-fields": True})))
 EMPTY_DIR, CONFIG_MAP = {"name": "v", "emptyDir": {}}, {"name": "v", "configMap": {"name": "a"}}
+DNS = {"containerPort": 53, "protocol": "UDP"}
 ONE, TWO = ({"name": name, "value": "a"} for name in ("ONE", "TWO"))
 
 
@@ -77,6 +78,12 @@ CASES = {
         [with_metadata(config_map("a"), annotations={"c": "d"})],
         "metadata.annotations",
         {"a": "b", "c": "d"},
+    ),
+    "repeated key": Case(
+        workload(ports=[DNS | {"protocol": "TCP"}, DNS]),
+        [workload(ports=[DNS | {"protocol": "TCP"}, DNS])],
+        f"{CONTAINER}.ports",
+        [DNS | {"protocol": "TCP"}, DNS],
     ),
     "union": Case(workload(), [workload({"type": "Recreate"})], "spec.strategy", {"type": "Recreate"}),
     "union in a list": Case(

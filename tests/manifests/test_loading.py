@@ -21,9 +21,7 @@ class Links(Renderer):
     """Builds the file that a ConfigMap named ``link`` points to, and hides ``secret.yaml``."""
 
     def claim(self, paths: Sequence[Path]) -> Collection[Path]:
-        claimed = [path for path in paths if path.name == "secret.yaml"]
-        self.tree.skip(claimed, "secret")
-        return claimed
+        return [path for path in paths if path.name == "secret.yaml"]
 
     def reserved(self) -> Iterable[Path]:
         return [Path(name).absolute() for name in ("a.yaml", "b.yaml")]
@@ -40,7 +38,7 @@ def test_renderer_needs_only_a_row_in_the_table(monkeypatch: pytest.MonkeyPatch)
         | {"link.yaml": config_map("link", to="b.yaml")}
     )
     assert [(it.file, it.origin.label) for it in objects()] == [("link.yaml", ""), ("b.yaml", "a link"), ("a.yaml", "")]
-    assert (load().skipped, load().depends_on_version) == ({"secret.yaml": "secret"}, False)
+    assert (load().skipped, load().depends_on_version) == ({"secret.yaml": "not used by its renderer"}, False)
 
 
 @needs_kustomize

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import NamedTuple
@@ -15,7 +16,7 @@ class Exclusions(NamedTuple):
 
     patterns: tuple[str, ...] = ()
     apply_to_named: bool = False
-    """Whether a pattern can exclude a path that the user named, as it should in ``validate * --exclude tests``."""
+    """Whether a pattern can exclude a named path, as it should in ``validate * --exclude tests``, or a base outside."""
     working_directory: Path = Path()
 
     def matcher(self, named: Path, root: Path) -> Callable[[Path], bool]:
@@ -27,8 +28,14 @@ class Exclusions(NamedTuple):
             return lambda _: False
         current = self.working_directory.resolve()
         base = current if named.is_relative_to(current) and current.is_relative_to(root) else root
-        kept = [it for it in self.patterns if self.apply_to_named or not _matcher([it], base, current)(named)]
-        return _matcher(kept, base, current)
+        if self.apply_to_named:
+            return _matcher(self.patterns, base, current)
+        whole = (named, named / "*") if named != base else ()
+        matches = _matcher(
+            [it for it in self.patterns if not any(map(_matcher([it], base, current), whole))], base, current
+        )
+        inside = named if named.exists() else base  # A glob pattern does not exist.
+        return lambda path: path.is_relative_to(inside) and matches(path)
 
 
 def _matcher(patterns: Iterable[str], base: Path, current: Path) -> Callable[[Path], bool]:
@@ -44,7 +51,7 @@ def _matcher(patterns: Iterable[str], base: Path, current: Path) -> Callable[[Pa
             lines.append(negation + (text if text.startswith("/") else f"**/{text}"))
     try:
         spec = GitIgnoreSpec.from_lines(lines)
-    except ValueError as error:
+    except (ValueError, re.error) as error:
         raise NoInput(f"--exclude: {error}") from error
     return lambda path: path != base and spec.match_file(_relative(path, base) + "/" * path.is_dir())
 

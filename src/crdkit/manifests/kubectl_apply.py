@@ -5,7 +5,6 @@ See https://kubernetes.io/docs/tasks/manage-kubernetes-objects/declarative-confi
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Collection, Mapping
 from typing import NamedTuple
 
@@ -85,23 +84,14 @@ class _Merge(NamedTuple):
             return self.maps(live, previous, desired, path)
         if isinstance(desired, list) and isinstance(live, list) and path in self.keys:
             old, last, new = (_by_merge_key(items, self.keys[path]) for items in (live, previous, desired))
-            merged = [
-                self.maps(old[key], last.get(key), item, path) if key in old and isinstance(item, dict) else item
-                for key, item in new.items()
-            ]
-            return merged + [item for key, item in old.items() if key not in last and key not in new]
+            if len(old) == len(live) and len(new) == len(desired):  # Items cannot be matched by a repeated key.
+                merged = [
+                    self.maps(old[key], last.get(key), item, path) if key in old and isinstance(item, dict) else item
+                    for key, item in new.items()
+                ]
+                return merged + [item for key, item in old.items() if key not in last and key not in new]
         return created(desired)
 
 
-def _by_merge_key(items: Json, key: str) -> dict[tuple[str, int], Json]:
-    """Index list items by their field ``key``, numbering duplicates so that none is lost.
-
-    For example, the TCP and UDP entries for port 53 get the keys ``("53", 0)`` and ``("53", 1)``.
-    """
-    seen: Counter[str] = Counter()
-    indexed = {}
-    for item in items if isinstance(items, list) else ():
-        identity = repr(item.get(key) if isinstance(item, dict) else item)
-        indexed[identity, seen[identity]] = item
-        seen[identity] += 1
-    return indexed
+def _by_merge_key(items: Json, key: str) -> dict[str, Json]:
+    return {repr(it.get(key) if isinstance(it, dict) else it): it for it in (items if isinstance(items, list) else ())}

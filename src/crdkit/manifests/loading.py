@@ -131,7 +131,10 @@ class _Loader:
 
     def load(self) -> Manifests:
         tree, result = self._tree, self._result
-        self._divide_files()
+        left = list(tree.listing.found)
+        for renderer in self._renderers:
+            claimed = set(renderer.claim(left))
+            left = [path for path in left if path not in claimed]
         reserved = {path for renderer in self._renderers for path in renderer.reserved()}
         builds = [build for renderer in reversed(self._renderers) for build in renderer.builds()]
         self._run([build for build in builds if build.file not in reserved])
@@ -145,12 +148,6 @@ class _Loader:
         result.used, result.skipped = tree.account()
         result.warnings = list(dict.fromkeys(result.warnings))
         return result
-
-    def _divide_files(self) -> None:
-        left = list(self._tree.listing.found)
-        for renderer in self._renderers:
-            claimed = set(renderer.claim(left))
-            left = [path for path in left if path not in claimed]
 
     def _run(self, builds: list[Build]) -> None:
         """Run builds, then those that the objects in their output ask for, and so on."""

@@ -107,7 +107,8 @@ class Tree:
             name: "" if reason != files.EXCLUDED and files.locate(name) in self.used else reason
             for name, reason in listing.skipped.items()
         }
-        reasons |= {name: "" if path in self.used else self.reasons[path] for path, name in listing.found.items()}
+        for path, name in listing.found.items():
+            reasons[name] = "" if path in self.used else self.reasons.get(path, "not used by its renderer")
         skipped = {name: reason for name, reason in reasons.items() if reason}
         return [name for name in reasons if name not in skipped], self.omitted | skipped
 

@@ -49,28 +49,27 @@ class Applier:
             if is_new[number] or number in crds or (isinstance(it, Document) and group_kind(it.value) in changed_kinds)
         ]
         selected = [inputs[number] for number in numbers]
-        report = await _apply(self._cluster, self._settings, selected)
+        report = await self._apply(selected)
         self._applied = set(contents) - {b"", *(contents[numbers[it.subject.number]] for it in report.findings)}
         return report, selected
 
+    async def _apply(self, inputs: Sequence[Input]) -> Report:
+        """Apply manifests, and report each object that was rejected, skipped or altered."""
+        orphaned = [Input(file, _without_owners(document)) for file, document in inputs]
+        plan = Plan(orphaned, (), CRDLibrary(), self._settings.kube)
+        report = await validator.apply_plan(self._cluster, plan, self._settings)
 
-async def _apply(cluster: TargetCluster, settings: validator.Settings, inputs: Sequence[Input]) -> Report:
-    """Apply manifests, and report each object that was rejected, skipped or altered."""
-    orphaned = [Input(file, _without_owners(document)) for file, document in inputs]
-    plan = Plan(orphaned, (), CRDLibrary(), settings.kube)
-    report = await validator.apply_plan(cluster, plan, settings)
+        def warn(subject: Subject, path: str, message: str) -> None:
+            document = inputs[subject.number].document
+            assert isinstance(document, Document)
+            report.findings.append(Finding(subject, document.line(path), Severity.WARNING, path, message))
 
-    def warn(subject: Subject, path: str, message: str) -> None:
-        document = inputs[subject.number].document
-        assert isinstance(document, Document)
-        report.findings.append(Finding(subject, document.line(path), Severity.WARNING, path, message))
-
-    for subject, reason in report.skip_reasons.items():
-        warn(subject, "", f"not applied: {reason}")
-    for subject in report.objects:
-        if orphaned[subject.number].document is not inputs[subject.number].document:
-            warn(subject, "metadata.ownerReferences", "removed, because the owners' UIDs are from another cluster")
-    return report
+        for subject, reason in report.skip_reasons.items():
+            warn(subject, "", f"not applied: {reason}")
+        for subject in report.objects:
+            if orphaned[subject.number].document is not inputs[subject.number].document:
+                warn(subject, "metadata.ownerReferences", "removed, because the owners' UIDs are from another cluster")
+        return report
 
 
 def _without_owners(document: ScanResult) -> ScanResult:

@@ -59,7 +59,7 @@ class WriteContext:
     request: Request
     options: WriteOptions
     cluster: Cluster | None = None
-    """Access to the rest of the cluster, or None during offline validation."""
+    """Access to the rest of the cluster, or None in the dry runs of `crdkit.CRD`."""
     use_thread: bool = False
     """Whether CPU-bound stages run in a worker thread, so that they do not delay other clients."""
     guards: list[Guard] = field(default_factory=list)

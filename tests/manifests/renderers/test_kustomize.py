@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import tempfile
 from pathlib import Path
 from typing import Any
@@ -255,3 +256,38 @@ def test_kustomize_is_preferred_to_kubectl(tmp_path: Path, monkeypatch: pytest.M
     Path("../bin/kustomize").chmod(0o700)
     monkeypatch.setenv("PATH", str(tmp_path / "bin"))
     assert errors(load())["base/kustomization.yaml"].startswith("'kustomize build' failed: build")
+
+
+def json_patch(path: str, value: object) -> dict[str, Any]:
+    return {
+        "target": {"version": "v1", "kind": "ConfigMap", "name": "a"},
+        "patch": json.dumps([{"op": "add", "path": path, "value": value}]),
+    }
+
+
+@needs_kustomize
+def test_origin_annotation_does_not_make_a_patch_succeed() -> None:
+    write({"a.yaml": config_map("a")})
+    write(
+        {
+            "kustomization.yaml": {
+                "resources": ["a.yaml"],
+                "patchesJson6902": [json_patch("/metadata/annotations/a", "b")],
+            }
+        }
+    )
+    assert "doc is missing path" in errors(load())["kustomization.yaml"]
+
+
+@needs_kustomize
+def test_object_keeps_its_place_if_a_patch_replaces_its_annotations() -> None:
+    write({f"{name}.yaml": stream(config_map(name)) for name in "ab"})
+    write(
+        {
+            "kustomization.yaml": {
+                "resources": ["a.yaml", "b.yaml"],
+                "patches": [json_patch("/metadata/annotations", {"a": "b"})],
+            }
+        }
+    )
+    assert places() == {"a": "a.yaml:3", "b": "b.yaml:3"}

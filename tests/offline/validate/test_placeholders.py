@@ -142,6 +142,27 @@ def pod(**spec: Any) -> dict[str, Any]:
         (pod(priorityClassName="gone", hostname=X), [""]),
         (obj("Service", X, spec={"type": X, "ports": [{"port": X, "nodePort": 30000}]}), []),
         (obj("Secret", "a", data={"a": X}), []),
+        (config_map("a", **{"app": X, "app.conf/x": ""}), ["data[app.conf/x]"]),
+        (deployment(resources={"requests": {"cpu": X}, "limits": {"cpu": "500m"}}), []),
+        (deployment(resources={"limits": {X: 1}}), []),
+        (
+            deployment(app="web-prod")
+            | {"spec": with_labels(app="web-${X}")["spec"] | {"selector": {"matchLabels": {"app": "web-prod"}}}},
+            [],
+        ),
+        (deployment() | {"spec": deployment()["spec"] | {"strategy": {"type": X}}}, []),
+        (deployment(securityContext={"privileged": X, "allowPrivilegeEscalation": False}), []),
+        (deployment(command="echo ${HOME}"), [""]),
+        (obj("Service", "a", spec={"ports": [{"name": name, "port": X} for name in "abcde"]}), []),
+        (
+            pod(
+                volumes=[{"name": X}],
+                containers=[{"name": "a", "image": "a", "volumeMounts": [{"name": "data", "mountPath": "/a"}]}],
+            ),
+            [],
+        ),
+        (obj("Secret", "a", sops=SOPS, data={"a/b": CIPHERTEXT}), ["data[a/b]"]),
+        (config_map("a", **{"a/b": "echo ${HOME}"}), ["data[a/b]"]),
         (
             deployment(resources={"requests": {"memory": "${X}Ti"}, "limits": {"memory": "1Gi"}}, name="A"),
             [f"{CONTAINER}.name"],
@@ -175,6 +196,22 @@ def test_immutable_field_may_keep_its_variable() -> None:
         return obj("Job", "a", "batch/v1", spec={"template": template, "parallelism": parallelism})
 
     assert errors(check(job(-1), old=job(1))) == ["spec.parallelism"]
+
+
+def test_variable_may_have_the_value_of_the_existing_object() -> None:
+    assert errors(check(deployment(X, app="web-${X}"), old=deployment(app="web-prod"))) == []
+    assert errors(check(deployment(X, app="new-${X}"), old=deployment(app="web-prod"))) == ["spec.selector"]
+
+
+def test_text_is_of_the_wrong_type_whatever_its_variables_are() -> None:
+    assert errors(check(*custom({"env": "echo ${HOME}"}))) == ["spec.env"]
+
+
+def test_guesses_are_improved_together() -> None:
+    container = {"allowPrivilegeEscalation": "${Y}", "capabilities": {"drop": ["ALL"]}}
+    value = pod(securityContext={"runAsNonRoot": True, "seccompProfile": {"type": X}})
+    value["metadata"]["namespace"], value["spec"]["containers"][0]["securityContext"] = "shop", container
+    assert errors(check(namespace("restricted"), value)) == []
 
 
 def test_object_with_a_guess_affects_others() -> None:

@@ -19,12 +19,12 @@ class Build:
     file: Path
     """The file that is being built, against which a failure is reported."""
     sources: Sequence[Path] = ()
-    """The files that go in."""
+    """The files that go in. The renderer must have passed any that are not in the listing to `Checkout.check`."""
     origin: Origin = PLAIN
     """The origin of every object that comes out."""
     run: Callable[[], list[Document]] | None = None
     """Runs a program and returns its objects, or raises `DocumentError`. It may be called in another process."""
-    trace: Callable[[list[Document]], Iterable[Input]] = lambda _: ()
+    trace: Callable[[list[Document]], Iterable[Input]]
     """Returns the output, with the objects from ``run`` attributed to their files."""
     post_build: Callable[[list[Input]], list[Input]] = list
     """Changes the output, once that of the builds that ran with this one is in `Tree.built`."""
@@ -40,18 +40,18 @@ def failed_build(file: Path, sources: Sequence[Path], message: str) -> Build:
     def run() -> list[Document]:
         raise DocumentError(message, 1)
 
-    return Build(file=file, sources=sources, run=run)
+    return Build(file=file, sources=sources, run=run, trace=lambda _: ())
 
 
 class Renderer:
     """Claims some files of a tree and prepares their builds. The loader calls the methods in the order of definition.
 
-    To add a renderer, override the methods that it needs and list it in `RENDERERS`. For each file that it claims, it
-    must either name the file among the sources of a build, or give a reason with `Tree.skip`.
+    To add a renderer, override the methods that it needs and list it in `RENDERERS`. Each file that it claims
+    should be among the sources of a build, or get a reason with `Tree.skip`.
     """
 
     marker_files: ClassVar[tuple[str, ...]] = ()
-    """The names of the files that make a directory this renderer's. They may refer to any file in the checkout."""
+    """Names of files that can refer to others, so that ``--crds`` renders them and a revision is copied in full."""
 
     def __init__(self, tree: Tree) -> None:
         self.tree = tree

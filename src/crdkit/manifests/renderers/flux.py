@@ -29,6 +29,7 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import string_at
 
 _KIND: Final = GroupKind("kustomize.toolkit.fluxcd.io", "Kustomization")
+_NO_LIMITS: Final = "--load-restrictor=LoadRestrictionsNone"
 _SAME_NAMES: Final = {"targetNamespace": "namespace", "namePrefix": "namePrefix", "nameSuffix": "nameSuffix"}
 
 
@@ -82,15 +83,24 @@ class Flux(Renderer):
         self._requested.append(request)
         resources = [str(path.parent if kustomize.is_kustomization(tree, path) else path) for path in entries]
         content = {"resources": resources} | _transformations(value, directory)
-        run = partial(kustomize.build_generated, content, tree.options, "--load-restrictor=LoadRestrictionsNone")
         ancestors = (*parent.ancestors, directory)
         origin = Origin(tree.name(directory), overlay, Substitution.POST_BUILD, ancestors, has_deploy_tool=True)
-        build = kustomize.prepare(tree, kustomize.Sources(tree, entries[0], content), origin, run)
+        build = kustomize.prepare(tree, kustomize.Sources(tree, entries[0], content), origin, _NO_LIMITS)
         yield replace(build, post_build=partial(self._substitute, value, overlay))
 
     def _target(self, value: JsonObject, file: Path) -> Path | None:
-        scope = self.tree.listing.scopes.get(file)
-        return _target(value, file, scope.checkout) if scope and file.is_absolute() else None
+        """Return the local directory that the Flux Kustomization in ``file`` builds, or None if there is none.
+
+        The root of its source is not stated anywhere, so the outermost fitting directory above is assumed.
+        """
+        path = os.path.normpath(string_at(value, "spec", "path").lstrip("/") or ".")
+        # An ExternalArtifact can rearrange directories, so a short path could match another one by chance.
+        is_rearranged = string_at(value, "spec", "sourceRef", "kind") == "ExternalArtifact" and os.sep not in path
+        if path == "." or "\0" in path or is_rearranged or not (scope := self.tree.listing.scopes.get(file)):
+            return None
+        found = [parent for parent in reversed(file.parents) if os.path.isdir(parent / path)]  # noqa: PTH112 (long names)
+        checkout = files.real(scope.checkout.root)
+        return next((files.real(root / path) for root in found if root.is_relative_to(checkout)), None)
 
     def _entries(self, directory: Path) -> list[Path]:
         """Return the kustomization in a directory, or else the manifests and kustomizations below it."""
@@ -111,29 +121,25 @@ class Flux(Renderer):
 
     def _variables(self, value: JsonObject, overlay: Overlay) -> dict[str, str] | None:
         """Return the variables of a Flux Kustomization, or None if it does not substitute."""
-        if not isinstance(value["spec"].get("postBuild"), dict):
+        if not isinstance(post_build := value["spec"].get("postBuild"), dict):
             return None
-        built = self.tree.built
-        own = [document for document in built if document.origin.overlay == overlay]
-        return _variables(value, own, built, self.tree.objects(*self._files))
+        own, written = [it for it in self.tree.built if it.origin.overlay == overlay], self.tree.objects(*self._files)
+        found: dict[str, str] = {}
+        for reference in _items(post_build, "substituteFrom"):
+            for documents in (own, self.tree.built, written):
+                if sources := [it.value for it in documents if _is_source(it.value, reference, value)]:
+                    found |= _agreed(map(_data, sources))
+                    break
+            else:
+                if not (isinstance(reference, dict) and reference.get("optional") is True):
+                    found = {OTHERS: UNKNOWN}  # The cluster has this source, and it can override any earlier value.
+        found |= _strings(post_build.get("substitute"))
+        # The value of an encrypted or unresolved entry is unknown, but it still overrides earlier ones.
+        return {name: UNKNOWN if "ENC[" in it or "${" in it else it.replace("\n", "") for name, it in found.items()}
 
 
 def _is_kustomization(value: JsonObject) -> bool:
     return group_kind(value) == _KIND and isinstance(value.get("spec"), dict)
-
-
-def _target(value: JsonObject, file: Path, checkout: files.Checkout) -> Path | None:
-    """Return the local directory that the Flux Kustomization in ``file`` builds, or None if there is none.
-
-    The root of its source is not stated anywhere, so the outermost directory above the file that fits is assumed.
-    """
-    path = os.path.normpath(string_at(value, "spec", "path").lstrip("/") or ".")
-    # An ExternalArtifact can rearrange directories, so a short path could match another one by chance.
-    is_rearranged = string_at(value, "spec", "sourceRef", "kind") == "ExternalArtifact" and os.sep not in path
-    if path == "." or "\0" in path or is_rearranged:
-        return None
-    found = [parent for parent in reversed(file.parents) if os.path.isdir(parent / path)]  # noqa: PTH112 (long names)
-    return next((files.real(root / path) for root in found if root.is_relative_to(files.real(checkout.root))), None)
 
 
 def _transformations(value: JsonObject, directory: Path) -> JsonObject:
@@ -154,23 +160,6 @@ def _transformations(value: JsonObject, directory: Path) -> JsonObject:
         patch = {"apiVersion": "v1", "kind": "Any", "metadata": {"name": "any"} | metadata}
         fields["patches"].append({"patch": json.encode(patch).decode(), "target": {"kind": ".*"}})
     return {name: field for name, field in fields.items() if field}
-
-
-def _variables(value: JsonObject, *candidates: Sequence[Document]) -> dict[str, str]:
-    """Return the variables in a Kustomization's ``postBuild``, taking each source from the first list that has it."""
-    post_build = value["spec"]["postBuild"]
-    found: dict[str, str] = {}
-    for reference in _items(post_build, "substituteFrom"):
-        for documents in candidates:
-            if sources := [it.value for it in documents if _is_source(it.value, reference, value)]:
-                found |= _agreed(map(_data, sources))
-                break
-        else:
-            if not (isinstance(reference, dict) and reference.get("optional") is True):
-                found = {OTHERS: UNKNOWN}  # The cluster has this source, and it can override any earlier value.
-    found |= _strings(post_build.get("substitute"))
-    # The value of an encrypted or unresolved entry is unknown, but it still overrides earlier ones.
-    return {name: UNKNOWN if "ENC[" in it or "${" in it else it.replace("\n", "") for name, it in found.items()}
 
 
 def _agreed(mappings: Iterable[Mapping[str, str]]) -> dict[str, str]:

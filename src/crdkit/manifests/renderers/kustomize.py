@@ -7,7 +7,7 @@ import re
 import shutil
 import tempfile
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -40,6 +40,8 @@ _FIELD_NAMES: Final = {name.lower(): name for name in (*_RESOURCE_FIELDS, *_PLUG
 _REMOTE: Final = re.compile(r"(?i)[a-z+]++://|git::|[\w.-]++@[\w.-]++[:/]|github\.com[:/]")
 _PATCH_NAME: Final = re.compile(r"(?i)(?<![a-z])patch(?:es)?(?![a-z])")
 _ORIGIN: Final = "config.kubernetes.io/origin"
+_ANNOTATIONS_PATH: Final = re.compile(rb"metadata[./]annotations")
+"""Marks a patch or a replacement whose result the origin annotation could change."""
 
 
 class Kustomize(Renderer):
@@ -57,7 +59,9 @@ class Kustomize(Renderer):
     @override
     def claim(self, paths: Sequence[Path]) -> Collection[Path]:
         for path in filter(partial(is_kustomization, self.tree), paths):
-            self._sources[path] = Sources(self.tree, path, {"resources": [str(path.parent)]})
+            own = next((document.value for document in self.tree.objects(path)), {})
+            top_level = {name: value for name, value in own.items() if name.lower() in ("buildmetadata", "sortoptions")}
+            self._sources[path] = Sources(self.tree, path, {"resources": [str(path.parent)]} | top_level)
             self._by_directory[path.parent] = path
         used = {*self._sources, *(path for sources in self._sources.values() for path in sources.files)}
         self._claimed = [path for path in paths if path in used or self._owner(path)]
@@ -69,8 +73,7 @@ class Kustomize(Renderer):
         yield from self._read(self._left_out)
         for path in self._roots():
             origin = Origin(self.tree.name(path.parent), self.tree.overlay(path.parent))
-            own = next((document.value for document in self.tree.objects(path)), {})
-            yield prepare(self.tree, self._sources[path], origin, partial(_build, path.parent, own, self.tree.options))
+            yield prepare(self.tree, self._sources[path], origin, directory=path.parent)
 
     @override
     def late_builds(self) -> Iterable[Build]:
@@ -115,11 +118,11 @@ class Kustomize(Renderer):
 class Sources:
     """The files that a kustomization refers to, directly or through other kustomizations.
 
-    ``content`` is the kustomization, whose paths are relative to the directory of ``file``.
+    ``content`` is a kustomization with absolute paths, which is built on behalf of ``file``.
     """
 
-    def __init__(self, tree: Tree, file: Path, content: Json) -> None:
-        self.file = file
+    def __init__(self, tree: Tree, file: Path, content: JsonObject) -> None:
+        self.file, self.content = file, content
         self.kustomizations: list[Path] = []
         self.resources: list[Path] = []
         self.others: list[Path] = []
@@ -131,7 +134,7 @@ class Sources:
         """Whether it only lists local resources."""
         self._tree, self._checkout = tree, tree.listing.scopes[file].checkout
         self._seen: set[tuple[Path, str]] = set()
-        self._pending = [(file.parent, content)]
+        self._pending: list[tuple[Path, Json]] = [(file.parent, content)]
         for base, value in self._pending:  # The list grows meanwhile.
             self.is_plain &= isinstance(value, dict) and value.keys() <= {"apiVersion", "kind", "resources"}
             for field, reference in _references(value):
@@ -203,18 +206,19 @@ def is_kustomization(tree: Tree, path: Path) -> bool:
     return path.name in FILE_NAMES and not any("spec" in document.value for document in tree.objects(path))
 
 
-def prepare(tree: Tree, sources: Sources, origin: Origin, run: Callable[[], list[Document]]) -> Build:
-    """Return the build of a kustomization that calls ``run``, unless that is not allowed, not safe or not needed."""
+def prepare(tree: Tree, sources: Sources, origin: Origin, *flags: str, directory: Path | None = None) -> Build:
+    """Return the build of a kustomization, or of the ``directory`` that it only wraps. ``flags`` are for kustomize."""
     file = sources.file
     if sources.needs_network:
         tree.skip([file, *sources.others], NEEDS_NETWORK)
-        return Build(file=file, warnings=[f"not built, because {sources.remote[0]} {NEEDS_NETWORK}"])
+        warning = f"not built, because {sources.remote[0]} {NEEDS_NETWORK}"
+        return Build(file=file, trace=lambda _: (), warnings=[warning])
     if sources.problems:
         return failed_build(file, sources.files, sources.problems[0])
-    build = Build(file=file, sources=sources.files, origin=origin)
+    build = Build(file=file, sources=sources.files, origin=origin, trace=partial(_trace, tree, sources))
     if sources.is_plain and not shutil.which(_command()[0]):
         return replace(build, trace=lambda _: [item for path in sources.resources for item in tree.read(path)])
-    return replace(build, run=run, trace=partial(_trace, tree, sources))
+    return replace(build, run=partial(_build, tree, sources, directory, flags))
 
 
 def _command() -> list[str]:
@@ -226,27 +230,29 @@ def _run(directory: Path, options: ReadOptions, *flags: str) -> list[Document]:
     return programs.parse(command, programs.run(command, allow_remote=options.allow_remote, hint="--kustomize-option"))
 
 
-def _build(directory: Path, own: JsonObject, options: ReadOptions) -> list[Document]:
-    """Build a directory whose kustomization is ``own``, from inside another one that asks for origins."""
-    top_level_only = {name: value for name, value in own.items() if name.lower() in ("buildmetadata", "sortoptions")}
+def _build(tree: Tree, sources: Sources, directory: Path | None, flags: Sequence[str]) -> list[Document]:
+    """Run kustomize, and set each object's ``file`` to the one that kustomize took it from. Raises `DocumentError`."""
+    content, options = sources.content, tree.options
+    exact = partial(_run, directory, options) if directory else partial(_run_generated, content, options, *flags)
+    given = content.get("buildMetadata") or []
     try:
-        return build_generated({"resources": [str(directory)]} | top_level_only, options)
+        metadata = [*given, "originAnnotations"] if isinstance(given, list) else given
+        traced = _run_generated(content | {"buildMetadata": metadata}, options, *flags)
     except DocumentError:
-        return _run(directory, options)  # This gives the message that the user would see.
+        return exact()  # This gives the message that the user would see.
+    texts = (json.encode(content), *map(tree.content, (*sources.kustomizations, *sources.others)))
+    if not any(map(_ANNOTATIONS_PATH.search, texts)):
+        return traced
+    origins = {object_key(document.value): document.file for document in traced}
+    return [replace(document, file=origins.get(object_key(document.value), "")) for document in exact()]
 
 
-def build_generated(content: JsonObject, options: ReadOptions, *flags: str) -> list[Document]:
-    """Build a kustomization that is given with absolute paths. Raises `DocumentError`.
-
-    The ``file`` of each object is the one that kustomize took it from, or "" if that is unknown.
-    """
+def _run_generated(content: JsonObject, options: ReadOptions, *flags: str) -> list[Document]:
     with tempfile.TemporaryDirectory(prefix="crdkit-") as name:
         directory = files.real(name)
         listed = {field: content[field] for field in content.keys() & _RESOURCE_FIELDS}
         relative = {path: os.path.relpath(path, directory) for paths in listed.values() for path in paths}
         generated = content | {field: list(map(relative.get, paths)) for field, paths in listed.items()}
-        if isinstance(metadata := content.get("buildMetadata") or [], list):
-            generated["buildMetadata"] = [*metadata, "originAnnotations"]
         (directory / FILE_NAMES[0]).write_bytes(json.encode(generated))
         try:
             return [_with_origin(document, directory) for document in _run(directory, options, *flags)]
@@ -262,14 +268,16 @@ def _with_origin(document: Document, directory: Path) -> Document:
     try:
         origin = yaml.read(string_at(document.value, "metadata", "annotations", _ORIGIN).encode()).value
     except yaml.YamlError:
-        origin = None  # A patch has overwritten it.
+        origin = None
     if isinstance(origin, dict):
         metadata = document.value["metadata"]
         del metadata["annotations"][_ORIGIN]
         if not metadata["annotations"]:
             del metadata["annotations"]
-    path = "" if string_at(origin, "repo") else string_at(origin, "path") or string_at(origin, "configuredIn")
-    return replace(document, file=str(files.locate(directory / path)) if path and "\0" not in path else "")
+    path = string_at(origin, "path") or string_at(origin, "configuredIn")
+    if not path or "\0" in path or string_at(origin, "configuredBy", "kind").endswith("Transformer"):
+        return replace(document, file="")  # A patch has replaced all annotations.
+    return replace(document, file=string_at(origin, "repo") or str(files.locate(directory / path)))
 
 
 def _trace(tree: Tree, sources: Sources, rendered: Sequence[Document]) -> Iterator[Input]:
@@ -280,7 +288,8 @@ def _trace(tree: Tree, sources: Sources, rendered: Sequence[Document]) -> Iterat
         groups.setdefault((document.file, group_kind(document.value)), []).append(document)
     originals: dict[int, Document] = {}
     for (file, kind), group in groups.items():
-        written = [it for it in tree.objects(known[file]) if group_kind(it.value) == kind] if file in known else []
+        paths = [known[file]] if file in known else [] if file else sources.resources
+        written = [it for it in tree.objects(*paths) if group_kind(it.value) == kind]
         originals |= {id(document): original for document, original in _pair(group, written)}
     for document in rendered:
         if original := originals.get(id(document)):

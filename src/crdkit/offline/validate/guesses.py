@@ -19,8 +19,10 @@ from crdkit.offline.validate.rule_reads import Rule, may_depend_on
 
 _Path: TypeAlias = tuple[str | int, ...]
 _CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
-_TEXTS: Final = ("a", "1", "1000", "1s", "10.0.0.1", "e30=", "{}")
-_SCALARS: Final = (1, 1000, True)
+_TEXTS: Final = ("a", "0", "1", "1000", "1s", "10.0.0.1", "e30=", "{}")
+_SCALARS: Final = (1, 0, 1000, True, False)
+_KEY: Final = "unknown-key"
+_GAP: Final = "\udc00"  # No decoded string has a lone surrogate.
 _MAX_SEARCHED: Final = 40
 """The number of unknown values for which more than one guess is tried."""
 _ALL_CHECKS_RAN, _RULES_DID_NOT_RUN, _NOT_DECODED = range(3)
@@ -34,10 +36,11 @@ class Send(Protocol):
 
 
 class Target(NamedTuple):
-    """The server for one object, and the CEL rules that may apply to the object."""
+    """The server for one object, the CEL rules that may apply to the object, and the object that it updates."""
 
     send: Send
     rules: Callable[[], Iterable[Rule]]
+    existing: JsonObject
 
 
 class _Trial(NamedTuple):
@@ -79,39 +82,66 @@ class Search:
     def __init__(
         self, manifest: JsonObject, names: frozenset[str], target: Target, *, is_encrypted: bool = False
     ) -> None:
-        self._names, self._target, self._is_encrypted = names, target, is_encrypted
+        self._names, self._target = names, target
         self._manifest: JsonObject = self._with_guessed_keys(manifest)
-        self._candidates = dict(self._find_unknowns(self._manifest, ()))
+        self._known = dict(_scalars(self._manifest))
+        self._unknown: dict[_Path, list[str]] = {}
+        """The known text around the unknown parts of each value."""
+        for path, value in list(self._known.items()):
+            if isinstance(value, str) and path not in (("apiVersion",), ("kind",)):
+                marked = _GAP if is_encrypted and _CIPHERTEXT.fullmatch(value) else self._guess(value, _GAP)
+                if _GAP in marked:
+                    self._unknown[path] = marked.split(_GAP)
+                    del self._known[path]
         self._rules: list[Rule] = []
         self._trials: list[_Trial] = []
-        self.fields = list(map(_field_path, self._candidates))
+        self.fields = list(map(_field_path, self._unknown))
         """The paths of the unknown values."""
 
     async def run(self) -> ValidationResult:
         """Return the response to the best guesses, with only the errors that do not depend on them."""
-        self._rules = list(self._target.rules())
-        best = await self._try({path: guesses[0] for path, guesses in self._candidates.items()})
-        if best.depth == _NOT_DECODED:
-            best = await self._try(dict.fromkeys(self._candidates))  # A null can be decoded as any type.
+        self._rules, existing = list(self._target.rules()), dict(_scalars(self._target.existing))
+        candidates = {path: self._candidates(path, existing) for path in self._unknown}
+        best = await self._try({path: guesses[0] for path, guesses in candidates.items()})
+        if best.depth == _NOT_DECODED:  # A null can be decoded as any type.
+            best = await self._try({path: it if _is_text(it) else None for path, it in best.guesses.items()})
             if best.depth == _NOT_DECODED:
                 return best.result
-        for path in list(self._candidates)[:_MAX_SEARCHED]:
-            best = await self._improved(best, path)
+        for path in list(candidates)[:_MAX_SEARCHED] * 2:  # Later guesses can make room for a better earlier one.
+            best = await self._improved(best, path, candidates[path])
         best = await self._without_unguessable(best)
         await self._target.send(self._filled(best.guesses), final=True)
         # Other warnings may be about a guess.
         warnings = [warning for warning in best.result.warnings if "deprecated" in warning]
         return replace(best.result, errors=self._certain_errors(best), warnings=warnings)
 
-    async def _improved(self, best: _Trial, path: _Path) -> _Trial:
+    def _candidates(self, path: _Path, existing: dict[_Path, Json]) -> list[Json]:
+        """Return the values to try in a field: its present one, typical ones, and those of fields that it may match."""
+        texts = _TEXTS[::-1][1:] if path[0] == "data" else _TEXTS  # A Secret's data must be base64.
+        parts, unique = self._unknown[path], 30_000 + self.fields.index(_field_path(path))
+        related = [it for at, it in self._known.items() if at[-1] == path[-1] or at[:-1] == path[:-1]]
+        return [
+            *self._fitting(path, [existing[path]] if path in existing else []),
+            *(text.join(parts) if any(parts) else text for text in texts),
+            *self._fitting(path, [*_SCALARS, unique, *related[:_MAX_SEARCHED]]),
+        ]
+
+    def _fitting(self, path: _Path, values: Iterable[Json]) -> list[Json]:
+        """Return the values that have the known start and end of an unknown one."""
+        start, *_, end = parts = self._unknown[path]
+        if not any(parts):
+            return [value for value in values if not _is_text(value)]
+        return [it for it in values if isinstance(it, str) and it.startswith(start) and it.endswith(end)]
+
+    async def _improved(self, best: _Trial, path: _Path, guesses: list[Json]) -> _Trial:
         """Try the guesses for one field until the object is accepted with one of them, and return the best trial."""
-        guesses = list(self._candidates[path])
-        for guess in guesses:  # The list grows by the values of an enum.
+        for guess in guesses:  # The list grows by the values that errors name, such as those of an enum.
             if best.result.accepted and best.guesses[path] is not None:
                 break
             trial = await self._try(best.guesses | {path: guess})
             best = trial if trial.rank(path) < best.rank(path) else best
-            guesses += (value for value in _supported_values(trial, path) if value not in guesses)
+            named = self._fitting(path, dict.fromkeys(re.findall(r'"([\w./-]++)"', trial.result.message)))
+            guesses += [value for value in named if value not in guesses][: max(0, 2 * _MAX_SEARCHED - len(guesses))]
         return best
 
     async def _without_unguessable(self, best: _Trial) -> _Trial:
@@ -129,7 +159,7 @@ class Search:
     def _certain_errors(self, best: _Trial) -> list[ValidationError]:
         alike = (set(map(_identity, trial.result.errors)) for trial in self._trials if trial.is_like(best))
         constant = set.intersection(*alike)
-        errors = [error for error in best.other_errors if _identity(error) in constant]
+        errors = [error for error in best.other_errors if _identity(error) in constant and _KEY not in str(error)]
         return [] if all(RULES_NOT_CHECKED in error.message for error in errors) else errors
 
     async def _try(self, guesses: dict[_Path, Json]) -> _Trial:
@@ -158,38 +188,37 @@ class Search:
 
     def _with_guessed_keys(self, value: Json) -> Json:
         if isinstance(value, dict):
-            return {self._guess(key, _TEXTS[0]): self._with_guessed_keys(item) for key, item in value.items()}
+            return {self._guess(key, _KEY): self._with_guessed_keys(item) for key, item in value.items()}
         return [self._with_guessed_keys(item) for item in value] if isinstance(value, list) else value
 
-    def _find_unknowns(self, value: Json, path: _Path) -> Iterator[tuple[_Path, list[Json]]]:
-        """Yield each string that is unknown in whole or in part, with the values to try in its place."""
-        if isinstance(value, dict | list):
-            for key, item in value.items() if isinstance(value, dict) else enumerate(value):
-                yield from self._find_unknowns(item, (*path, key))
-        elif isinstance(value, str) and path not in (("apiVersion",), ("kind",)):
-            texts = _TEXTS[::-1][1:] if path[0] == "data" else _TEXTS  # A Secret's data must be base64.
-            if self._is_encrypted and _CIPHERTEXT.fullmatch(value):
-                yield path, [*texts, *_SCALARS]
-            elif (rest := self._guess(value, "")) != value:
-                # The text itself is what an existing object has, and what an immutable field must keep.
-                guesses = [self._guess(value, text) if rest else text for text in texts]
-                yield path, [*guesses, value, *(() if rest else _SCALARS)]
+
+def _scalars(value: Json, path: _Path = ()) -> Iterator[tuple[_Path, Json]]:
+    if isinstance(value, dict | list):
+        for key, item in value.items() if isinstance(value, dict) else enumerate(value):
+            yield from _scalars(item, (*path, key))
+    elif value is not None:
+        yield path, value
+
+
+def _is_text(guess: Json) -> bool:
+    """Return whether a guess has several words. A variable in such a text cannot give it another type."""
+    return isinstance(guess, str) and " " in guess
 
 
 def _field_path(path: _Path) -> str:
     return "".join(f"[{part}]" if isinstance(part, int) else f".{part}" for part in path).lstrip(".")
 
 
-def _supported_values(trial: _Trial, path: _Path) -> list[str]:
-    listings = [it.message.partition("supported values: ")[2] for it in trial.blamed.get(path, ())]
-    return re.findall(r'"([^"]*+)"', "".join(listings))[:_MAX_SEARCHED]
-
-
 def _is_about(error: ValidationError, path: _Path, guess: Json = None) -> bool:
-    """Return whether an error is in a field or below it, or in an enclosing map and names the field's ``guess``."""
+    """Return whether an error is in a field, or in an enclosing map and names the field's ``guess``."""
+    if guess != str(path[-1]) and error.message.startswith(f'Invalid value: "{path[-1]}": '):
+        return False  # The fault is in the key.
+    if _is_text(guess) and error.reason == "FieldValueTypeInvalid":
+        return False
     own = ".".join(map(str, path)).replace("stringData.", "data.", 1) + "."
     reported = re.sub(r"\]?\.|\]?\[", ".", lines.error_path(error.path, error.message)).removesuffix("]") + "."
-    return reported.startswith(own) or (own.startswith(reported) and f'Invalid value: "{guess}"' in error.message)
+    is_inside = reported.startswith(own) if guess is None else reported == own  # A longer key can start like this one.
+    return is_inside or (own.startswith(reported) and f'Invalid value: "{guess}"' in error.message)
 
 
 def _identity(error: ValidationError) -> tuple[str, str]:

@@ -109,12 +109,8 @@ class CRDLibrary:
 
     def apis(self, groups: set[str]) -> Iterator[str]:
         """Yield ``group/version/Kind`` for the CRDs of some groups. Those in catalogs do not count as installed."""
-        found = [
-            item
-            for collection in self._collections
-            for group in groups
-            for item in collection.search(group, self._options.kube)
-        ]
+        kube = self._options.kube
+        found = (item for place in self._collections for group in groups for item in place.search(group, kube))
         for document in documents.objects(found):
             yield from (f"{name}/{defined_kind(document.value).kind}" for name in served_versions(document.value))
 

@@ -234,7 +234,9 @@ class _Validator:
         if settings.store:
             outcome = placeholders.Outcome(await send(step.document.value, final=True))
         else:
-            outcome = await placeholders.check(step.document, guesses.Target(send, partial(self._rules, step)))
+            existing = old.document.value if (old := self._existing.get(step.key)) else {}
+            target = guesses.Target(send, partial(self._rules, step), existing)
+            outcome = await placeholders.check(step.document, target)
         result = outcome.result
         report.checked.append(step.subject)
         report.findings += result_findings(step.document, step.subject, result, settings.validation)
