@@ -45,7 +45,6 @@ def test_value_at(value, path, expected):
         (array(struct(A), **PRESERVE), (Element.ITEM, "b"), True),
         (struct(A, **{"x-kubernetes-embedded-resource": True}), ("metadata", "labels"), True),
     ],
-    ids=str,
 )
 def test_only_fields_that_are_not_pruned_have_a_schema(schema, path, is_kept):
     assert (node(schema).find(path) is not None) is is_kept
@@ -60,7 +59,6 @@ def test_only_fields_that_are_not_pruned_have_a_schema(schema, path, is_kept):
         (struct(A), {"a": None}, 0),
         (struct({"a": integer(default=1)}, required=["a"]), {}, 0),
     ],
-    ids=str,
 )
 def test_errors_are_counted_after_defaulting(schema, value, count):
     assert node(schema).count_errors(value) == count
@@ -80,7 +78,6 @@ def test_errors_are_counted_after_defaulting(schema, value, count):
             Hints({"a", "b"}, [1]),
         ),
     ],
-    ids=str,
 )
 def test_hints(schema, expected):
     assert node(schema).hints == expected
