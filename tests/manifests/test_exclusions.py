@@ -48,6 +48,11 @@ def test_directories_above_the_checkout_do_not_match(
     assert names(deploy, exclude=("test",), exclude_named=True) == ["a"]
 
 
+def test_pattern_with_a_trailing_slash_matches_only_directories() -> None:
+    write({"a.yaml": config_map("a"), "all/b.yaml": config_map("b")})
+    assert names(exclude=("a*/",)) == ["a"]
+
+
 def test_pattern_may_be_a_path_from_above_the_checkout() -> None:
     write({"repo/.git": "", "repo/a/a.yaml": config_map("a"), "repo/b/b.yaml": config_map("b")})
     assert names("repo", exclude=("repo/b",)) == ["a"]

@@ -47,6 +47,11 @@ def test_only_the_objects_that_matter_are_read(apiserver: Server) -> None:
     ]
 
 
+def test_cluster_scoped_object_is_found(apiserver: Server) -> None:
+    apiserver.apply(node := obj("Node", "a"))
+    assert live.read_existing("cluster:", placed("a.yaml", node))[0].document.value["kind"] == "Node"
+
+
 def test_object_that_cannot_be_read_is_not_taken_for_a_missing_one(apiserver: Server) -> None:
     apiserver.faults.fail(403, verb="get", kind="ConfigMap")
     with pytest.raises(NoInput, match="cannot list the cluster's objects"):
