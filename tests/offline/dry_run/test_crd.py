@@ -354,3 +354,8 @@ def test_crd_is_recognized_by_both_its_group_and_its_kind(tmp_path: Path, identi
     (file := tmp_path / "a.json").write_text(json.dumps(make_crd() | identity))
     with pytest.raises(ValueError, match="contains no CRD"):
         crdkit.load(file)
+
+
+def test_a_name_is_kept_beside_generate_name(crontabs: crdkit.CRD) -> None:
+    result = crontabs.admit(crontab() | {"metadata": {"name": "a", "generateName": "b-"}})
+    assert result.object["metadata"]["name"] == "a"
