@@ -107,7 +107,7 @@ class Search:
             best = await self._try({path: it if _is_text(it) else None for path, it in best.guesses.items()})
             if best.depth == _NOT_DECODED:
                 return best.result
-        for path in list(candidates)[:_MAX_SEARCHED] * 2:  # Later guesses can make room for a better earlier one.
+        for path in list(candidates)[:_MAX_SEARCHED] * 2:  # Twice, because the best guess can depend on later fields.
             best = await self._improved(best, path, candidates[path])
         best = await self._without_unguessable(best)
         await self._target.send(self._filled(best.guesses), final=True)
