@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 
+from crdkit.simulation.gaps import COMPLETION
 from crdkit.simulation.objects import POD
 from crdkit.storage.types import Event
 from crdkit.testing import Server
@@ -87,4 +88,4 @@ def test_scenario(scenario: Scenario, cluster: tuple[Server, InProcessClient]) -
     revision = server.request("GET", "/api/v1/pods").body["metadata"]["resourceVersion"]
     server.simulation.advance(SETTLING_SECONDS)
     assert server.request("GET", "/api/v1/pods").body["metadata"]["resourceVersion"] == revision, "it has not settled"
-    assert server.simulation.gaps() == []
+    assert [gap for gap in server.simulation.gaps() if COMPLETION.feature not in gap] == []

@@ -25,7 +25,7 @@ _UNSTABLE_FIELDS: Final = re.compile(
 _UID: Final = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 _PLACEHOLDERS: Final = {
     re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)?"): "<time>",
-    re.compile(r"\b10\.(?:0|96|244)\.\d+\.\d+\b(?!/)"): "<ip>",
+    re.compile(r"\b(?:10\.(?:0|96|244)|240\.\d+)\.\d+\.\d+\b(?!/)"): "<ip>",
     re.compile(r"kube-api-access-\w{5}"): "kube-api-access-*",
     re.compile(r'(?<="nodePort":)\d+'): '"<port>"',
 }

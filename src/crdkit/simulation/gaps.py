@@ -110,12 +110,16 @@ def _is_for_cluster_signer(request: JsonObject) -> bool:
     return request["spec"]["signerName"].startswith("kubernetes.io/") and is_true(request["status"], "Approved")
 
 
-# The kubelet reports these two, which depend on other objects.
+# The kubelet reports these, which depend on more than one object.
+COMPLETION: Final = Gap(
+    "The command of a container", "the pod succeeds after 0.2 seconds, unless a rule or --exec says otherwise", (), bool
+)
 KUBELET_REJECTION: Final = Gap(
     "Rejection by the kubelet", "the pod starts or is resized although its Node does not suit it", (), bool
 )
 ATTACHMENT: Final = Gap("Attaching a volume", "pods on several Nodes share a ReadWriteOnce volume", (), bool)
 GAPS: Final = (
+    COMPLETION,
     Gap("Autoscaling", "the target is never scaled", (find_kind("autoscaling/v2", "HorizontalPodAutoscaler"),), bool),
     Gap("A hard topology spread constraint", "the scheduler ignores it", (POD,), _has_hard_spread),
     Gap("Preemption", "the pod waits instead of displacing others", (POD,), _could_preempt),

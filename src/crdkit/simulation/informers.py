@@ -6,17 +6,21 @@ Unlike the informers of client-go, they never lag: a write is visible by the tim
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterator
-from typing import TypeAlias
+from time import monotonic
+from typing import Final, TypeAlias
 
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.scheme.kinds import BuiltinKind
-from crdkit.simulation.objects import POD, VOLUME, claims_of, controller_of, namespace_of, uid_of
+from crdkit.simulation.objects import POD, VOLUME, WORKLOADS, claims_of, controller_of, namespace_of, uid_of
 from crdkit.storage.cache import Cache
 from crdkit.storage.types import Event, EventKind
 
 Handler: TypeAlias = Callable[[JsonObject | None, JsonObject | None], None]
 """Receives an object before and after a change, or None where it did not exist."""
+_REACTION_SECONDS: Final = 0.02
+"""How long controllers leave an object alone after a client has written its spec, as real ones do by being slower."""
+_WORKLOAD_KINDS: Final = frozenset(kind.kind for kind in WORKLOADS)
 
 
 class Informer:
@@ -28,9 +32,11 @@ class Informer:
         """The number of bytes that the objects take in storage."""
         self.handlers: list[Handler] = []
         self._objects: dict[str, JsonObject] = {}
+        self._undisturbed_until: dict[str, float] = {}
         self._indexes: dict[Hashable, dict[str, JsonObject]] = {}
         for entry in cache.list(kind.prefix).entries:
             self._on_event(Event(EventKind.PUT, entry.key, entry.value, entry.revision, None))
+        self._undisturbed_until.clear()
         self.stop = cache.subscribe(kind.prefix, self._on_event)
 
     def key(self, namespace: str, name: str) -> str:
@@ -61,6 +67,10 @@ class Informer:
         """Return the objects that are indexed under a term, such as ``("node", "a")``."""
         return list(self._indexes.get(term, {}).values())
 
+    def reaction_delay(self, key: str) -> float:
+        """Return the seconds to wait before reconciling an object, so that a client's second write comes first."""
+        return max(self._undisturbed_until.get(key, 0) - monotonic(), 0)
+
     def _terms(self, obj: JsonObject) -> Iterator[tuple[str, ...]]:
         namespace = namespace_of(obj)
         yield "namespace", namespace
@@ -87,6 +97,11 @@ class Informer:
             new["metadata"]["resourceVersion"] = str(event.revision)
             for term in self._terms(new):
                 self._indexes.setdefault(term, {})[event.key] = new
+            is_new_spec = not old or old["metadata"].get("generation") != new["metadata"].get("generation")
+            if is_new_spec and controller_of(new).get("kind") not in _WORKLOAD_KINDS:
+                self._undisturbed_until[event.key] = monotonic() + _REACTION_SECONDS
+        else:
+            self._undisturbed_until.pop(event.key, None)
         for handler in self.handlers:
             handler(old, new)
 

@@ -97,6 +97,8 @@ class Reconciler(Controller):
 
     @override
     async def reconcile(self, key: str) -> None:
+        if delay := self.objects.reaction_delay(key):
+            await asyncio.sleep(delay)
         self.clock.cancel((self, key))
         obj = self.objects.at(key)
         try:

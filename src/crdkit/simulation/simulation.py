@@ -92,14 +92,12 @@ class Simulation:
 
     def add_behavior(self, matcher: PodMatcher, value: str) -> None:
         """Make the matching pods behave as if they had a ``crdkit/simulate`` annotation. Raises `ValueError`."""
-        kubelet = self.cluster().kubelet
         self.script.behaviors.add(matcher, parse_behavior(value))
-        kubelet.queue.add(*map(kubelet.key_of, filter(matcher.matches, kubelet.objects.all())))
+        self._sync_pods()
 
     def add_log(self, matcher: PodMatcher, text: str, *, previous: bool) -> None:
         """Append lines to the log of the matching containers, or of their previous run. Raises `ValueError`."""
         data = text.removesuffix("\n").encode() + b"\n"
-        self.cluster()
         self.script.logs.add(matcher, LogEntry(data, self.clock.now(), previous), len(data))
         self.script.logged.set()
         self.script.logged.clear()
@@ -108,26 +106,36 @@ class Simulation:
         """Pass the commands that begin with ``words`` to a handler of about ``size`` bytes. Raises `ValueError`."""
         if isinstance(words, str):
             raise ValueError("the command must be a list of words")  # noqa: TRY004 (reported like other invalid values)
-        self.cluster()
         self.script.commands.add(matcher, (list(words), handler), size)
 
     def add_port(self, matcher: PodMatcher, port: int, local_port: int) -> None:
         """Forward a port of the matching pods to a port on 127.0.0.1. Raises `ValueError`."""
         if not (0 < port < 2**16 and 0 < local_port < 2**16):
             raise ValueError("a port must be between 1 and 65535")
-        self.cluster()
         self.script.ports.add(matcher, (port, local_port))
 
     def clear_rules(self) -> None:
-        """Remove all behaviors, logs, exec handlers and forwarded ports. Raises `ValueError`."""
-        kubelet = self.cluster().kubelet
+        """Remove all behaviors, logs, exec handlers and forwarded ports."""
         self.script.copy_from(Script())
-        kubelet.queue.add(*map(kubelet.key_of, kubelet.objects.all()))
+        self._sync_pods()
+
+    def _sync_pods(self) -> None:
+        if self.running:
+            self.running.kubelet.queue.add(*map(self.running.kubelet.key_of, self.running.kubelet.objects.all()))
+
+    def unmatched_rules(self, *, shared: bool) -> list[str]:
+        """Return a line for each rule that no pod has matched. ``shared`` selects the rules of the checkpoint."""
+        self.script.note_matches(self.cluster().kubelet.objects.all())
+        unmatched = ((sort, rule) for sort, rule in self.script.rules() if not rule.has_matched)
+        lines = (f"no pod matched the {sort} rule for {it.matcher}" for sort, it in unmatched if it.is_shared == shared)
+        return list(dict.fromkeys(lines))
 
     def checkpoint(self) -> Checkpoint:
         """Return the state that `roll_back` restores."""
         script = Script()
         script.copy_from(self.script)
+        for _, rule in self.script.rules():
+            rule.is_shared = True
         return Checkpoint(self.clock.offset.seconds, script)
 
     def roll_back(self, checkpoint: Checkpoint) -> None:
@@ -193,6 +201,7 @@ class SimulatedCluster(ControllerSet):
     @override
     async def stop(self) -> None:
         self._simulation.running = None
+        self._simulation.script.note_matches(self.kubelet.objects.all())
         await super().stop()
         self.environment.informers.stop()
         self._simulation.clock.cancel_all()

@@ -25,8 +25,8 @@ _CLOSE_SECONDS: Final = 2
 
 Command: TypeAlias = Callable[[Mapping[str, Channel]], Awaitable[JsonObject]]
 """Runs a command on the channels stdin, stdout and stderr, as far as they are requested, and returns its Status."""
-FindPort: TypeAlias = Callable[[str], int]
-"""Returns the local port that stands in for a port of a pod. Raises `LookupError` if there is none."""
+Connect: TypeAlias = Callable[[str], Awaitable[tuple[asyncio.StreamReader, asyncio.StreamWriter]]]
+"""Connects to a port of a pod. Raises `LookupError` or `OSError`."""
 
 
 def is_websocket(request: HttpRequest) -> bool:
@@ -120,14 +120,14 @@ async def _exec_over_spdy(handshake: bytes, tunnel: Tunnel, wanted: Sequence[str
 # Port-forward
 
 
-def port_forward_upgrade(request: HttpRequest, find_port: FindPort) -> Upgrade:
+def port_forward_upgrade(request: HttpRequest, connect: Connect) -> Upgrade:
     """Return the function that serves a port-forward connection."""
     if not is_websocket(request):
         handshake = _spdy_handshake(request, _FORWARD_PROTOCOL)
 
         async def over_spdy(tunnel: Tunnel) -> None:
             await tunnel.write(handshake)
-            await _forward_streams(tunnel, find_port)
+            await _forward_streams(tunnel, connect)
 
         return over_spdy
     socket = WebSocket(request, (_TUNNELED_SPDY, _EXEC_PROTOCOL))
@@ -141,27 +141,27 @@ def port_forward_upgrade(request: HttpRequest, find_port: FindPort) -> Upgrade:
     async def over_websocket(tunnel: Tunnel) -> None:
         await socket.accept(tunnel)
         if socket.protocol == _TUNNELED_SPDY:
-            await _forward_streams(socket, find_port)
+            await _forward_streams(socket, connect)
         else:
-            await _forward_channels(socket, ports, find_port)
+            await _forward_channels(socket, ports, connect)
 
     return over_websocket
 
 
-async def _forward_channels(socket: WebSocket, ports: Sequence[str], find_port: FindPort) -> None:
+async def _forward_channels(socket: WebSocket, ports: Sequence[str], connect: Connect) -> None:
     """Forward one connection for each port. Each has a data and an error channel, which begin with the port number."""
     channels = socket.channels(2 * len(ports))
 
     async def work() -> None:
         for number, channel in enumerate(channels):
             await channel.write(int(ports[number // 2]).to_bytes(2, "little"))
-        await asyncio.gather(*(_forward(port, find_port, *channels[2 * n : 2 * n + 2]) for n, port in enumerate(ports)))
+        await asyncio.gather(*(_forward(port, connect, *channels[2 * n : 2 * n + 2]) for n, port in enumerate(ports)))
         await socket.close()
 
     await _until_either_ends(socket.dispatch(channels), work())
 
 
-async def _forward_streams(transport: Stream, find_port: FindPort) -> None:
+async def _forward_streams(transport: Stream, connect: Connect) -> None:
     """Forward a connection for each pair of SPDY streams, one for errors and then one for data."""
     errors: dict[str, Channel] = {}
     tasks: set[asyncio.Task[None]] = set()
@@ -173,7 +173,7 @@ async def _forward_streams(transport: Stream, find_port: FindPort) -> None:
             if headers.get("streamtype") == "data" and request_id in errors:
                 tasks.add(
                     task := asyncio.create_task(
-                        _forward(headers.get("port", ""), find_port, channel, errors.pop(request_id))
+                        _forward(headers.get("port", ""), connect, channel, errors.pop(request_id))
                     )
                 )
                 task.add_done_callback(tasks.discard)
@@ -185,12 +185,12 @@ async def _forward_streams(transport: Stream, find_port: FindPort) -> None:
             task.cancel()
 
 
-async def _forward(port: str, find_port: FindPort, data: Channel, error: Channel) -> None:
-    """Connect a data channel to the local port that stands in for a pod's ``port``, until that side closes."""
+async def _forward(port: str, connect: Connect, data: Channel, error: Channel) -> None:
+    """Connect a data channel to a pod's ``port``, until that side closes."""
     error.stop_reading()
     with suppress(ConnectionError):  # The client has gone, so there is nobody to report to.
         try:
-            reader, writer = await asyncio.open_connection("127.0.0.1", find_port(port))
+            reader, writer = await connect(port)
             with closing(writer):
                 await _copy(data, reader, writer)
         except (LookupError, OSError) as failure:

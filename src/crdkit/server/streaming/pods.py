@@ -17,7 +17,8 @@ from crdkit.meta.types import JsonObject
 from crdkit.registry.options import flag
 from crdkit.server.endpoints.messages import Handler, HttpRequest, HttpResponse, Tunnel, Upgrade
 from crdkit.server.endpoints.watch_stream import WatchStream
-from crdkit.server.streaming.logs import Log, container_status
+from crdkit.server.streaming.logs import Log
+from crdkit.simulation.kubelet.pod_status import Container, containers_of
 from crdkit.simulation.kubelet.script import ExecSession
 from crdkit.simulation.objects import POD, name_of, namespace_of, uid_of
 from crdkit.simulation.recorder import NOT_SIMULATED
@@ -52,13 +53,13 @@ class PodStreams:
             except StatusError as error:
                 info, cluster = request.info, self._simulation.running
                 is_ours = error.code == 501 and cluster is not None and (info.group, info.resource) == ("", POD.plural)
-                if not is_ours or (pod := self._pod(info.namespace, info.name)) is None:
+                if not is_ours or (pod := self._pod(info.namespace, _without_port(info.name))) is None:
                     raise
                 if info.subresource not in ("log", "exec", "portforward"):
                     self._report(pod, f"pods/{info.subresource} is not simulated: the request fails with 501")
                     raise
         if info.subresource == "log":
-            return self._log(request, pod)
+            return await self._log(request, pod)
         if request.kube.has(Feature.UPGRADE_NEEDS_CREATE):
             require(self._authorizer, request.user, replace(info, verb="create"))
         upgrade = self._exec(request, pod) if info.subresource == "exec" else self._port_forward(request, pod)
@@ -82,17 +83,21 @@ class PodStreams:
         if not task.cancelled():
             task.result()
 
-    def _log(self, request: HttpRequest, pod: JsonObject) -> HttpResponse:
+    async def _log(self, request: HttpRequest, pod: JsonObject) -> HttpResponse:
         container = _container(request, pod)
-        log = Log(self._simulation.script, pod, container, request.query, self._simulation.clock.now())
+        log = Log(self._simulation.cluster().kubelet, pod, container, request.query)
 
-        def is_running() -> bool:
+        def is_followed() -> bool:
             current = self._pod(namespace_of(pod), name_of(pod))
-            return current is not None and uid_of(current) == uid_of(pod) and _is_running(current, container)
+            if not flag(request.query, "follow") or current is None or uid_of(current) != uid_of(pod):
+                return False
+            state = _container(request, current).state
+            return state.name == "running" and state.restarts == container.state.restarts
 
-        follow = flag(request.query, "follow")
-        body = WatchStream(log.follow(is_running), _FOLLOW_SECONDS, self._logs) if follow else log.read()
-        return HttpResponse(body, content_type="text/plain")
+        chunks = log.follow(is_followed)
+        if request.in_process and not flag(request.query, "follow"):
+            return HttpResponse(b"".join([chunk async for chunk in chunks]), content_type="text/plain")
+        return HttpResponse(WatchStream(chunks, _FOLLOW_SECONDS, self._logs), content_type="text/plain")
 
     def _exec(self, request: HttpRequest, pod: JsonObject) -> Upgrade:
         from crdkit.server.streaming.connections import exec_upgrade
@@ -101,10 +106,10 @@ class PodStreams:
         wanted = [name for name in ("stdin", "stdout", "stderr") if flag(request.query, name)]
         if not wanted or not command:
             raise bad_request("you must specify a command, and at least 1 of stdin, stdout, stderr")
-        if not _is_running(pod, container):
-            message = f"unable to upgrade connection: container not found ({fmt.quote(container['name'])})"
+        if container.state.name != "running":
+            message = f"unable to upgrade connection: container not found ({fmt.quote(container.name)})"
             raise StatusError(failure(500, "InternalError", message))
-        rules = self._simulation.script.commands.newest_first(pod, container)
+        rules = self._simulation.script.commands.newest_first(pod, container.spec)
         handler = next((handler for words, handler in rules if list(command[: len(words)]) == list(words)), None)
         if handler is None:
             message = f"no exec handler is registered for the command {fmt.quote(' '.join(command)[:200])}"
@@ -113,7 +118,7 @@ class PodStreams:
 
         async def run(channels: Mapping[str, Channel]) -> JsonObject:
             stdin, stdout, stderr = map(channels.get, ("stdin", "stdout", "stderr"))
-            return _exit_status(await handler(ExecSession(pod, container["name"], command, stdin, stdout, stderr)))
+            return _exit_status(await handler(ExecSession(pod, container.name, command, stdin, stdout, stderr)))
 
         has_terminal = flag(request.query, "tty")
         return exec_upgrade(request, [name for name in wanted if name != "stderr" or not has_terminal], run)
@@ -121,27 +126,23 @@ class PodStreams:
     def _port_forward(self, request: HttpRequest, pod: JsonObject) -> Upgrade:
         from crdkit.server.streaming.connections import port_forward_upgrade
 
-        def find_port(port: str) -> int:
+        async def connect(port: str) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
             current = self._pod(namespace_of(pod), name_of(pod))
             if current is None or uid_of(current) != uid_of(pod) or current["status"].get("phase") != "Running":
                 raise LookupError(f"the pod {name_of(pod)} is not running")
-            for pod_port, local_port in self._simulation.script.ports.newest_first(current):
-                if str(pod_port) == port:
-                    return local_port
-            self._report(pod, message := f"no local port is registered for the port {port[:10]}")
-            raise LookupError(message)
+            return await self._simulation.cluster().kubelet.connect(current, port)
 
-        return port_forward_upgrade(request, find_port)
+        return port_forward_upgrade(request, connect)
 
 
-def _container(request: HttpRequest, pod: JsonObject) -> JsonObject:
-    fields = ("containers", "initContainers", "ephemeralContainers")
-    containers: list[JsonObject] = [each for field in fields for each in pod["spec"].get(field, ())]
-    return next((each for each in containers if each["name"] == request.query.first("container")), containers[0])
+def _without_port(name: str) -> str:
+    """Return the name of the pod in a proxy request, which has the form ``[SCHEME:]NAME[:PORT]``."""
+    return name.split(":")[-2] if ":" in name else name
 
 
-def _is_running(pod: JsonObject, container: JsonObject) -> bool:
-    return "running" in container_status(pod, container["name"]).get("state", {})
+def _container(request: HttpRequest, pod: JsonObject) -> Container:
+    containers = {container.name: container for container in containers_of(pod)}
+    return containers.get(request.query.first("container") or "") or containers[pod["spec"]["containers"][0]["name"]]
 
 
 def _exit_status(code: int) -> JsonObject:

@@ -1,13 +1,14 @@
-"""The HTTP API under ``/crdkit/`` that advances the clock of a simulated cluster and adds rules for its pods."""
+"""The HTTP API under ``/crdkit/`` that controls a simulated cluster, and files with the same rules for its pods."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Final
 
 from typing_extensions import override
 
-from crdkit.gocompat import json
+from crdkit.gocompat import json, yaml
 from crdkit.meta.types import Json, JsonObject
 from crdkit.server.endpoints.messages import HttpResponse
 from crdkit.server.test_hooks.control import ControlHandler, check_types
@@ -19,6 +20,10 @@ _MATCHER_TYPES: Final[Mapping[str, tuple[type, ...]]] = {
     **dict.fromkeys(("namespace", "pod", "container", "image"), (str,)),
     "labels": (dict,),
 }
+_FILE_KEYS: Final = {"behavior": "behavior", "text": "logs"} | dict.fromkeys(
+    ("command", "stdout", "stderr", "exitCode"), "exec"
+)
+"""The sort of a rule in a file, by a key that it has."""
 
 
 class SimulationHandler(ControlHandler):
@@ -38,25 +43,47 @@ class SimulationHandler(ControlHandler):
             case "POST", "clock/advance":
                 check_types(parameters, {"seconds": (float, int)})
                 await simulation.advance(_required(parameters, "seconds"))
-            case "POST", "pods/behavior":
-                simulation.add_behavior(_matcher(parameters, behavior=str), _required(parameters, "behavior"))
-            case "POST", "pods/logs":
-                matcher = _matcher(parameters, text=str, previous=bool)
-                simulation.add_log(matcher, _required(parameters, "text"), previous=parameters.get("previous", False))
-            case "POST", "pods/exec":
-                matcher = _matcher(parameters, command=list, stdout=str, stderr=str, exitCode=int)
-                output = parameters.get("stdout", ""), parameters.get("stderr", ""), parameters.get("exitCode", 0)
-                size = len(json.encode(parameters))
-                simulation.add_command(matcher, parameters.get("command", ()), fixed_output(*output), size)
-            case "POST", "pods/ports":
-                matcher = _matcher(parameters, port=int, localPort=int)
-                simulation.add_port(matcher, _required(parameters, "port"), _required(parameters, "localPort"))
+            case "POST", "pods/behavior" | "pods/logs" | "pods/exec" | "pods/ports":
+                simulation.cluster()
+                _add_rule(simulation, path.removeprefix("pods/"), parameters)
             case "DELETE", "pods":
                 check_types(parameters, {})
+                simulation.cluster()
                 simulation.clear_rules()
             case _:
                 return None
         return HttpResponse(json.encode({"now": timestamp_of(simulation.clock.now())}))
+
+
+def load_rules(simulation: Simulation, path: Path) -> None:
+    """Add the rules in a YAML file, which lists bodies of the HTTP API. Raises `OSError` or `ValueError`."""
+    rules = yaml.read(path.read_bytes()).value or []
+    if not isinstance(rules, list) or not all(isinstance(rule, dict) for rule in rules):
+        raise ValueError(f"{path}: expected a list of rules")
+    for number, rule in enumerate(rules, 1):
+        try:
+            if not (key := next((key for key in _FILE_KEYS if key in rule), "")):
+                raise ValueError(f"expected one of {', '.join(_FILE_KEYS)}")  # noqa: TRY301
+            _add_rule(simulation, _FILE_KEYS[key], rule)
+        except ValueError as error:
+            raise ValueError(f"{path}: rule {number}: {error}") from error
+
+
+def _add_rule(simulation: Simulation, sort: str, parameters: JsonObject) -> None:
+    match sort:
+        case "behavior":
+            simulation.add_behavior(_matcher(parameters, behavior=str), _required(parameters, "behavior"))
+        case "logs":
+            matcher = _matcher(parameters, text=str, previous=bool)
+            simulation.add_log(matcher, _required(parameters, "text"), previous=parameters.get("previous", False))
+        case "exec":
+            matcher = _matcher(parameters, command=list, stdout=str, stderr=str, exitCode=int)
+            output = parameters.get("stdout", ""), parameters.get("stderr", ""), parameters.get("exitCode", 0)
+            size = len(json.encode(parameters))
+            simulation.add_command(matcher, parameters.get("command", ()), fixed_output(*output), size)
+        case "ports":
+            matcher = _matcher(parameters, port=int, localPort=int)
+            simulation.add_port(matcher, _required(parameters, "port"), _required(parameters, "localPort"))
 
 
 def _matcher(parameters: JsonObject, **others: type) -> PodMatcher:

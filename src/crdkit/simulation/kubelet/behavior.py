@@ -11,9 +11,9 @@ from crdkit.meta.records import record
 
 ANNOTATION: Final = "crdkit/simulate"
 _OPTIONS: Final = {
-    "succeed": ("after",),
-    "running": (),
-    "unready": (),
+    "succeed": ("after", "shutdown"),
+    "running": ("shutdown",),
+    "unready": ("shutdown",),
     "pending": ("reason",),
     "fail": ("after", "exitCode", "reason", "restarts"),
     "manual": (),
@@ -34,6 +34,8 @@ class Behavior:
     exit_code: int = 0
     restarts: int = 1
     """The restart count of a container that keeps failing."""
+    shutdown: float | None = None
+    """Seconds that the containers take to exit after the deletion of their pod."""
 
 
 def parse_behavior(value: str) -> Behavior:
@@ -55,12 +57,16 @@ def _parse(value: str) -> Behavior:
         )
     if not re.fullmatch(r"[A-Za-z]+", reason := options.get("reason", "Unset")):
         raise ValueError(f"the reason must be one word, such as ImagePullBackOff, not {reason!r}")
-    after = duration.parse(options["after"]) / 1e9 if "after" in options else None
-    if after is not None and after < 0:
-        raise ValueError("after must not be negative")
+    after, shutdown = _seconds(options, "after"), _seconds(options, "shutdown")
     usual_code = (137 if reason == "OOMKilled" else 1) if outcome == "fail" else 0
     exit_code, restarts = _number(options, "exitCode", usual_code, 255), _number(options, "restarts", 1, 1_000_000)
-    return Behavior(outcome, after, options.get("reason", ""), exit_code, restarts)
+    return Behavior(outcome, after, options.get("reason", ""), exit_code, restarts, shutdown)
+
+
+def _seconds(options: dict[str, str], name: str) -> float | None:
+    if name in options and duration.parse(options[name]) < 0:
+        raise ValueError(f"{name} must not be negative")
+    return duration.parse(options[name]) / 1e9 if name in options else None
 
 
 def _number(options: dict[str, str], name: str, default: int, maximum: int) -> int:

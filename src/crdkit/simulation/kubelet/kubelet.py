@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+from collections.abc import Iterator, Sequence
 from ipaddress import IPv4Network
 from itertools import count
 from typing import Final
@@ -15,10 +17,11 @@ from crdkit.meta import time
 from crdkit.meta.types import JsonObject
 from crdkit.resources.core.pod.conditions import is_finished
 from crdkit.scheme.kinds import CONFIG_MAP, LEASE, NAMESPACE, SECRET
-from crdkit.simulation.kubelet import checks
+from crdkit.simulation import gaps
+from crdkit.simulation.kubelet import checks, pod_status
 from crdkit.simulation.kubelet.behavior import ANNOTATION, Behavior, parse_behavior
-from crdkit.simulation.kubelet.pod_status import State, deadline, next_state, references, status_of
-from crdkit.simulation.kubelet.script import Script
+from crdkit.simulation.kubelet.pod_status import Container, Obstacle, State, containers_of, deadline, references
+from crdkit.simulation.kubelet.script import LogEntry, Script
 from crdkit.simulation.objects import (
     CLAIM,
     DEPLOYMENT,
@@ -39,14 +42,16 @@ from crdkit.simulation.objects import (
     with_condition,
 )
 from crdkit.simulation.reconciler import Environment, Reconciler
-from crdkit.simulation.recorder import INVALID_ANNOTATION
+from crdkit.simulation.recorder import INVALID_ANNOTATION, NOT_SIMULATED
 from crdkit.storage.types import Event
 
 NODE_NAME: Final = "crdkit"
 _CAPACITY: Final = {"cpu": "64", "memory": "256Gi", "ephemeral-storage": "1Ti", "pods": "1000"}
-_NODE_NETWORK: Final = IPv4Network("10.1.0.0/16")
-_POD_NETWORK: Final = IPv4Network("10.128.0.0/9")
+# Operators dial these addresses, so they are in a reserved range (RFC 1112) where no real machine is.
+_NODE_NETWORK: Final = IPv4Network("240.1.0.0/16")
+_POD_NETWORK: Final = IPv4Network("240.128.0.0/9")
 _LEASE_SECONDS: Final = 40
+_DEFAULT: Final = Behavior()
 _HEALTHY: Final = {
     "MemoryPressure": "KubeletHasSufficientMemory",
     "DiskPressure": "KubeletHasNoDiskPressure",
@@ -69,8 +74,8 @@ class Machine(Reconciler):
         ):
             self.queue.add(*map(self.key_of, self.objects.in_namespace(namespace_of(parent) or name_of(parent))))
 
-    def behavior(self, obj: JsonObject) -> Behavior:
-        """Return how an object behaves, by its annotation, its workloads', the rules for pods or its namespace's.
+    def behavior(self, obj: JsonObject, rules: Sequence[Behavior] = ()) -> Behavior:
+        """Return how an object behaves, by its annotation, its workloads', the first of ``rules`` or its namespace's.
 
         An invalid annotation is reported in an Event, and counts as ``pending``.
         """
@@ -80,11 +85,11 @@ class Machine(Reconciler):
         if len(sources) == 3 and sources[2]["kind"] == DEPLOYMENT.kind:
             del sources[1]  # A ReplicaSet keeps the annotations that its Deployment no longer has.
         value = next(filter(None, (annotations_of(source).get(ANNOTATION) for source in sources)), None)
-        if value is None and self.kind is POD and (rules := self.script.behaviors.newest_first(obj)):
+        if value is None and rules:
             return rules[0]
         value = value or annotations_of(self.informers[NAMESPACE].get("", namespace_of(obj)) or {}).get(ANNOTATION)
         try:
-            return parse_behavior(value or "succeed")
+            return parse_behavior(value) if value else _DEFAULT
         except ValueError as error:
             self.warn(obj, INVALID_ANNOTATION, f"{ANNOTATION}: {error}")
             return Behavior("pending")
@@ -173,6 +178,12 @@ class NodeKubelet(Machine):
         await self.client.write("update" if stored else "create", LEASE, lease, self.user(node))
 
 
+def _held_back(behaviors: Sequence[Behavior]) -> Obstacle | None:
+    """Return the obstacle of a pod whose regular containers are all pending, which also holds back the others."""
+    is_held = all(behavior.outcome == "pending" for behavior in behaviors)
+    return (behaviors[0].reason or "ContainerCreating", "") if is_held else None
+
+
 class PodKubelet(Machine):
     """Reports the status of the pods on every Node that is ready, and completes their deletion."""
 
@@ -181,20 +192,22 @@ class PodKubelet(Machine):
 
     @override
     def setup(self) -> None:
-        self._started: dict[str, tuple[str, float]] = {}
-        """For each running pod's key: its UID, and a more precise start time than its status has."""
+        self._started: dict[str, dict[str, float]] = {}
+        """For each running pod's key: more precise start times than its status has, by container name."""
         self._waiting: dict[str, str] = {}
         """For each waiting pod's key: the storage key of the object that it needs."""
         self._addresses = (str(_POD_NETWORK[number % (_POD_NETWORK.num_addresses - 2) + 1]) for number in count())
         self.watch(NODE, lambda node: self.objects.indexed("node", name_of(node)))
         for kind in (CONFIG_MAP, SECRET, CLAIM):
-            self.subscribe(kind.prefix, self._on_dependency_event)
+            self.subscribe(kind.prefix, self.on_dependency_event)
+        self.objects.handlers.append(lambda old, new: self.script.note_matches([old] if old and not new else ()))
 
     @override
     def user(self, obj: JsonObject) -> User:
-        return _node_user(obj["spec"]["nodeName"])
+        return _node_user(obj["spec"].get("nodeName", NODE_NAME))  # Some Events are about a workload.
 
-    def _on_dependency_event(self, event: Event) -> None:
+    def on_dependency_event(self, event: Event) -> None:
+        """Reconcile the pods that need a ConfigMap, Secret or claim which has changed."""
         self.queue.add(*(key for key, needed in self._waiting.items() if needed == event.key))
 
     @override
@@ -213,38 +226,91 @@ class PodKubelet(Machine):
             if obj["metadata"].get("deletionGracePeriodSeconds"):
                 await self.delete(POD, obj, gracePeriodSeconds=0, propagationPolicy=None)
             return
-        behavior, now = self.behavior(obj), self.clock.now()
-        if behavior.outcome == "manual" and not is_deleted(obj):
+        now, containers = self.clock.now(), list(containers_of(obj))
+        behaviors = {container.name: self._behavior_of(obj, container) for container in containers}
+        if any(behavior.outcome == "manual" for behavior in behaviors.values()) and not is_deleted(obj):
             return
         for gap in checks.node_gaps(obj, self.informers):
             gap.report(self, obj)
-        state = next_state(obj, behavior, self._obstacle(obj), self._start_time(obj, now), now)
-        status = status_of(obj, state, behavior, now)
-        if not is_deleted(obj):
-            self.wake_at(obj, min(state.until, deadline(obj, now)))
-        await self.update_status(POD, obj, status | self._addresses_of(obj, state))
-        self._report(obj, state)
+        obstacle = None
+        if not any(container.state.has_run for container in containers):
+            obstacle = self._obstacle(obj) or _held_back([behaviors[it["name"]] for it in obj["spec"]["containers"]])
+        phase, states = pod_status.next_states(
+            obj,
+            obstacle or await self.prepare(obj),
+            now,
+            run=lambda container: self.run_container(obj, container, behaviors[container.name]),
+            stop=lambda container: self.stop_container(obj, container, behaviors[container.name]),
+        )
+        end = float("inf") if is_deleted(obj) or deadline(obj, now) <= now else deadline(obj, now)
+        self.wake_at(obj, min(end, *(state.until for state in states.values())))
+        is_up = any(state.name == "running" or state.last for state in states.values())
+        addressed = obj | {"status": obj["status"] | self._addresses_of(obj, is_up=is_up)}
+        await self.update_status(POD, obj, pod_status.status_of(addressed, phase, states, now))
+        for container in containers:
+            self._report(obj, container, states[container.name])
 
-    def _start_time(self, pod: JsonObject, now: float) -> float:
-        key = self.key_of(pod)
-        if pod["status"].get("phase") == "Pending":
-            self._started[key] = uid_of(pod), now
-        uid, started = self._started.get(key, ("", 0))
-        return started if uid == uid_of(pod) else seconds_of(pod["status"].get("startTime"))
+    def _behavior_of(self, pod: JsonObject, container: Container) -> Behavior:
+        """Return how a container behaves. An init container follows only the rules that single it out."""
+        if container.role == "regular":
+            return self.behavior(pod, self.script.behaviors.newest_first(pod, container.spec))
+        rules = (rule for rule in reversed(self.script.behaviors.items) if rule.matcher.matches(pod, container.spec))
+        return next((rule.value for rule in rules if not rule.matcher.matches(pod)), _DEFAULT)
 
-    def _obstacle(self, pod: JsonObject) -> State | None:
-        """Return the state of a pending pod that cannot start, and note which claim, ConfigMap or Secret it needs."""
+    # Containers. A subclass overrides these methods to run programs.
+
+    async def prepare(self, pod: JsonObject) -> Obstacle | None:
+        """Set up what the containers of a pod need. Return an obstacle if they have to wait."""
+        return None
+
+    def run_container(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
+        """Return the next state of a container that should be running."""
+        now, times = self.clock.now(), self._started.setdefault(self.key_of(pod), {})
+        if not container.state.has_run:
+            times[container.name] = now
+        started = times.get(container.name) or seconds_of(pod["status"].get("startTime"))
+        state = pod_status.next_state(container, behavior, started, now)
+        if behavior is _DEFAULT and container.role == "regular" and state.name == "terminated":
+            gaps.COMPLETION.report(self, pod)
+        return state
+
+    def stop_container(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
+        """Return the next state of a container that should stop."""
+        return pod_status.stopping_state(pod, container, behavior, self.clock.now())
+
+    def follow_log(self, pod: JsonObject, container: Container, *, previous: bool) -> Iterator[list[LogEntry]]:
+        """Yield the log of a container or of its previous run, and from then on whatever has been added."""
+        seen = 0
+        while True:
+            added, seen = self.script.logs.items[seen:], len(self.script.logs.items)
+            rules = (rule for rule in added if rule.matcher.matches(pod, container.spec))
+            yield [rule.value for rule in rules if rule.value.previous == previous]
+
+    async def connect(self, pod: JsonObject, port: str) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+        """Connect to a port of a pod, as port-forward does. Raises `LookupError` or `OSError`."""
+        for pod_port, local_port in self.script.ports.newest_first(pod):
+            if str(pod_port) == port:
+                return await asyncio.open_connection("127.0.0.1", local_port)
+        self.warn(pod, NOT_SIMULATED, message := f"no local port is registered for the port {port[:10]}")
+        raise LookupError(message)
+
+    def address_for(self, pod: JsonObject) -> str:
+        """Return the IP address that a pod has, or else one to give it."""
+        free = (address for address in self._addresses if not self.objects.indexed("address", address))
+        hosts = self._host_addresses(pod) if pod["spec"].get("hostNetwork") else []
+        return pod["status"].get("podIP") or next(iter(hosts), "") or next(free)
+
+    def _obstacle(self, pod: JsonObject) -> Obstacle | None:
+        """Return why a pod cannot start, and note which claim, ConfigMap or Secret it needs."""
         key, namespace = self.key_of(pod), namespace_of(pod)
         self._waiting.pop(key, None)
-        if pod["status"].get("phase") != "Pending":
-            return None
         for name, volume in claims_of(pod).items():
             claim, message = self.informers[CLAIM].get(namespace, name), f"PVC {namespace}/{name} is not bound"
             if claim and claim["status"].get("phase") == "Bound":
                 message = checks.mount_fault(pod["spec"], volume["name"], claim)
             if message:
                 self._waiting[key] = f"{CLAIM.prefix}{namespace}/{name}"
-                return State("Pending", "waiting", "ContainerCreating", message=message)
+                return "ContainerCreating", message
         for kind, name, keys, reason in references(pod["spec"]):
             if name == "kube-root-ca.crt" and keys == ["ca.crt"]:  # Every pod mounts it, even if it is not published.
                 continue
@@ -257,30 +323,31 @@ class PodKubelet(Machine):
                 message = f"couldn't find key {min(missing)} in {kind} {namespace}/{name}" if missing else ""
             if message:
                 self._waiting[key] = needed
-                return State("Pending", "waiting", reason, message=message)
-        faults = checks.container_faults(pod["spec"])
-        return next((State("Pending", "waiting", reason, message=message) for reason, message in faults), None)
+                return reason, message
+        return next(checks.container_faults(pod["spec"]), None)
 
-    def _addresses_of(self, pod: JsonObject, state: State) -> JsonObject:
+    def _host_addresses(self, pod: JsonObject) -> list[str]:
         node = self.informers[NODE].get("", pod["spec"]["nodeName"]) or {"status": {}}
-        hosts = [each["address"] for each in node["status"].get("addresses", ()) if each["type"] == "InternalIP"][:1]
-        addresses = {"host": hosts}
-        if state.phase == "Running" and "podIP" not in pod["status"]:
-            free = (address for address in self._addresses if not self.objects.indexed("address", address))
-            addresses["pod"] = hosts if pod["spec"].get("hostNetwork") else [next(free)]
+        return [each["address"] for each in node["status"].get("addresses", ()) if each["type"] == "InternalIP"]
+
+    def _addresses_of(self, pod: JsonObject, *, is_up: bool) -> JsonObject:
+        addresses = {"host": self._host_addresses(pod)}
+        if is_up and "podIP" not in pod["status"]:
+            addresses["pod"] = [self.address_for(pod)]
         fields = ({f"{name}IP": ips[0], f"{name}IPs": [{"ip": ips[0]}]} for name, ips in addresses.items() if ips)
         return {name: value for each in fields for name, value in each.items()}
 
-    def _report(self, pod: JsonObject, state: State) -> None:
-        for name in (container["name"] for container in pod["spec"]["containers"]):
-            if state.phase == "Pending" and state.reason == "ContainerCreating":
-                if state.message:
-                    self.warn(pod, "FailedMount", state.message)
-            elif state.phase == "Pending":
-                self.warn(pod, "Failed", f"Error: {state.message or state.reason}")
-            elif is_deleted(pod):
+    def _report(self, pod: JsonObject, container: Container, state: State) -> None:
+        name, reason, message = container.name, state.details.get("reason"), state.details.get("message")
+        if is_deleted(pod):
+            if container.state.name == "running":
                 self.notify(pod, "Killing", f"Stopping container {name}")
-            elif pod["status"].get("phase") == "Pending":
-                self.notify(pod, "Started", f"Started container {name}")
-            elif state.containers == "waiting":
-                self.warn(pod, "BackOff", f"Back-off restarting failed container {name} in pod {name_of(pod)}")
+            return
+        if (state.name == "running" or state.last) and not container.state.has_run:
+            self.notify(pod, "Started", f"Started container {name}")
+        if reason == "CrashLoopBackOff" and state.last:
+            self.warn(pod, "BackOff", f"Back-off restarting failed container {name} in pod {name_of(pod)}")
+        elif reason == "ContainerCreating" and message:
+            self.warn(pod, "FailedMount", message)
+        elif state.name == "waiting" and reason not in ("ContainerCreating", "PodInitializing"):
+            self.warn(pod, "Failed", f"Error: {message or reason}")

@@ -1,12 +1,12 @@
-"""Decides the status that a kubelet would report for a pod whose containers follow a `Behavior`.
+"""Decides the state of containers that follow a `Behavior`, and the status that a kubelet reports for their pod.
 
 See https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import Final, NamedTuple
+from collections.abc import Callable, Iterator
+from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.meta.types import JsonObject
 from crdkit.resources.core.pod.compute import is_sidecar
@@ -24,7 +24,8 @@ from crdkit.simulation.objects import (
 
 RUN_SECONDS: Final = 0.2
 """How long containers run by default before they exit, so that a watcher sees the phase Running."""
-_KILLED: Final = 137
+KILLED: Final = 137
+_FIELDS: Final = ("initContainer", "container", "ephemeralContainer")
 
 
 class Reference(NamedTuple):
@@ -37,15 +38,81 @@ class Reference(NamedTuple):
 
 
 class State(NamedTuple):
-    """The phase of a pod, and the state of its containers: ``running``, ``waiting`` or ``terminated``."""
+    """The state of a container. ``name`` is running, waiting or terminated, and ``details`` has the API's fields."""
 
-    phase: str
-    containers: str
-    reason: str = ""
-    exit_code: int = 0
-    message: str = ""
+    name: str
+    details: JsonObject
+    restarts: int = 0
+    last: JsonObject | None = None
+    """How the previous run was terminated."""
+    is_started: bool = False
+    is_ready: bool = False
     until: float = float("inf")
     """When the state ends by itself."""
+
+    @property
+    def has_run(self) -> bool:
+        """Whether the container has ever been started."""
+        return self.name != "waiting" or self.last is not None
+
+    def waiting(self, reason: str, message: str = "") -> State:
+        """Return the state of the container while it cannot start."""
+        return State("waiting", {"reason": reason, "message": message}, self.restarts, self.last)
+
+    def running(self, now: float, *, is_started: bool = True, is_ready: bool = True) -> State:
+        """Return the state of the container after it has started, or while it keeps running."""
+        details = self.details if self.name == "running" else {"startedAt": timestamp_of(now)}
+        return State("running", details, self.restarts, self.last, is_started, is_ready)
+
+    def terminated(self, exit_code: int, now: float, reason: str = "") -> State:
+        """Return the state of the container after it has exited."""
+        times = {"startedAt": self.details.get("startedAt", timestamp_of(now)), "finishedAt": timestamp_of(now)}
+        details = {"exitCode": exit_code, "reason": reason or ("Error" if exit_code else "Completed"), **times}
+        return State("terminated", details, self.restarts, self.last)
+
+    def backing_off(self) -> State:
+        """Return the state of a terminated container while it waits to be restarted."""
+        return self._replace(last=self.details).waiting("CrashLoopBackOff", "back-off restarting failed container")
+
+
+class Container(NamedTuple):
+    """A container of a pod, with the restart policy that applies to it and the ``state`` in the pod's status.
+
+    ``role`` is regular, init, sidecar or ephemeral. ``image`` is the one in the status, which may be outdated.
+    """
+
+    spec: JsonObject
+    role: str
+    policy: str
+    state: State
+    image: str
+
+    @property
+    def name(self) -> str:
+        """The name of the container."""
+        return str(self.spec["name"])
+
+    def restarts_after(self, exit_code: int) -> bool:
+        """Return whether the container is restarted after it exits with a code."""
+        return self.policy == "Always" or (self.policy == "OnFailure" and exit_code != 0)
+
+
+Transition: TypeAlias = Callable[[Container], State]
+Obstacle: TypeAlias = tuple[str, str]
+"""The reason and the message with which the containers of a pod wait, for example because a Secret is missing."""
+
+
+def containers_of(pod: JsonObject) -> Iterator[Container]:
+    """Yield the containers of a pod in the order in which they start."""
+    policy = pod["spec"]["restartPolicy"]
+    policies = {"regular": policy, "init": policy.replace("Always", "OnFailure")}
+    for field, role in zip(_FIELDS, ("init", "regular", "ephemeral"), strict=True):
+        statuses = {each["name"]: each for each in pod["status"].get(f"{field}Statuses", ())}
+        for spec in pod["spec"].get(f"{field}s", ()):
+            status, own = statuses.get(spec["name"], {}), "sidecar" if role == "init" and is_sidecar(spec) else role
+            name, details = next(iter(status.get("state", {}).items()), ("waiting", {}))
+            state = State(name, details, status.get("restartCount", 0), status.get("lastState", {}).get("terminated"))
+            yield Container(spec, own, policies.get(own, "Always"), state, status.get("image", spec["image"]))
 
 
 def references(spec: JsonObject) -> Iterator[Reference]:
@@ -71,98 +138,147 @@ def deadline(pod: JsonObject, now: float) -> float:
     return (seconds_of(pod["status"].get("startTime")) or now) + float(pod["spec"].get("activeDeadlineSeconds", "inf"))
 
 
-def next_state(pod: JsonObject, behavior: Behavior, obstacle: State | None, started: float, now: float) -> State:
-    """Return the state of an unfinished pod whose containers have been running since ``started``, or start now.
+def grace_period(pod: JsonObject) -> float:
+    """Return the seconds that the containers of a pod have to exit before they are killed."""
+    return float(pod["metadata"].get("deletionGracePeriodSeconds", pod["spec"]["terminationGracePeriodSeconds"]))
 
-    ``obstacle`` is the state of a pod that cannot start, for example because a Secret is missing.
-    """
-    policy, outcome = pod["spec"]["restartPolicy"], behavior.outcome
-    is_starting = pod["status"].get("phase") == "Pending"
-    if is_deleted(pod) or deadline(pod, now) <= now:
-        return State("Failed", "terminated", "Error", _KILLED)
-    if is_starting and (outcome == "pending" or obstacle):
-        return obstacle or State("Pending", "waiting", behavior.reason or "ContainerCreating")
-    restarts = policy == "Always" or (policy == "OnFailure" and outcome == "fail")
+
+def back_off(restarts: int) -> float:
+    """Return the seconds before a container that has been restarted ``restarts`` times is restarted again."""
+    return min(5 << min(restarts, 6), 300) if restarts else 0
+
+
+def next_state(container: Container, behavior: Behavior, started: float, now: float) -> State:
+    """Return the state of a simulated container that has been running since ``started``, or starts now."""
+    state, outcome = container.state, behavior.outcome
+    if outcome == "pending" and not state.has_run:
+        return state.waiting(behavior.reason or "ContainerCreating")
+    if state.name == "running" and container.image != container.spec["image"]:
+        state = State("waiting", {}, state.restarts + 1, state.terminated(KILLED, now).details)
+    running = state.running(now, is_ready=outcome != "unready" and not probes_missing_port(container.spec))
+    restarts = container.restarts_after(behavior.exit_code)
     if outcome != "fail" and (outcome != "succeed" or restarts):
-        return State("Running", "running")
-    end = started + (behavior.after if behavior.after is not None else 0 if restarts else RUN_SECONDS)
-    if end > now or (is_starting and not restarts):
-        return State("Running", "running", until=end)
-    if restarts:
-        return State(
-            "Running", "waiting", "CrashLoopBackOff", behavior.exit_code, "back-off restarting failed container"
-        )
-    if outcome == "fail":
-        return State("Failed", "terminated", behavior.reason or "Error", behavior.exit_code)
-    return State("Succeeded", "terminated", "Completed")
+        return running
+    # Watchers see a pod that finishes in the phase Running first.
+    is_seen = not restarts and container.role == "regular"
+    end = started + (behavior.after if behavior.after is not None else RUN_SECONDS if is_seen else 0)
+    if end > now or (is_seen and not state.has_run):
+        return running._replace(until=end)
+    exited = state.terminated(behavior.exit_code, now, behavior.reason)
+    return _crash_loop(container, exited, behavior, now) if restarts else exited
 
 
-def status_of(pod: JsonObject, state: State, behavior: Behavior, now: float) -> JsonObject:
-    """Return the status of a pod in a state, apart from its addresses."""
-    spec, old = pod["spec"], pod["status"]
-    status: JsonObject = {"startTime": timestamp_of(now)} | old | {"phase": state.phase}
+def _crash_loop(container: Container, exited: State, behavior: Behavior, now: float) -> State:
+    """Return the state of a simulated container that keeps failing.
+
+    Its restart count grows unless the policy is Always, where nothing depends on it and the timers would never end.
+    """
+    old, state = container.state, exited.backing_off()._replace(restarts=max(exited.restarts + 1, behavior.restarts))
+
+    def due(state: State) -> float:
+        delay = float("inf") if container.policy == "Always" else back_off(state.restarts) + (behavior.after or 0)
+        return seconds_of((state.last or {}).get("finishedAt")) + delay
+
+    if old.name == "waiting" and old.last and due(old) > now:
+        last = old.last | {name: exited.details[name] for name in ("exitCode", "reason")}
+        state = state._replace(last=last, restarts=max(old.restarts, behavior.restarts))
+    return state._replace(until=due(state))
+
+
+def stopping_state(pod: JsonObject, container: Container, behavior: Behavior, now: float) -> State:
+    """Return the state of a simulated container that is asked to stop."""
+    state, grace = container.state, grace_period(pod)
+    if behavior.shutdown is None or state.name != "running" or not is_deleted(pod):
+        return state.terminated(0 if container.role in ("sidecar", "ephemeral") else KILLED, now)
+    end = seconds_of(pod["metadata"]["deletionTimestamp"]) - max(grace - behavior.shutdown, 0)
+    if end > now:
+        return state.running(now, is_ready=behavior.outcome != "unready")._replace(until=end)
+    return state.terminated(KILLED if behavior.shutdown > grace else 0, now)
+
+
+def next_states(
+    pod: JsonObject, obstacle: Obstacle | None, now: float, *, run: Transition, stop: Transition
+) -> tuple[str, dict[str, State]]:
+    """Return the phase of an unfinished pod, and the states of its containers by name.
+
+    ``run`` returns the next state of a container that should be running, and ``stop`` that of one which should not.
+    """
+    containers, states = list(containers_of(pod)), {}
+    is_ending, is_initializing = is_deleted(pod) or deadline(pod, now) <= now, False
+    for container in containers:
+        state, is_helper = container.state, container.role in ("sidecar", "ephemeral")
+        if state.name == "terminated" and (is_ending or not container.restarts_after(state.details["exitCode"])):
+            pass
+        elif is_ending and not (is_helper and state.name == "running"):
+            state = stop(container)
+        elif (obstacle or is_initializing) and not state.has_run:
+            state = state.waiting(*obstacle if obstacle and container.role == "regular" else ["PodInitializing"])
+        else:
+            state = run(container)
+        states[container.name] = state
+        is_initializing |= not _lets_others_start(container, state)
+    main = [(each.role, states[each.name]) for each in containers if each.role in ("init", "regular")]
+    has_failed = any(state.details.get("exitCode") for role, state in main if role == "init")
+    if all(state.name == "terminated" for _, state in main) or (has_failed and not is_ending):
+        helpers = (each for each in containers if each.role in ("sidecar", "ephemeral") and states[each.name].has_run)
+        states |= {each.name: stop(each) for each in helpers if states[each.name].name != "terminated"}
+        if all(state.name != "running" for state in states.values()):
+            has_failed = deadline(pod, now) <= now or any(state.details.get("exitCode") for _, state in main)
+            return "Failed" if has_failed else "Succeeded", states
+    return "Running" if all(state.has_run for _, state in main) else "Pending", states
+
+
+def _lets_others_start(container: Container, state: State) -> bool:
+    return {"init": state.details.get("exitCode") == 0, "sidecar": state.is_started}.get(container.role, True)
+
+
+def status_of(pod: JsonObject, phase: str, states: dict[str, State], now: float) -> JsonObject:
+    """Return the status of a pod whose containers are in some states."""
+    status: JsonObject = {"startTime": timestamp_of(now)} | pod["status"] | {"phase": phase}
     status["observedGeneration"] = pod["metadata"].get("generation")
-    if state.phase == "Failed" and not is_deleted(pod) and deadline(pod, now) <= now:
+    if phase == "Failed" and not is_deleted(pod) and deadline(pod, now) <= now:
         status |= {
             "reason": "DeadlineExceeded",
             "message": "Pod was active on the node longer than the specified deadline",
         }
-    for field in ("initContainer", "container", "ephemeralContainer"):
-        previous = {each["name"]: each for each in old.get(f"{field}Statuses", ())}
-        statuses = status[f"{field}Statuses"] = []
-        for container in spec.get(f"{field}s", ()):
-            own = state if field == "container" else _helper_state(state, field, container)
-            before = {"containerID": f"crdkit://{uid_of(pod)}-{container['name']}"} if own.phase != "Pending" else {}
-            statuses.append(
-                _container_status(container, own, behavior, before | previous.get(container["name"], {}), now)
-            )
-            is_done = field == "initContainer" and own.reason == "Completed"
-            is_unready = field == "ephemeralContainer" or (field == "container" and behavior.outcome == "unready")
-            is_unready |= probes_missing_port(container)
-            statuses[-1]["ready"] = is_done or (own.containers == "running" and not is_unready)
-    return _with_conditions(pod, status, now)
+    containers = {container.name: container for container in containers_of(pod)}
+    for field in _FIELDS:
+        previous = {each["name"]: each for each in pod["status"].get(f"{field}Statuses", ())}
+        status[f"{field}Statuses"] = [
+            {"imageID": ""} | previous.get(name, {}) | _container_status(pod, containers[name], states[name])
+            for name in (each["name"] for each in pod["spec"].get(f"{field}s", ()))
+        ]
+    is_initialized = all(_lets_others_start(each, states[name]) for name, each in containers.items())
+    is_initialized |= any(states[each["name"]].has_run for each in pod["spec"]["containers"])
+    return _with_conditions(pod, status, now, is_initialized=is_initialized)
 
 
-def _helper_state(state: State, field: str, container: JsonObject) -> State:
-    """Return the state of an init container, sidecar or ephemeral container, none of which ever fails."""
-    if state.phase == "Pending":
-        return State("Pending", "waiting", "PodInitializing")
-    keeps_running = state.phase == "Running" and (field == "ephemeralContainer" or is_sidecar(container))
-    return State(state.phase, "running") if keeps_running else State(state.phase, "terminated", "Completed")
-
-
-def _container_status(
-    container: JsonObject, state: State, behavior: Behavior, old: JsonObject, now: float
-) -> JsonObject:
-    before, moment = old.get("state", {}), timestamp_of(now)
-    started = before.get("running", {}).get("startedAt", moment)
-    exited = {"exitCode": state.exit_code, "reason": state.reason, "startedAt": started, "finishedAt": moment}
-    details = {
-        "running": {"startedAt": started},
-        "waiting": {"reason": state.reason, "message": state.message},
-        "terminated": before.get("terminated", exited),
+def _container_status(pod: JsonObject, container: Container, state: State) -> JsonObject:
+    is_ready = {"init": state.details.get("exitCode") == 0, "ephemeral": False}.get(container.role, state.is_ready)
+    status = {
+        "name": container.name,
+        "image": container.spec["image"],
+        "state": {state.name: state.details},
+        "lastState": {"terminated": state.last} if state.last else {},
+        "restartCount": state.restarts,
+        "started": state.is_started,
+        "ready": is_ready,
     }
-    status: JsonObject = {"restartCount": 0, "imageID": ""} | old
-    status |= {"name": container["name"], "image": container.get("image", ""), "started": state.containers == "running"}
-    status["state"] = {state.containers: details[state.containers]}
-    if state.phase == "Running" and container.get("resources"):
-        status |= {"resources": container["resources"], "allocatedResources": container["resources"].get("requests")}
-    if state.phase == "Running" and state.containers == "waiting":
-        is_new = before.get("waiting", {}).get("reason") != state.reason
-        last = exited if is_new else old.get("lastState", {}).get("terminated", exited)
-        status["lastState"] = {"terminated": last | {"exitCode": state.exit_code, "reason": behavior.reason or "Error"}}
-        status["restartCount"] = max(status["restartCount"] + is_new, behavior.restarts)
+    if state.has_run:
+        status["containerID"] = f"crdkit://{uid_of(pod)}-{container.name}"
+    if state.has_run and (resources := container.spec.get("resources")):
+        status |= {"resources": resources, "allocatedResources": resources.get("requests")}
     return status
 
 
-def _with_conditions(pod: JsonObject, status: JsonObject, now: float) -> JsonObject:
+def _with_conditions(pod: JsonObject, status: JsonObject, now: float, *, is_initialized: bool) -> JsonObject:
     phase, spec = status["phase"], pod["spec"]
     stopped = {"Succeeded": "PodCompleted", "Failed": "PodFailed"}.get(phase, "ContainersNotReady")
     containers_ready = all(each["ready"] for each in (*status["initContainerStatuses"], *status["containerStatuses"]))
     gates_open = all(is_true(status, gate["conditionType"]) for gate in spec.get("readinessGates", ()))
     reasons = {
-        "PodReadyToStartContainers": None if phase == "Running" else "",
-        "Initialized": "ContainersNotInitialized" if phase == "Pending" and "initContainers" in spec else None,
+        "PodReadyToStartContainers": None if "podIP" in status and phase in ("Pending", "Running") else "",
+        "Initialized": None if is_initialized else "ContainersNotInitialized",
         "Ready": (None if gates_open else "ReadinessGatesNotReady") if containers_ready else stopped,
         "ContainersReady": None if containers_ready else stopped,
         "PodScheduled": None,

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
-from typing import Final, Generic, NamedTuple, Protocol, TypeAlias, TypeVar
+from typing import Any, Final, Generic, NamedTuple, Protocol, TypeAlias, TypeVar
 
 from crdkit.meta.types import JsonObject
 from crdkit.simulation.kubelet.behavior import Behavior
+from crdkit.simulation.kubelet.pod_status import containers_of
 from crdkit.simulation.objects import labels_of, name_of, namespace_of
 
 T = TypeVar("T")
@@ -44,9 +45,12 @@ class PodMatcher:
             )
         )
 
+    def __str__(self) -> str:
+        return ", ".join(f"{name}={value}" for name, value in vars(self).items() if value) or "any pod"
+
 
 class LogEntry(NamedTuple):
-    """Lines that containers have logged at a ``time`` in Unix seconds, in their current or their ``previous`` run."""
+    """Text that containers have logged at a ``time`` in Unix seconds, in their current or their ``previous`` run."""
 
     text: bytes
     time: float
@@ -91,10 +95,21 @@ def fixed_output(stdout: str, stderr: str, exit_code: int) -> ExecHandler:
 
 
 @dataclass
+class Rule(Generic[T]):
+    """A value that applies to the containers which a matcher selects."""
+
+    matcher: PodMatcher
+    value: T
+    has_matched: bool = False
+    is_shared: bool = False
+    """Whether the rule is part of a checkpoint, so that it need not match in each test."""
+
+
+@dataclass
 class Rules(Generic[T]):
     """Values that apply to the pods which a matcher selects, in the order in which they were added."""
 
-    items: list[tuple[PodMatcher, T]] = field(default_factory=list)
+    items: list[Rule[T]] = field(default_factory=list)
     size: int = 0
 
     def add(self, matcher: PodMatcher, value: T, size: int = 0) -> None:
@@ -102,12 +117,12 @@ class Rules(Generic[T]):
         size += len(repr(matcher))
         if len(self.items) >= MAX_RULES or self.size + size > MAX_BYTES:
             raise ValueError(f"at most {MAX_RULES} entries of {MAX_BYTES >> 20} MiB in total may be added")
-        self.items.append((matcher, value))
+        self.items.append(Rule(matcher, value))
         self.size += size
 
     def newest_first(self, pod: JsonObject, container: JsonObject | None = None) -> list[T]:
         """Return the values of the rules that match a pod, or one of its containers."""
-        return [value for matcher, value in reversed(self.items) if matcher.matches(pod, container)]
+        return [rule.value for rule in reversed(self.items) if rule.matcher.matches(pod, container)]
 
 
 class Script:
@@ -120,11 +135,27 @@ class Script:
         """Handlers, each with the words that a command must begin with."""
         self.ports: Rules[tuple[int, int]] = Rules()
         """Ports of pods, each with the local port that stands in for it."""
+        self.programs: Rules[Sequence[str]] = Rules()
+        """The commands that run in place of containers. No request can change these."""
         self.logged = asyncio.Event()
         """Set and cleared again when a log entry is added, to wake the clients that follow a log."""
 
+    def rules(self) -> Iterator[tuple[str, Rule[Any]]]:
+        """Yield every rule, with a word for its sort."""
+        sorts: dict[str, Rules[Any]] = {"behavior": self.behaviors, "log": self.logs, "exec": self.commands}
+        sorts |= {"port": self.ports, "--exec": self.programs}
+        for sort, rules in sorts.items():
+            yield from ((sort, rule) for rule in rules.items)
+
+    def note_matches(self, pods: Iterable[JsonObject]) -> None:
+        """Mark the rules that match a container of one of some pods."""
+        for pod in pods:
+            containers = list(containers_of(pod))
+            for _, rule in self.rules():
+                rule.has_matched = rule.has_matched or any(rule.matcher.matches(pod, it.spec) for it in containers)
+
     def copy_from(self, other: Script) -> None:
-        """Replace the rules with those of another script."""
+        """Replace the rules with those of another script, apart from the programs."""
         for name in ("behaviors", "logs", "commands", "ports"):
             rules = getattr(other, name)
             setattr(self, name, Rules(list(rules.items), rules.size))
