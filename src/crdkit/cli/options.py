@@ -119,6 +119,26 @@ kube_versions: Final = _version_option(
 """Adds a repeatable ``--kube-version`` to a command."""
 
 
+def _check_rules(_ctx: click.Context, _option: click.Parameter, path: Path | None) -> Path | None:
+    if path is not None:
+        from crdkit.server.test_hooks.simulation import load_rules  # noqa: PLC0415 (start-up time)
+        from crdkit.simulation.simulation import Simulation  # noqa: PLC0415
+
+        try:
+            load_rules(Simulation(), path)
+        except (OSError, ValueError) as error:
+            raise click.BadParameter(str(error)) from error
+    return path
+
+
+simulation_rules: Final = click.option(
+    "--simulation-rules",
+    type=INPUT_FILE,
+    callback=_check_rules,
+    help="YAML file with the behaviors, logs and exec output of simulated pods. Implies --simulate.",
+)
+
+
 def gates(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add ``--feature-gates`` and ``--runtime-config``, which change the command's Kubernetes version or versions.
 

@@ -74,6 +74,7 @@ _SECTIONS: Final = (
         click.option(
             "--simulate", is_flag=True, help="Give workloads pods and make them ready, without running containers."
         ),
+        options.simulation_rules,
         click.option(
             "--controllers/--no-controllers",
             default=None,
@@ -232,6 +233,7 @@ class ServerFlags:
     cluster: ClusterOptions
     kube_version: KubeVersion
     simulate: bool
+    simulation_rules: Path | None
     controllers: bool | None
     publish_root_ca: bool
     event_ttl: str
@@ -269,6 +271,7 @@ def server_options(command: Callable[..., Any]) -> Callable[..., Any]:
         given = {field.name: values[field.name] for field in fields(ClusterOptions)}
         values["cluster"] = ClusterOptions(**{name: value for name, value in given.items() if value not in (None, ())})
         flags = ServerFlags(**{field.name: values[field.name] for field in fields(ServerFlags)})
+        flags.simulate |= bool(flags.simulation_rules)
         _check_combinations(flags)
         return command(flags=flags, **{name: value for name, value in values.items() if name in own})
 
@@ -330,6 +333,7 @@ def settings(flags: ServerFlags, directory: Path) -> Settings:
         kube=flags.kube_version,
         controllers=not flags.etcd_shared if flags.controllers is None else flags.controllers,
         simulate=flags.simulate,
+        simulation_rules=flags.simulation_rules,
         publish_root_ca=flags.publish_root_ca,
         services=replace(services, skip_unresolved=flags.skip_unresolved_webhooks),
         cluster=flags.cluster,

@@ -35,7 +35,9 @@ class Cluster(Server):
 
     def __init__(self, scenario: Scenario, kube: KubeVersion) -> None:
         self._scenario, self._operator_token = scenario, secrets.token_hex()
-        super().__init__(kube_version=kube, simulate=True, tokens={self._operator_token: _OPERATOR})
+        super().__init__(
+            kube_version=kube, simulate=True, simulation_rules=scenario.rules, tokens={self._operator_token: _OPERATOR}
+        )
         self._written: dict[str, JsonObject | None] = {}
         self._deleted: list[str] = []
         self.names: set[str] = set()

@@ -85,6 +85,8 @@ class Scenario:
     in_cluster: bool = False
     pods: str = ""
     """How pods behave, as a value of the ``crdkit/simulate`` annotation."""
+    rules: Path | None = None
+    """A file with more rules for the simulation."""
     ignore: Sequence[str] = ()
     """Patterns of the form ``OBJECT`` or ``OBJECT: FIELD``."""
 

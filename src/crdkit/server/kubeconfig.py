@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import base64
 import contextlib
 import os
 from pathlib import Path
 
-from crdkit.gocompat import json
 from crdkit.server.directories import write_private
+from crdkit.supervision.environment import encode_kubeconfig
 
 
 def load_or_create_token(path: Path) -> str:
@@ -25,15 +24,4 @@ def write(
     path: Path, *, url: str, token: str, ca_bundle: bytes | None, user: str = "admin", namespace: str = "default"
 ) -> None:
     """Write a kubeconfig with one cluster and one user, as JSON with mode 0600. Raises `OSError`."""
-    cluster = {"server": url}
-    if ca_bundle is not None:
-        cluster["certificate-authority-data"] = base64.b64encode(ca_bundle).decode()
-    config = {
-        "apiVersion": "v1",
-        "kind": "Config",
-        "clusters": [{"name": "crdkit", "cluster": cluster}],
-        "users": [{"name": user, "user": {"token": token}}],
-        "contexts": [{"name": "crdkit", "context": {"cluster": "crdkit", "user": user, "namespace": namespace}}],
-        "current-context": "crdkit",
-    }
-    write_private(path, json.encode(config) + b"\n")
+    write_private(path, encode_kubeconfig(url, token, ca_bundle, user, namespace))

@@ -90,7 +90,7 @@ class Server:
         self._settings, self._filters, self._wrap_caller = settings, filters, wrap_caller
         self.hooks = _create_hooks() if settings.fault_injection else None
         self._logs: dict[str, AccessLog | AuditLog] = {}
-        self.simulation = _create_simulation() if settings.simulate else None
+        self.simulation = _create_simulation(settings) if settings.simulate else None
         self._streams: PodStreams | None = None
         self._controllers: ControllerSet | ElectedControllers | None = None
         self._backend = AsyncExitStack()
@@ -163,7 +163,7 @@ class Server:
         authenticator = self._create_authenticator()
         rules = RuleResolver(self._cache)
         authorizer: Authorizer = RbacAuthorizer(rules) if settings.rbac else AlwaysAllow()
-        caller = HttpCaller(settings.services, self._has_service)
+        caller = HttpCaller(settings.services, self._has_service, self.simulation.resolve if self.simulation else None)
         on_close(caller.close)
         self.registry = Registry(
             self._cache,
@@ -302,10 +302,14 @@ def _create_hooks() -> HooksHandler:
     return HooksHandler()
 
 
-def _create_simulation() -> Simulation:
+def _create_simulation(settings: Settings) -> Simulation:
+    from crdkit.server.test_hooks.simulation import load_rules
     from crdkit.simulation.simulation import Simulation
 
-    return Simulation()
+    simulation = Simulation(settings.programs)
+    if settings.simulation_rules:
+        load_rules(simulation, settings.simulation_rules)
+    return simulation
 
 
 def _address(settings: Settings, port: int) -> Address:

@@ -18,6 +18,7 @@ from crdkit.webhooks.services import ServiceResolver
 
 if TYPE_CHECKING:
     from crdkit.server.observability.audit_policy import AuditPolicy
+    from crdkit.simulation.programs.options import Programs
 
 LOOPBACK: Final = "127.0.0.1"
 SHUTDOWN_GRACE_SECONDS: Final = 30.0
@@ -52,6 +53,9 @@ class Settings:
     controllers: bool = True
     simulate: bool = False
     """Whether to simulate a cluster. Without ``controllers``, only its kubelet and provisioners run."""
+    simulation_rules: Path | None = None
+    programs: Programs | None = None
+    """The programs that run in place of containers."""
     publish_root_ca: bool = True
     namespace_grace: float = DELETION_GRACE_SECONDS
     """Seconds before a deleted namespace is emptied."""

@@ -15,6 +15,7 @@ from crdkit.simulation.objects import (
     DEPLOYMENT,
     JOB,
     MAX_PODS,
+    MAX_PROGRAMS,
     POD,
     REPLICA_SET,
     REPLICATION_CONTROLLER,
@@ -118,8 +119,17 @@ KUBELET_REJECTION: Final = Gap(
     "Rejection by the kubelet", "the pod starts or is resized although its Node does not suit it", (), bool
 )
 ATTACHMENT: Final = Gap("Attaching a volume", "pods on several Nodes share a ReadWriteOnce volume", (), bool)
+MANY_PROGRAMS: Final = Gap(f"Running more than {MAX_PROGRAMS} programs", "the pod waits for one to exit", (), bool)
+SECOND_COPY: Final = Gap("A second copy of a program without namespaces", "only the newest pod runs it", (), bool)
+PROGRAM_VOLUME: Final = Gap("A program's hostPath, CSI or network volume", "it is an empty directory", (), bool)
+PROGRAM_HOOKS: Final = Gap(
+    "A program's exec probe, gRPC probe or lifecycle hook",
+    "nothing runs, and a gRPC probe only connects",
+    (),
+    lambda it: "lifecycle" in it or any(it[name].keys() & {"exec", "grpc"} for name in it if name.endswith("Probe")),
+)
 GAPS: Final = (
-    COMPLETION,
+    *(COMPLETION, MANY_PROGRAMS, SECOND_COPY, PROGRAM_VOLUME, PROGRAM_HOOKS),
     Gap("Autoscaling", "the target is never scaled", (find_kind("autoscaling/v2", "HorizontalPodAutoscaler"),), bool),
     Gap("A hard topology spread constraint", "the scheduler ignores it", (POD,), _has_hard_spread),
     Gap("Preemption", "the pod waits instead of displacing others", (POD,), _could_preempt),

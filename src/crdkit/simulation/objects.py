@@ -39,6 +39,8 @@ WORKLOADS: Final = (DEPLOYMENT, REPLICA_SET, REPLICATION_CONTROLLER, STATEFUL_SE
 
 MAX_PODS: Final = 2000
 """The most pods that one workload gets."""
+MAX_PROGRAMS: Final = 32
+"""The most programs that run in place of containers at a time, and the most pods with a network for them."""
 _HASH_ALPHABET: Final = "bcdfghjklmnpqrstvwxz2456789"
 
 

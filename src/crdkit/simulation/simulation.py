@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from typing_extensions import override
 
@@ -34,6 +34,11 @@ from crdkit.simulation.objects import NODE
 from crdkit.simulation.reconciler import Environment
 from crdkit.simulation.recorder import Recorder
 from crdkit.simulation.scheduler.scheduler import Scheduler
+
+if TYPE_CHECKING:
+    from crdkit.simulation.programs.kubelet import ProgramKubelet
+    from crdkit.simulation.programs.options import Programs
+    from crdkit.webhooks.client_config import Service
 
 SETTLE_SECONDS: Final = 30
 _CONTROL_PLANE: Final = (
@@ -69,8 +74,10 @@ class Checkpoint(NamedTuple):
 class Simulation:
     """The clock and the rules of a server's simulated cluster. Use it only on the server's event loop."""
 
-    def __init__(self) -> None:
-        self.clock, self.script = Clock(), Script()
+    def __init__(self, programs: Programs | None = None) -> None:
+        self.clock, self.script, self.programs = Clock(), Script(), programs
+        for image, command in programs.commands if programs else ():
+            self.script.programs.add(PodMatcher(image=image), command)
         self.running: SimulatedCluster | None = None
         self._advancing = asyncio.Lock()
 
@@ -83,6 +90,18 @@ class Simulation:
         if self.running is None:
             raise ValueError("the simulation runs on the server that is the elected leader, not on this one")
         return self.running
+
+    async def resolve(self, service: Service) -> str | None:
+        """Return the ``host:port`` of a program behind a Service, or None if it has none. Raises `LookupError`."""
+        return await self.running.programs.resolve(service) if self.running and self.running.programs else None
+
+    async def wait_for_webhooks(self) -> list[str]:
+        """Wait while programs that serve webhooks are starting. Return a line for each Service that did not start."""
+        return await it.wait_for_webhooks(self.cluster().drain) if (it := self.cluster().programs) else []
+
+    def last_output(self, *, running: bool) -> list[str]:
+        """Return the last lines of each program that has crashed, and with ``running`` of those that still run."""
+        return it.last_output(running=running) if (it := self.cluster().programs) else []
 
     async def advance(self, seconds: float) -> None:
         """Move the clock forward, and wait until everything that falls due has happened. Raises `ValueError`."""
@@ -154,7 +173,13 @@ class SimulatedCluster(ControllerSet):
     def __init__(self, simulation: Simulation, registry: Registry, built_in: Sequence[Controller]) -> None:
         self._simulation, self._cache, script = simulation, registry.cache, simulation.script
         self.environment = Environment(registry, Informers(registry.cache), Recorder(registry), simulation.clock)
-        self.kubelet, node_kubelet = PodKubelet(self.environment, script), NodeKubelet(self.environment, script)
+        self.programs: ProgramKubelet | None = None
+        if simulation.programs:
+            from crdkit.simulation.programs import kubelet  # noqa: PLC0415 (start-up time)
+
+            self.programs = kubelet.ProgramKubelet(self.environment, script, simulation.programs)
+        self.kubelet = self.programs or PodKubelet(self.environment, script)
+        node_kubelet = NodeKubelet(self.environment, script)
         node_kubelet.heartbeats = not built_in
         super().__init__(
             *built_in,
@@ -192,11 +217,11 @@ class SimulatedCluster(ControllerSet):
             raise ValueError(f"the simulation was still busy after {SETTLE_SECONDS} seconds") from error
 
     async def gaps(self) -> list[str]:
-        """Return a line for each object that has relied on something which is not simulated."""
+        """Return a line for each object that has relied on something which is not simulated, and each unused rule."""
         for controller in self.controllers:
             if isinstance(controller, GapReporter):
                 await controller.sync()
-        return list(self.environment.recorder.gaps)
+        return [*self.environment.recorder.gaps, *self._simulation.unmatched_rules(shared=False)]
 
     @override
     async def stop(self) -> None:

@@ -7,9 +7,12 @@ import os
 import signal
 import subprocess
 import sys
+import tempfile
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any, Self
+
+from crdkit.supervision.isolation import SERVICE_ACCOUNT, Mount, isolated
 
 _KEEPER = Path(__file__).with_name("keeper.py")
 
@@ -20,6 +23,7 @@ class Command:
     A small process in between, the keeper, stops the program and its descendants when the program exits, when the
     block ends, or when crdkit dies. In the last case, it also deletes the directory ``temporary``. On Linux, the files
     in the directory ``service_account`` appear where a pod has them. ``output`` receives standard output and error.
+    A command that ``is_detached`` has no terminal, no input and none of crdkit's other files.
     """
 
     def __init__(
@@ -30,14 +34,21 @@ class Command:
         temporary: Path | None = None,
         service_account: str = "",
         output: IO[Any] | None = None,
+        is_detached: bool = False,
     ) -> None:
+        if service_account:
+            directory = Path(tempfile.mkdtemp(dir=Path(service_account).parent))
+            arguments = isolated(directory, arguments, environment, [Mount(service_account, SERVICE_ACCOUNT)])
         reader, writer = os.pipe()
         self._lifeline = os.fdopen(writer, "wb", buffering=0)
         os.set_inheritable(reader, True)
-        keeper = [sys.executable, "-I", "-S", str(_KEEPER), str(reader), str(temporary or ""), service_account]
-        try:  # Inherited files stay open, since make passes its job server in them.
+        keeper = [sys.executable, "-I", "-S", str(_KEEPER), str(reader), str(temporary or "")]
+        files: dict[str, Any] = {"close_fds": False}  # make passes its job server in inherited files
+        if is_detached:
+            files = {"pass_fds": [reader], "stdin": subprocess.DEVNULL, "start_new_session": True}
+        try:
             self._keeper = subprocess.Popen(  # noqa: S603
-                [*keeper, *arguments], env=environment, close_fds=False, stdout=output, stderr=output
+                [*keeper, *arguments], env=environment, stdout=output, stderr=output, **files
             )
         finally:
             os.close(reader)

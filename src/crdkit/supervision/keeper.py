@@ -19,14 +19,11 @@ from pathlib import Path
 from typing import Final
 
 GRACE_SECONDS: Final = 5.0
-SERVICE_ACCOUNT: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 _PR_SET_PDEATHSIG, _PR_SET_CHILD_SUBREAPER = 1, 36
-_CLONE_NEWNS, _CLONE_NEWUSER = 0x20000, 0x10000000
-_MS_BIND, _MS_REC, _MS_SLAVE = 0x1000, 0x4000, 0x80000
 _LIBC: Final = ctypes.CDLL(None, use_errno=True)
 
 
-def main(lifeline: int, temporary: str, service_account: str, arguments: list[str]) -> int:
+def main(lifeline: int, temporary: str, arguments: list[str]) -> int:
     """Run the program until it exits or crdkit asks to stop it, and return its exit status."""
     os.set_inheritable(lifeline, False)
     wakeups, writer = os.pipe()
@@ -35,12 +32,6 @@ def main(lifeline: int, temporary: str, service_account: str, arguments: list[st
     for number in (signal.SIGCHLD, signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT):
         if number == signal.SIGCHLD or signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, lambda *_: None)  # The program would inherit SIG_IGN.
-    try:
-        if service_account:
-            _mount_service_account(service_account)
-    except (OSError, AttributeError) as error:
-        sys.stderr.write(f"crdkit: cannot provide {SERVICE_ACCOUNT}, which needs Linux user namespaces: {error}\n")
-        return 2
     _prctl(_PR_SET_CHILD_SUBREAPER, 1)
     try:
         program = subprocess.Popen(arguments, close_fds=False, preexec_fn=lambda: _prctl(_PR_SET_PDEATHSIG, 9))  # noqa: S603, PLW1509
@@ -101,36 +92,5 @@ def _descendants() -> set[int]:
     return set(found)
 
 
-def _mount_service_account(source: str) -> None:
-    """Copy ``source`` to `SERVICE_ACCOUNT` in a new mount namespace, which leaves the machine's files unchanged."""
-    user, group = os.getuid(), os.getgid()
-    if _LIBC.unshare(_CLONE_NEWNS):  # only root may do this without a user namespace
-        _check(_LIBC.unshare(_CLONE_NEWUSER | _CLONE_NEWNS))
-        for name, text in (("setgroups", "deny"), ("uid_map", f"{user} {user} 1"), ("gid_map", f"{group} {group} 1")):
-            Path("/proc/self", name).write_text(text, encoding="ascii")
-    _mount("none", "/", _MS_REC | _MS_SLAVE)
-    # Cover the deepest directory that exists with a writable one, and put its entries back.
-    covered = next(path for path in (SERVICE_ACCOUNT, *SERVICE_ACCOUNT.parents) if path.is_dir())
-    original = Path(f"/proc/self/fd/{os.open(covered, os.O_RDONLY)}")
-    _mount("tmpfs", covered, 0)
-    for entry in () if covered == SERVICE_ACCOUNT else original.iterdir():
-        target = covered / entry.name
-        if entry.is_symlink():
-            target.symlink_to(entry.readlink())
-        else:
-            (target.mkdir if entry.is_dir() else target.touch)()
-            _mount(entry, target, _MS_BIND | _MS_REC)
-    shutil.copytree(source, SERVICE_ACCOUNT, dirs_exist_ok=True)
-
-
-def _mount(source: Path | str, target: Path | str, flags: int) -> None:
-    _check(_LIBC.mount(os.fsencode(source), os.fsencode(target), b"tmpfs", ctypes.c_ulong(flags), None))
-
-
-def _check(result: int) -> None:
-    if result:
-        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
-
-
 if __name__ == "__main__":
-    sys.exit(main(int(sys.argv[1]), sys.argv[2], sys.argv[3], sys.argv[4:]))
+    sys.exit(main(int(sys.argv[1]), sys.argv[2], sys.argv[3:]))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import threading
 from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
@@ -19,6 +20,8 @@ from crdkit.server.process import new_event_loop
 from crdkit.server.run import Address, Server, Snapshot
 from crdkit.server.settings import Settings
 from crdkit.testing.webhook_router import Route, WebhookRouter
+
+logger = logging.getLogger(__name__)
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -100,7 +103,9 @@ class Backend:
         raise ValueError(f"{path} is a watch: use a Kubernetes client to open it")
 
     async def checkpoint(self) -> None:
-        """Make the current state the one that `reset` returns to."""
+        """Make the current state the one that `reset` returns to, after programs have set up their webhooks."""
+        if self.server.simulation:
+            await self.server.simulation.wait_for_webhooks()
         self._checkpoint = _Checkpoint(await self.server.snapshot(), dict(self.webhook_routes), dict(self.last_applied))
 
     async def reset(self) -> None:
@@ -119,6 +124,8 @@ class Backend:
         self.webhook_routes.update(self._checkpoint.webhook_routes)
         self.last_applied = dict(self._checkpoint.last_applied)
         self.recorder.clear()
+        for line in await self.server.simulation.wait_for_webhooks() if self.server.simulation else ():
+            logger.warning("%s", line)
 
     async def _track(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
         """Handle a request in such a way that a reset of the server cancels it with a 503.

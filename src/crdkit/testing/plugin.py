@@ -31,6 +31,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("crdkit_feature_gates", "feature gates of `apiserver`, as NAME=BOOL,...")
     parser.addini("crdkit_runtime_config", "optional APIs of `apiserver`, as GROUP/VERSION=BOOL,...")
     parser.addini("crdkit_simulate", "whether workloads in `apiserver` get pods and become ready", type="bool")
+    parser.addini("crdkit_simulation_rules", "YAML file with rules for the pods in `apiserver`")
+    parser.addini("crdkit_exec", "programs that run in place of containers, as IMAGE=COMMAND", type="linelist")
+    parser.addini("crdkit_exec_allow", "addresses that those programs may reach, as HOST:PORT", type="linelist")
     parser.addini("crdkit_skip_unresolved_webhooks", "whether to skip webhooks that have no server", type="bool")
     parser.addini("crdkit_enable_admission_plugins", "admission plugins to add to the defaults", type="args")
     parser.addini("crdkit_timeout", "seconds that the wait methods of `apiserver` wait by default")
@@ -58,6 +61,9 @@ def _read_options(config: pytest.Config) -> None:
         ("feature_gates", lambda value: ",".join(value.split())),
         ("runtime_config", lambda value: ",".join(value.split())),
         ("simulate", bool),
+        ("simulation_rules", (config.inipath.parent if config.inipath else config.rootpath).joinpath),
+        ("exec", tuple),
+        ("exec_allow", tuple),
         ("skip_unresolved_webhooks", bool),
         ("enable_admission_plugins", tuple),
         ("timeout", float),
@@ -86,13 +92,16 @@ def _check_gates(options: dict[str, Any]) -> None:
 
 
 @pytest.fixture(scope="session")
-def apiserver_session(pytestconfig: pytest.Config) -> Server:
+def apiserver_session(pytestconfig: pytest.Config, request: pytest.FixtureRequest) -> Server:
     """Provide the API server that all tests of the session share, without resetting it.
 
     Use it in session- or module-scoped fixtures. Call its `checkpoint` method to make their changes survive the
     reset that `apiserver` performs before each test.
     """
-    return _session_server(pytestconfig)
+    server = _session_server(pytestconfig)
+    if server.simulates:
+        request.addfinalizer(lambda: _warn_of_simulation(server.simulation.setup_warnings()))  # noqa: PT021
+    return server
 
 
 @pytest.fixture
@@ -113,8 +122,12 @@ def _warn_of_omissions(server: Server) -> None:
     for fault in server.faults.unused():
         selected = ", ".join(f"{name}={value}" for name, value in vars(fault.matcher).items() if value)
         warnings.warn(f"no request met the injected {fault} for {selected}", UnusedFaultWarning, stacklevel=1)
-    for gap in server.simulation.gaps() if server.simulates else ():
-        warnings.warn(gap, SimulationWarning, stacklevel=1)
+    _warn_of_simulation(server.simulation.gaps() if server.simulates else [])
+
+
+def _warn_of_simulation(lines: list[str]) -> None:
+    for line in lines:
+        warnings.warn(line, SimulationWarning, stacklevel=1)
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
@@ -150,10 +163,12 @@ def pytest_runtest_teardown(item: pytest.Item) -> Generator[None]:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Add the last requests and rejections to the report of a failed test."""
+    """Add the last requests, rejections and output of programs to the report of a failed test."""
     report = yield
     if report.failed and (server := item.stash.get(_SERVER, None)):
         report.sections.append(("apiserver requests", server.request_log()))
+        if server.simulates and (output := server.simulation.last_output()):
+            report.sections.append(("apiserver programs", output))
     return report
 
 

@@ -24,6 +24,7 @@ from crdkit.server.http import certificates
 from crdkit.server.http.tls import GeneratedCertificate
 from crdkit.server.run import Address
 from crdkit.server.settings import LOOPBACK, Settings
+from crdkit.simulation.programs.options import Programs
 from crdkit.testing.backend import Backend
 from crdkit.testing.client import DEFAULT_TIMEOUT
 from crdkit.testing.errors import Rejected
@@ -56,6 +57,9 @@ class Server(RecordingClient):
     ``timeout`` is the default for waits, in seconds. ``skip_unresolved_webhooks`` skips, with a warning, the admission
     webhooks whose Service has no address, and ``enable_admission_plugins`` adds plugins to the defaults. Raises
     `ValueError` for an unsupported version or plugin.
+
+    ``simulation_rules``, ``exec`` and ``exec_allow`` take the values of the ``crdkit run`` options with those names,
+    such as ``exec=["example.com/operator:*=bin/manager"]``, and imply ``simulate``. An invalid one raises `ValueError`.
 
     ``feature_gates`` and ``runtime_config`` take the values of kube-apiserver's flags, such as ``EnvFiles=true`` and
     ``api/beta=true``. An invalid one raises `ValueError`, and one that crdkit does not implement causes a warning.
@@ -91,6 +95,9 @@ class Server(RecordingClient):
         runtime_config: str = "",
         controllers: bool = True,
         simulate: bool = False,
+        simulation_rules: Path | str | None = None,
+        exec: Sequence[str] = (),  # noqa: A002 (the name of the option)
+        exec_allow: Sequence[str] = (),
         skip_unresolved_webhooks: bool = False,
         enable_admission_plugins: Sequence[str] = (),
         tokens: Mapping[str, User] | None = None,
@@ -100,7 +107,9 @@ class Server(RecordingClient):
         kube = KubeVersion.parse(kube_version) if isinstance(kube_version, str) else kube_version
         cluster = ClusterOptions(enable_admission_plugins=tuple(enable_admission_plugins))
         check_plugin_names(cluster)
-        self.timeout, self.simulates = timeout, simulate
+        if exec and not tls:
+            raise ValueError("exec needs TLS")
+        self.timeout, self.simulates = timeout, simulate or bool(simulation_rules or exec)
         self.aio = AsyncMethods(self)
         self._tls = tls
         self._cleanup = ExitStack()
@@ -111,7 +120,9 @@ class Server(RecordingClient):
             tokens=dict(tokens or {}),
             kube=configure(kube, [feature_gates], [runtime_config], warnings.warn),
             controllers=controllers,
-            simulate=simulate,
+            simulate=self.simulates,
+            simulation_rules=Path(simulation_rules) if simulation_rules else None,
+            programs=Programs.parse(exec, exec_allow) if exec else None,
             services=ServiceResolver(skip_unresolved=skip_unresolved_webhooks),
             cluster=cluster,
             namespace_grace=0,
@@ -170,7 +181,8 @@ class Server(RecordingClient):
     def reset(self) -> None:
         """Undo all changes since the last `checkpoint` or the start, regardless of finalizers and webhooks.
 
-        Watches end, and faults and recorded requests are cleared. The URL and token stay valid.
+        Watches end, and faults and recorded requests are cleared. The URL and token stay valid. Programs in pods are
+        restarted, and this waits for their webhooks.
         """
         self._backend.run(self._backend.reset())
 

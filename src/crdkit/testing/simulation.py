@@ -121,9 +121,19 @@ class Simulation:
     def gaps(self) -> list[str]:
         """Return a line for each object that has relied on something which is not simulated, since the last reset.
 
+        There is also a line for each rule that was added since the checkpoint and has matched no pod.
         The ``apiserver`` fixture issues each as a `SimulationWarning` after the test.
         """
         return self._backend.run(self._simulation.cluster().gaps())
+
+    def setup_warnings(self) -> list[str]:
+        """Return a line for each rule of the checkpoint that has matched no pod, and one if pods are not isolated."""
+        programs, lines = self._simulation.programs, self._backend.call(self._simulation.unmatched_rules, shared=True)
+        return [programs.limitation, *lines] if programs and programs.limitation else lines
+
+    def last_output(self) -> str:
+        """Return the last lines from each program in a pod that is running, or has crashed since the last reset."""
+        return "\n".join(self._backend.call(self._simulation.last_output, running=True))
 
     def behave(self, behavior: str, **match: Unpack[PodMatch]) -> None:
         """Make the matching pods behave as if ``behavior`` were their ``crdkit/simulate`` annotation.

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
+from dataclasses import replace
 from importlib import import_module
 from typing import TYPE_CHECKING, Final
 from urllib.parse import quote, urldefrag, urljoin
@@ -27,25 +28,23 @@ class HttpCaller:
 
     ``services`` gives the addresses of webhooks that are configured with a Service instead of a URL.
     ``exists`` says whether a Service is in the cluster, which decides the error for one without an address.
+    ``resolve`` finds the address of any other Service, and raises `LookupError` if it should have one but has not.
     """
 
     def __init__(
-        self, services: ServiceResolver | None = None, exists: Callable[[Service], bool] = lambda _: True
+        self,
+        services: ServiceResolver | None = None,
+        exists: Callable[[Service], bool] = lambda _: True,
+        resolve: Callable[[Service], Awaitable[str | None]] | None = None,
     ) -> None:
-        self._services, self._exists = services or ServiceResolver(), exists
+        self._services, self._exists, self._resolve = services or ServiceResolver(), exists, resolve
         self._transport: Transport | None = None
 
     async def post(self, config: ClientConfig, body: bytes, *, timeout_seconds: float) -> WebhookResponse:
         """Post JSON to a webhook. The timeout covers all redirects and retries. Raises `CallFailed`."""
         url = config.url(timeout_seconds)
-        if (service := config.service) and not self._services.find(service):
-            name = f"{service.name}.{service.namespace}"
-            advice = f'service "{service.name}" has no address: give one with --service-resolver {name}=HOST:PORT'
-            if self._services.skip_unresolved:
-                raise CallSkipped(advice)
-            if not self._exists(service):
-                raise post_failed(url, f'service "{service.name}" not found')
-            raise UnresolvedService(str(post_failed(url, advice)))
+        if config.service:
+            config = replace(config, address=await self._address(config.service, url))
         transport = self._transport or await self._load_transport()
         try:
             async with asyncio.timeout(timeout_seconds):
@@ -58,6 +57,20 @@ class HttpCaller:
         except TimeoutError as error:
             raise post_failed(url, "context deadline exceeded") from error
         return response
+
+    async def _address(self, service: Service, url: str) -> str:
+        try:
+            if address := self._services.find(service) or (self._resolve and await self._resolve(service)):
+                return address
+        except LookupError as error:
+            raise post_failed(url, str(error)) from error
+        name = f"{service.name}.{service.namespace}"
+        advice = f'service "{service.name}" has no address: give one with --service-resolver {name}=HOST:PORT'
+        if self._services.skip_unresolved:
+            raise CallSkipped(advice)
+        if not self._exists(service):
+            raise post_failed(url, f'service "{service.name}" not found')
+        raise UnresolvedService(str(post_failed(url, advice)))
 
     async def close(self) -> None:
         """Close all connections, failing any calls in progress."""

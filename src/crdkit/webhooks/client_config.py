@@ -14,7 +14,7 @@ DEFAULT_PORT: Final = 443
 
 @record
 class Service:
-    """The Service in a webhook's clientConfig. crdkit has no cluster network, so users must map it to an address."""
+    """The Service in a webhook's clientConfig."""
 
     namespace: str
     name: str
@@ -34,6 +34,8 @@ class ClientConfig:
     path: str = "/"
     service: Service | None = None
     ca_bundle: bytes = b""
+    address: str | None = None
+    """The ``host:port`` of the Service, once it has been resolved."""
 
     @classmethod
     def parse(cls, client_config: JsonObject) -> ClientConfig:

@@ -101,8 +101,8 @@ class Transport:
             raise post_failed(url, f"unsupported protocol scheme {fmt.quote(parts.scheme)}")
         address = host = parts.netloc.rpartition("@")[2]
         is_service = host == config.host
-        if config.service and is_service:
-            address = self._services.find(config.service) or host
+        if config.address and is_service:
+            address = config.address
         server_name = config.service.host if config.service and parts.scheme == "https" else ""
         context = await self._tls_context(config.ca_bundle, server_name)
         if self._session.closed:

@@ -75,7 +75,7 @@ def envtest(
     given = [argument for argument in click.get_current_context().meta["arguments"] if argument not in _OWN_FLAGS]
     arguments = [*_with_absolute_paths(given), *_version_options(kube_version)]
     if controllers is None:
-        arguments.append("--controllers" if values["simulate"] else "--no-controllers")
+        arguments.append("--controllers" if values["simulate"] or values["simulation_rules"] else "--no-controllers")
     stand_ins = assets.Assets(kube_version, arguments)
     try:
         if print_path:

@@ -43,6 +43,7 @@ _SECONDS: Final = click.FloatRange(0, min_open=True)
 @click.option("-j", "--jobs", type=click.IntRange(1), help="Runs at a time.  [default: twice the number of CPUs]")
 @click.option("--only", metavar="RUN", help="Make only this run, as named in a report.")
 @click.option("--html", type=options.FILE, help="Also write the report, with timelines, to this file.")
+@options.simulation_rules
 @reporting.baseline_options
 @options.output("json", "junit")
 @options.kube_version
@@ -55,6 +56,7 @@ def explore(  # noqa: PLR0913 (one parameter per option)
     jobs: int | None,
     only: str | None,
     html: Path | None,
+    simulation_rules: Path | None,
     baseline: reporting.BaselineFiles,
     output: str,
     kube_version: KubeVersion,
@@ -77,6 +79,7 @@ def explore(  # noqa: PLR0913 (one parameter per option)
         signal.signal(number, signal.default_int_handler)
     try:
         loaded = scenario.load(paths, kube_version)
+        loaded.rules = simulation_rules
         context = run.Context(loaded, command, patience, state.Masks(loaded.ignore))
         with (
             reporting.progress() as progress,
@@ -95,6 +98,7 @@ def explore(  # noqa: PLR0913 (one parameter per option)
         sys.exit(128 + signal.SIGINT)  # click's status, 1, would mean findings.
     arguments = [*paths, *(() if patience == DEFAULT_PATIENCE else ("--patience", f"{patience:g}"))]
     arguments += [] if kube_version == DEFAULT else ["--kube-version", str(kube_version)]
+    arguments += ["--simulation-rules", str(simulation_rules)] if simulation_rules else []
     outcome = report.Report(context, arguments + ["--jobs", "1"] * (jobs == 1), runs.references[0], results, findings)
     if rendered := {"text": outcome.text, "json": outcome.json, "junit": outcome.junit}[output]():
         click.echo(rendered)

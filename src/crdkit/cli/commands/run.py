@@ -5,20 +5,24 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import click
 
 from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import ServerFlags, temporary_server_options
-from crdkit.manifests.documents import Input
+from crdkit.manifests.documents import Document, Input
+from crdkit.manifests.identity import defined_kind, group_kind
 from crdkit.manifests.options import ReadOptions
 from crdkit.offline.applier import Applier
+from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.report import formats
 from crdkit.report.findings import Severity
 from crdkit.server import process
 from crdkit.server.run import Address, Server
+from crdkit.simulation.programs.options import Programs
 from crdkit.supervision.command import Command, forwarded_signals
 from crdkit.supervision.environment import client_environment
 from crdkit.supervision.python_site.sitecustomize import write_service_account
@@ -29,10 +33,25 @@ from crdkit.supervision.python_site.sitecustomize import write_service_account
     epilog=options.examples(
         "run config/crd -- pytest",
         "run --simulate -- helm install web ./chart --wait",
+        "run --exec 'example.com/operator:*=bin/manager' config/default -- make test-e2e",
         "run --in-cluster config/crd -- ./operator",
     ),
 )
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[MANIFESTS]...")
+@click.option(
+    "--exec",
+    "commands",
+    multiple=True,
+    metavar="IMAGE=COMMAND",
+    help="Run a program in place of each container whose image matches a pattern. Repeatable. Implies --simulate.",
+)
+@click.option(
+    "--exec-allow",
+    "routes",
+    multiple=True,
+    metavar="[NAME:PORT=]HOST:PORT",
+    help="Let those programs connect to an address other than the API server's, under another name if one is given.",
+)
 @click.option(
     "--in-cluster/--no-in-cluster",
     default=None,
@@ -46,6 +65,8 @@ def run(
     *,
     paths: tuple[str, ...],
     reading: ReadOptions,
+    commands: tuple[str, ...],
+    routes: tuple[str, ...],
     in_cluster: bool | None,
     flags: ServerFlags,
     command: Sequence[str],
@@ -61,25 +82,24 @@ def run(
         raise click.ClickException("crdkit run needs Linux or macOS; on Windows, use WSL")
     if not command:
         raise click.UsageError("expected a command after --, as in: crdkit run config/crd -- pytest")
-    if in_cluster and flags.http:
-        raise click.UsageError("--in-cluster cannot be used with --http")
+    if (in_cluster or commands) and flags.http:
+        raise click.UsageError(f"{'--exec' if commands else '--in-cluster'} cannot be used with --http")
+    programs = options.parsed("--exec", lambda values: Programs.parse(values, routes), commands) if commands else None
+    flags.simulate |= bool(programs)
     manifests = _read(paths, reading) if paths else ()
 
     async def job(server: Server, address: Address) -> int:
-        if manifests and not await _apply(server, manifests):
-            return reporting.EXIT_CANNOT_RUN
+        if manifests and not await _install(server, manifests):
+            return await _summarize(server, reporting.EXIT_CANNOT_RUN)
         with _start(command, address.kubeconfig, in_cluster, is_temporary=not flags.data_dir) as child:
             # The server keeps running after a signal, so that the command can clean up.
             for number in forwarded_signals():
                 asyncio.get_running_loop().add_signal_handler(number, child.forward, number)
             status = await asyncio.to_thread(child.wait)
-        if server.simulation and server.simulation.running:
-            for gap in await server.simulation.running.gaps():
-                reporting.warn(f"crdkit run: warning: {gap}")
-        return status
+        return await _summarize(server, status)
 
     with serving.configured(flags, temporary=True) as settings:
-        status = process.run_job(settings, job)
+        status = process.run_job(replace(settings, programs=programs), job)
     if status is None:
         raise click.Abort
     raise SystemExit(status)
@@ -94,9 +114,37 @@ def _read(paths: Sequence[str], reading: ReadOptions) -> Sequence[Input]:
     return manifests.distinct()
 
 
-async def _apply(server: Server, manifests: Sequence[Input]) -> bool:
+async def _summarize(server: Server, status: int) -> int:
+    """Report what was not simulated and what the programs in pods last wrote, and return the exit status."""
+    if (simulation := server.simulation) and simulation.running:
+        for output in simulation.last_output(running=bool(status)):
+            reporting.warn(f"crdkit run: {output}")
+        for gap in await simulation.running.gaps():
+            reporting.warn(f"crdkit run: warning: {gap}")
+    return status
+
+
+async def _install(server: Server, manifests: Sequence[Input]) -> bool:
+    """Apply the manifests, and return whether every object was stored.
+
+    An operator's custom resources wait until it serves its webhooks, which would otherwise never see them.
+    """
+    applier = Applier(server.registry, FieldValidation.STRICT, webhooks=True)
+    if not (server.simulation and server.simulation.programs):
+        return await _apply(applier, manifests)
+    values = [document.value if isinstance(document, Document) else {} for _, document in manifests]
+    kinds = {kind for kind in map(defined_kind, filter(is_crd, values)) if kind.group != "cert-manager.io"}
+    first = [each for each, value in zip(manifests, values, strict=True) if group_kind(value) not in kinds]
+    if not await _apply(applier, first):
+        return False
+    for failure in await server.simulation.wait_for_webhooks():
+        reporting.warn(f"crdkit run: warning: {failure}")
+    return len(first) == len(manifests) or await _apply(applier, manifests)
+
+
+async def _apply(applier: Applier, manifests: Sequence[Input]) -> bool:
     """Apply the manifests, report their problems, and return whether every object was stored."""
-    report, _ = await Applier(server.registry, FieldValidation.STRICT, webhooks=True).apply(manifests)
+    report, _ = await applier.apply(manifests)
     if report.findings:
         click.echo(formats.render(report, formats.Output.TEXT), err=True)
     if report.skip_reasons or any(finding.severity is Severity.ERROR for finding in report.findings):

@@ -23,6 +23,7 @@ from crdkit.server.directories import CA_FILE, CERTIFICATE_FILE, HOSTS_FILE, wri
 CA_NAME: Final = "crdkit"
 VALIDITY: Final = dt.timedelta(days=10 * 365)
 CLOCK_SKEW: Final = dt.timedelta(days=1)
+_SERVICE_NAMES: Final = ("kubernetes", *(f"kubernetes.default{end}" for end in ("", ".svc", ".svc.cluster.local")))
 
 
 def generate(directory: Path, hosts: Sequence[str]) -> None:
@@ -55,7 +56,7 @@ def _issue(directory: Path, hosts: Sequence[str]) -> None:
     )
     server = (
         _builder("crdkit server", server_key.public_key(), is_ca=False)
-        .add_extension(x509.SubjectAlternativeName([_general_name(host) for host in hosts]), critical=False)
+        .add_extension(x509.SubjectAlternativeName(list(map(_general_name, [*hosts, *_SERVICE_NAMES]))), critical=False)
         .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]), critical=False)
         .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(ca_key.public_key()), critical=False)
         .sign(ca_key, hashes.SHA256())

@@ -53,7 +53,8 @@ class PodStreams:
             except StatusError as error:
                 info, cluster = request.info, self._simulation.running
                 is_ours = error.code == 501 and cluster is not None and (info.group, info.resource) == ("", POD.plural)
-                if not is_ours or (pod := self._pod(info.namespace, _without_port(info.name))) is None:
+                name = error.status.get("details", {}).get("name", "")  # The path of a proxy request can add a port.
+                if not is_ours or (pod := self._pod(info.namespace, name)) is None:
                     raise
                 if info.subresource not in ("log", "exec", "portforward"):
                     self._report(pod, f"pods/{info.subresource} is not simulated: the request fails with 501")
@@ -133,11 +134,6 @@ class PodStreams:
             return await self._simulation.cluster().kubelet.connect(current, port)
 
         return port_forward_upgrade(request, connect)
-
-
-def _without_port(name: str) -> str:
-    """Return the name of the pod in a proxy request, which has the form ``[SCHEME:]NAME[:PORT]``."""
-    return name.split(":")[-2] if ":" in name else name
 
 
 def _container(request: HttpRequest, pod: JsonObject) -> Container:

@@ -245,7 +245,7 @@ class PodKubelet(Machine):
         end = float("inf") if is_deleted(obj) or deadline(obj, now) <= now else deadline(obj, now)
         self.wake_at(obj, min(end, *(state.until for state in states.values())))
         is_up = any(state.name == "running" or state.last for state in states.values())
-        addressed = obj | {"status": obj["status"] | self._addresses_of(obj, is_up=is_up)}
+        addressed = obj | {"status": obj["status"] | self.addresses_of(obj, is_up=is_up)}
         await self.update_status(POD, obj, pod_status.status_of(addressed, phase, states, now))
         for container in containers:
             self._report(obj, container, states[container.name])
@@ -330,7 +330,8 @@ class PodKubelet(Machine):
         node = self.informers[NODE].get("", pod["spec"]["nodeName"]) or {"status": {}}
         return [each["address"] for each in node["status"].get("addresses", ()) if each["type"] == "InternalIP"]
 
-    def _addresses_of(self, pod: JsonObject, *, is_up: bool) -> JsonObject:
+    def addresses_of(self, pod: JsonObject, *, is_up: bool) -> JsonObject:
+        """Return the addresses to add to the status of a pod: those of its Node, and its own once it ``is_up``."""
         addresses = {"host": self._host_addresses(pod)}
         if is_up and "podIP" not in pod["status"]:
             addresses["pod"] = [self.address_for(pod)]

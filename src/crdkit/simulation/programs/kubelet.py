@@ -1,0 +1,397 @@
+"""`ProgramKubelet`, the kubelet that runs a program for each container whose image has one."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import re
+import shutil
+import tempfile
+import time
+from collections import defaultdict
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from functools import partial
+from pathlib import Path
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.gocompat import json
+from crdkit.meta.status import StatusError, failure
+from crdkit.meta.types import JsonObject
+from crdkit.resources.core.pod.conditions import is_finished
+from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, MUTATING_WEBHOOKS, SERVICE_ACCOUNT, VALIDATING_WEBHOOKS
+from crdkit.simulation import gaps
+from crdkit.simulation.kubelet.behavior import Behavior
+from crdkit.simulation.kubelet.kubelet import PodKubelet
+from crdkit.simulation.kubelet.pod_status import Container, Obstacle, State, back_off, containers_of, grace_period
+from crdkit.simulation.kubelet.script import LogEntry, Script
+from crdkit.simulation.objects import (
+    CLAIM,
+    ENDPOINTS,
+    MAX_PROGRAMS,
+    NODE,
+    SERVICE,
+    WORKLOADS,
+    claims_of,
+    is_deleted,
+    labels_of,
+    name_of,
+    namespace_of,
+    uid_of,
+)
+from crdkit.simulation.programs import volumes
+from crdkit.simulation.programs.options import Programs, Route
+from crdkit.simulation.programs.process import Context, Process
+from crdkit.simulation.programs.sandbox import Sandbox
+from crdkit.simulation.programs.variables import Sources
+from crdkit.simulation.reconciler import Environment
+from crdkit.simulation.recorder import NOT_SIMULATED
+from crdkit.storage.types import Event
+from crdkit.supervision.network import LOOPBACK, Network, Streams
+from crdkit.webhooks.client_config import ClientConfig, Service
+
+logger = logging.getLogger(__name__)
+
+_START_SECONDS: Final = 60
+_RESYNC_SECONDS: Final = 60
+_MAX_CRASHES: Final = 10
+_LIMITATION: Final = (
+    "pods get no network and mounts of their own, because user namespaces are unavailable ({}). Each workload runs one "
+    "copy on this machine's network, with KUBECONFIG, with mount paths rewritten and without --leader-elect. To get "
+    "them, use Linux: in Docker, pass --security-opt seccomp=unconfined --security-opt apparmor=unconfined; on Ubuntu, "
+    "run sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0"
+)
+
+
+class ProgramKubelet(PodKubelet):
+    """Runs ``programs`` in place of the containers that they match, and simulates the others."""
+
+    def __init__(self, environment: Environment, script: Script, programs: Programs) -> None:
+        super().__init__(environment, script)
+        self._directory = Path(tempfile.mkdtemp(prefix="crdkit-pods-")).resolve()
+        self._programs, self._hurry = programs, asyncio.Event()
+        self._sandboxes: dict[str, Sandbox] = {}
+        self._crowded: set[str] = set()
+        """The keys of the pods that wait for another program to exit."""
+        self._copies: defaultdict[str, list[str]] = defaultdict(list)
+        """Without isolation: the keys of each workload's pods, of which only the last runs its programs."""
+        self._crashes: dict[str, Process] = {}
+
+    @override
+    async def start(self) -> None:
+        if self._programs.limitation is None:
+            self._programs.limitation, network = "", Network()
+            try:
+                await network.isolate("crdkit", [])
+            except OSError as error:
+                self._programs.limitation = _LIMITATION.format(error)
+                logger.warning("crdkit: %s", self._programs.limitation)
+            await network.close()
+        await super().start()
+
+    @override
+    async def stop(self) -> None:
+        await super().stop()
+        await asyncio.gather(*(sandbox.close() for sandbox in self._sandboxes.values()))
+        shutil.rmtree(self._directory, ignore_errors=True)
+
+    # Pods
+
+    @override
+    def on_dependency_event(self, event: Event) -> None:
+        super().on_dependency_event(event)
+        self.queue.add(*(key for key in self._sandboxes if key.split("/")[-2] == event.key.split("/")[-2]))
+
+    @override
+    async def sync_object(self, obj: JsonObject) -> None:
+        key = self.key_of(obj)
+        if key in self._sandboxes and self._sandboxes[key].uid != uid_of(obj):
+            await self._release(key, keep_logs=False)
+        await super().sync_object(obj)
+        if is_finished(self.objects.at(key) or obj):
+            await self._release(key, keep_logs=True)
+
+    @override
+    async def sync_absent(self, key: str) -> None:
+        await super().sync_absent(key)
+        if self.objects.at(key) is None:
+            await self._release(key, keep_logs=False)
+
+    async def _release(self, key: str, *, keep_logs: bool) -> None:
+        if sandbox := self._sandboxes.get(key):
+            await sandbox.close()
+            if not keep_logs:
+                del self._sandboxes[key]
+            if key in (copies := self._copies[sandbox.workload]):
+                copies.remove(key)
+            self.queue.add(*copies[-1:], *self._crowded)
+        self._crowded.discard(key)
+
+    @override
+    async def prepare(self, pod: JsonObject) -> Obstacle | None:
+        key = self.key_of(pod)
+        if key not in self._sandboxes:
+            if is_deleted(pod) or not any(self._program(pod, container) for container in containers_of(pod)):
+                return None
+            if sum(bool(sandbox.network.holder) for sandbox in self._sandboxes.values()) >= MAX_PROGRAMS:
+                return self._wait_for_room(pod)
+            await self._create_sandbox(pod)
+        sandbox = self._sandboxes[key]
+        try:
+            await self._update_volumes(pod, sandbox)
+            sandbox.fault = ""
+        except (OSError, ValueError, StatusError) as error:
+            sandbox.fault = str(error)
+        self.queue.add_after(key, 1 if sandbox.fault else _RESYNC_SECONDS)
+        return ("ContainerCreating", sandbox.fault) if sandbox.fault else None
+
+    def _wait_for_room(self, pod: JsonObject) -> Obstacle:
+        self._crowded.add(self.key_of(pod))
+        gaps.MANY_PROGRAMS.report(self, pod)
+        return "ContainerCreating", ""
+
+    async def _create_sandbox(self, pod: JsonObject) -> None:
+        key, workload = self.key_of(pod), pod
+        (api,) = (self.informers[ENDPOINTS].get("default", "kubernetes") or {})["subsets"]
+        for _ in range(2 if pod["spec"]["restartPolicy"] == "Always" else 0):
+            workload = self.informers.controller(workload, WORKLOADS) or workload
+        address = self.address_for(pod)
+        sandbox = Sandbox(
+            pod, uid_of(workload), address, (api["addresses"][0]["ip"], api["ports"][0]["port"]), self._directory
+        )
+        self._sandboxes[key] = sandbox
+        if self._programs.limitation:
+            self.queue.add(*self._copies[sandbox.workload][-1:])
+            self._copies[sandbox.workload].append(key)
+            return
+        try:
+            await sandbox.isolate(pod, {route[:2]: partial(self._dial, route) for route in self._programs.routes})
+        except OSError as error:
+            await self._release(key, keep_logs=False)
+            raise StatusError(failure(500, "InternalError", f"cannot create the pod's network: {error}")) from error
+
+    async def _update_volumes(self, pod: JsonObject, sandbox: Sandbox) -> None:
+        containers = [container for container in containers_of(pod) if self._program(pod, container)]
+        used = {mount["name"] for container in containers for mount in container.spec.get("volumeMounts", ())}
+        claims = {it["name"]: self.informers[CLAIM].get(namespace_of(pod), name) for name, it in claims_of(pod).items()}
+        for volume in (volume for volume in pod["spec"].get("volumes", ()) if volume["name"] in used):
+            name = volume["name"]
+            if volume.keys() & volumes.PROJECTED:
+                token = partial(self._token, pod, sandbox)
+                sandbox.update_volume(name, await volumes.files_of(volume, self._sources(pod, sandbox), token))
+            else:
+                sandbox.update_volume(name, None, self._directory / uid_of(it) if (it := claims.get(name)) else None)
+                if name not in claims and "emptyDir" not in volume:
+                    gaps.PROGRAM_VOLUME.report(self, pod)
+
+    async def _token(self, pod: JsonObject, sandbox: Sandbox, projection: JsonObject) -> str:
+        name, seconds = json.encode(projection), projection["expirationSeconds"]
+        if sandbox.tokens.get(name, (0, ""))[0] <= time.time():
+            seconds = 365 * 86400 if seconds == 3607 else seconds  # kube-apiserver extends the default token too.
+            spec = {
+                "audiences": [projection["audience"]] if "audience" in projection else [],
+                "expirationSeconds": seconds,
+                "boundObjectRef": {"apiVersion": "v1", "kind": "Pod", "name": name_of(pod), "uid": uid_of(pod)},
+            }
+            metadata = {"name": pod["spec"].get("serviceAccountName", "default"), "namespace": namespace_of(pod)}
+            request = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "metadata": metadata}
+            issued = await self.client.write(
+                "create", SERVICE_ACCOUNT, request | {"spec": spec}, self.user(pod), "token"
+            )
+            sandbox.tokens[name] = time.time() + 0.8 * seconds, issued["status"]["token"]
+        return sandbox.tokens[name][1]
+
+    def _sources(self, pod: JsonObject, sandbox: Sandbox) -> Sources:
+        address = LOOPBACK if self._programs.limitation else sandbox.address
+        status = pod["status"] | self.addresses_of(pod, is_up=False) | {"podIP": address, "podIPs": [{"ip": address}]}
+        node = self.informers[NODE].get("", pod["spec"]["nodeName"]) or {"status": {}}
+        return Sources(self.cache, pod | {"status": status}, node["status"].get("allocatable", {}))
+
+    @override
+    def address_for(self, pod: JsonObject) -> str:
+        sandbox = self._sandboxes.get(self.key_of(pod))
+        return sandbox.address if sandbox else super().address_for(pod)
+
+    # Containers
+
+    def _program(self, pod: JsonObject, container: Container) -> Sequence[str] | None:
+        return next(iter(self.script.programs.newest_first(pod, container.spec)), None)
+
+    def _runs(self, pod: JsonObject, container: Container) -> list[Process]:
+        sandbox = self._sandboxes.get(self.key_of(pod))
+        return sandbox.processes.get(container.name, []) if sandbox else []
+
+    @override
+    def run_container(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
+        key, program, runs = self.key_of(pod), self._program(pod, container), self._runs(pod, container)
+        if (sandbox := self._sandboxes.get(key)) is None:
+            return (
+                container.state.waiting("ContainerCreating")
+                if program
+                else super().run_container(pod, container, behavior)
+            )
+        if self._copies[sandbox.workload][-1:] not in ([], [key]):
+            gaps.SECOND_COPY.report(self, pod)
+            program = None
+        if runs and runs[-1].exit_code is None:
+            if program is None or runs[-1].container["image"] != container.spec["image"]:
+                runs[-1].stop(grace_period(pod))
+        elif program is None:
+            sandbox.states.pop(container.name, None)
+            return super().run_container(pod, container, behavior)
+        state = self._observe(pod, container, sandbox)
+        if state.name == "terminated" and container.restarts_after(state.details["exitCode"] or runs[-1].is_stopping):
+            state = state.backing_off()
+        if state.name == "waiting" and program:
+            is_same = runs and runs[-1].container["image"] == container.spec["image"]
+            due = runs[-1].exit_time + back_off(state.restarts) if is_same else 0
+            state = (
+                state._replace(until=due) if due > self.clock.now() else self._launch(pod, container, program, state)
+            )
+        sandbox.states[container.name] = state._replace(until=float("inf"))
+        return state
+
+    @override
+    def stop_container(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
+        if not (runs := self._runs(pod, container)):
+            return super().stop_container(pod, container, behavior)
+        runs[-1].stop(grace_period(pod))
+        state = self._observe(pod, container, self._sandboxes[self.key_of(pod)])
+        return state if state.name != "waiting" else state.terminated(runs[-1].exit_code or 0, runs[-1].exit_time)
+
+    def _observe(self, pod: JsonObject, container: Container, sandbox: Sandbox) -> State:
+        """Return the state of a container's last process. It is waiting if it has yet to be started."""
+        if (state := sandbox.states.get(container.name)) is None:  # The status may be that of a run before a reset.
+            return State("waiting", {}, container.state.restarts)
+        if state.name != "running":
+            return state
+        if (process := self._runs(pod, container)[-1]).exit_code is None:
+            return state.running(self.clock.now(), is_started=process.is_started, is_ready=process.is_ready)
+        if process.exit_code and not is_deleted(pod) and len(self._crashes) < _MAX_CRASHES:
+            self._crashes[f"{namespace_of(pod)}/{name_of(pod)} container {container.name}"] = process
+        return state.terminated(process.exit_code, process.exit_time)
+
+    def _launch(self, pod: JsonObject, container: Container, program: Sequence[str], state: State) -> State:
+        key = self.key_of(pod)
+        sandbox, others = self._sandboxes[key], [it for it in self._sandboxes.values() if it.running()]
+        if self._programs.limitation and any(it is not sandbox and it.workload == sandbox.workload for it in others):
+            self._crowded.add(key)
+            return state.waiting("ContainerCreating")
+        if sum(len(it.running()) for it in others) >= MAX_PROGRAMS or sandbox.fault:
+            return state.waiting(*(("ContainerCreating", sandbox.fault) if sandbox.fault else self._wait_for_room(pod)))
+        self._crowded.discard(key)
+        context = Context(
+            self._directory, sandbox.network, sandbox.address, self.clock, self._hurry, partial(self._on_change, pod)
+        )
+        try:
+            command, ignored = sandbox.command(program, container.spec, self._sources(pod, sandbox))
+            process = Process(command, container.spec, grace_period(pod), context)
+        except (OSError, ValueError) as error:
+            return state.waiting("CreateContainerConfigError", str(error))
+        if ignored:
+            self.warn(pod, NOT_SIMULATED, f"{', '.join(ignored)} could load code, so the program does not get that")
+        if gaps.PROGRAM_HOOKS.applies(container.spec):
+            gaps.PROGRAM_HOOKS.report(self, pod)
+        sandbox.listening.clear()
+        sandbox.processes[container.name] = [*self._runs(pod, container)[-1:], process]
+        state = state._replace(restarts=state.restarts + (state.last is not None))
+        return state.running(self.clock.now(), is_started=process.is_started, is_ready=process.is_ready)
+
+    def _on_change(self, pod: JsonObject, message: str) -> None:
+        if message:
+            self.warn(pod, "Unhealthy", message)
+        else:
+            self.queue.add(self.key_of(pod), *self._crowded)
+
+    @override
+    def follow_log(self, pod: JsonObject, container: Container, *, previous: bool) -> Iterator[list[LogEntry]]:
+        if not (runs := self._runs(pod, container)):
+            return super().follow_log(pod, container, previous=previous)
+        return runs[0 if previous and container.state.name != "waiting" else -1].follow_log()
+
+    def last_output(self, *, running: bool) -> list[str]:
+        """Return the last lines of each program that has crashed, and with ``running`` of those that still run."""
+        processes = {f"{name} exited with {it.exit_code}": it for name, it in self._crashes.items()}
+        for key, sandbox in self._sandboxes.items() if running else ():
+            pod = key.removeprefix(self.prefix)
+            processes |= {f"{pod} container {it.container['name']} is running": it for it in sandbox.running()}
+        texts = {title: b"".join(entry.text for entry in next(it.follow_log())) for title, it in processes.items()}
+        tails = {title: text[-4000:].decode(errors="replace").splitlines()[-15:] for title, text in texts.items()}
+        return ["\n    ".join([f"pod {title}", *lines]) for title, lines in tails.items()]
+
+    # Connections
+
+    @override
+    async def connect(self, pod: JsonObject, port: str) -> Streams:
+        sandbox = self._sandboxes.get(self.key_of(pod))
+        if sandbox and sandbox.running() and re.fullmatch(r"[0-9]{1,5}", port) and int(port) < 2**16:
+            declared = {it["containerPort"] for each in pod["spec"]["containers"] for it in each.get("ports", ())}
+            if sandbox.network.holder or int(port) in declared:  # The machine's other ports are not the pod's.
+                return await sandbox.network.connect(LOOPBACK, int(port))
+        return await super().connect(pod, port)
+
+    async def resolve(self, service: Service) -> str | None:
+        """Return the ``host:port`` of a ready program behind a Service, or None if its pods are all simulated.
+
+        Raises `LookupError`, with the message of kube-apiserver, if no program accepts connections.
+        """
+        spec = (self.informers[SERVICE].get(service.namespace, service.name) or {}).get("spec", {})
+        selector = spec.get("selector", {}).items()
+        pods = [pod for pod in self.objects.in_namespace(service.namespace) if selector <= labels_of(pod).items()]
+        if not selector or (pods and not any(self._program(pod, it) for pod in pods for it in containers_of(pod))):
+            return None
+        names = [port.get("name") for port in spec.get("ports", ()) if port["port"] == service.port]
+        for subset in (self.informers[ENDPOINTS].get(service.namespace, service.name) or {}).get("subsets", ()):
+            numbers = [port["port"] for port in subset.get("ports", ()) if port.get("name") in names]
+            for address in subset.get("addresses", ()) if numbers else ():
+                key = self.objects.key(service.namespace, address.get("targetRef", {}).get("name", ""))
+                if (sandbox := self._sandboxes.get(key)) and sandbox.running():
+                    try:
+                        return f"{LOOPBACK}:{await sandbox.local_port(numbers[0])}"
+                    except OSError as error:
+                        raise LookupError(
+                            f"dial tcp {address['ip']}:{numbers[0]}: connect: connection refused"
+                        ) from error
+        raise LookupError(f'no endpoints available for service "{service.name}"')
+
+    async def _dial(self, route: Route) -> Streams:
+        host, port = route.host, route.host_port
+        if match := re.fullmatch(r"([^.]+)\.([^.]+)\.svc(\.cluster\.local)?", host):
+            address = await self.resolve(Service(match[2], match[1], port))
+            host, port = (LOOPBACK, int(address.rpartition(":")[2])) if address else (host, port)
+        return await asyncio.open_connection(host, port)
+
+    async def wait_for_webhooks(self, settle: Callable[[], Awaitable[None]]) -> list[str]:
+        """Wait until the programs behind the Services of webhooks accept connections, or no program is running.
+
+        ``settle`` waits for the controllers. Returns a line for each Service that cannot be reached.
+        """
+        end = time.monotonic() + _START_SECONDS
+        self._hurry.set()
+        try:
+            while True:
+                await settle()
+                failures = []
+                for service in self._webhook_services():
+                    try:
+                        await self.resolve(service)
+                    except LookupError as error:
+                        failures.append(f"the webhook at {service.host} has not started: {error}")
+                is_starting = any(sandbox.running() for sandbox in self._sandboxes.values()) or self.queue.is_busy
+                if not (failures and is_starting) or time.monotonic() > end:
+                    return failures
+                await asyncio.sleep(0.02)
+        finally:
+            self._hurry.clear()
+
+    def _webhook_services(self) -> set[Service]:
+        crds = self.informers[CUSTOM_RESOURCE_DEFINITION].all()
+        configs = [crd["spec"].get("conversion", {}).get("webhook", {}) for crd in crds]
+        for kind in (MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS):
+            configs += [webhook for each in self.informers[kind].all() for webhook in each.get("webhooks", ())]
+        return {
+            it
+            for each in configs
+            if "clientConfig" in each and (it := ClientConfig.parse(each["clientConfig"]).service)
+        }

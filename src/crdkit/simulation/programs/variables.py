@@ -1,0 +1,101 @@
+"""Computes the environment variables of a container, and expands the references to them.
+
+See https://kubernetes.io/docs/tasks/inject-data-application/define-interdependent-environment-variables/.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from base64 import b64decode
+from collections.abc import Mapping
+from typing import Final, NamedTuple
+
+from crdkit.gocompat import fmt, json
+from crdkit.meta.types import JsonObject
+from crdkit.resources.builtin.field_types.resource_lists import milli_value
+from crdkit.scheme.kinds import CONFIG_MAP, SECRET
+from crdkit.simulation.objects import namespace_of
+from crdkit.storage.cache import Cache
+
+LOADS_CODE: Final = re.compile(
+    r"(LD_|DYLD_|_?JAVA_|JDK_|RUBY|GEM_|BUNDLE_GEMFILE|PERL|BASH_|LUA_|CORECLR_|GIT_(SSH|CONFIG|EXEC|ASKPASS|PROXY)).*"
+    r"|PYTHON(?!UNBUFFERED|HASHSEED|DONTWRITEBYTECODE|FAULTHANDLER).*|OPENSSL_(CONF|ENGINES|MODULES)|NODE_(OPTIONS|PATH)"
+    r"|PATH|CLASSPATH|GCONV_PATH|GLIBC_TUNABLES|SHELLOPTS|PS4|ZDOTDIR|DOTNET_STARTUP_HOOKS|GOFLAGS|KUBECONFIG"
+)
+"""The variables that can make a program load or run other code. A manifest cannot set them."""
+_MAX_LENGTH: Final = 128 * 1024
+"""Linux's limit for one argument or variable."""
+
+
+class Sources(NamedTuple):
+    """Looks up the values that the variables and volumes of a ``pod`` refer to. The methods raise `ValueError`."""
+
+    cache: Cache
+    pod: JsonObject
+    allocatable: Mapping[str, str]
+
+    def data(self, field: str, link: JsonObject, *, binary: bool = False) -> dict[str, bytes]:
+        """Return the contents of the Secret or ConfigMap that ``link`` refers to, as the value of ``field``."""
+        kind, name = SECRET if field.startswith("secret") else CONFIG_MAP, link.get("name") or link.get("secretName")
+        entry = self.cache.get(f"{kind.prefix}{namespace_of(self.pod)}/{name}")
+        if entry is None and not link.get("optional"):
+            raise ValueError(f"{kind.kind.lower()} {fmt.quote(name or '')} not found")
+        source = json.decode(entry.value) if entry else {}
+        decode = b64decode if kind is SECRET else str.encode
+        data: dict[str, bytes] = {key: decode(value) for key, value in source.get("data", {}).items()}
+        data |= {key: b64decode(value) for key, value in source.get("binaryData", {}).items() if binary}
+        for key in (each["key"] for each in (link, *link.get("items", ())) if "key" in each):
+            if key not in data and not link.get("optional"):
+                raise ValueError(f"couldn't find key {key} in {kind.kind} {namespace_of(self.pod)}/{name}")
+        return data
+
+    def downward(self, source: JsonObject, container: str = "") -> str:
+        """Return the value of the ``fieldRef`` or ``resourceFieldRef`` in ``source``."""
+        if link := source.get("resourceFieldRef"):
+            specs = {each["name"]: each for field in ("containers", "initContainers") for each in self._spec(field)}
+            bound, _, name = link["resource"].partition(".")
+            given = specs.get(link.get("containerName") or container, {}).get("resources", {}).get(bound, {})
+            amount = given.get(name, self.allocatable.get(name, "0") if bound == "limits" else "0")
+            return str(-(-milli_value(amount) // (milli_value(link.get("divisor", "0")) or 1000)))
+        path, _, key = source["fieldRef"]["fieldPath"].partition("['")
+        section, _, field = path.partition(".")
+        value = self.pod[section].get(field, "")
+        if key:
+            return str((value or {}).get(key.removesuffix("']"), ""))
+        if isinstance(value, dict):
+            return "\n".join(f"{name}={fmt.quote(text)}" for name, text in sorted(value.items()))
+        return value if isinstance(value, str) else ",".join(each["ip"] for each in value)
+
+    def _spec(self, field: str) -> list[JsonObject]:
+        return list(self.pod["spec"].get(field, ()))
+
+    def variables(self, container: JsonObject, defaults: Mapping[str, str]) -> dict[str, str]:
+        """Return the variables of a container, which may override and refer to ``defaults``."""
+        found = dict(defaults)
+        for source in container.get("envFrom", ()):
+            field = "secretRef" if "secretRef" in source else "configMapRef"
+            data = self.data(field, source[field])
+            found |= {source.get("prefix", "") + key: os.fsdecode(value) for key, value in data.items()}
+        for variable in container.get("env", ()):
+            name, source = variable["name"], variable.get("valueFrom", {})
+            if field := next((field for field in ("secretKeyRef", "configMapKeyRef") if field in source), ""):
+                if (value := self.data(field, source[field]).get(source[field]["key"])) is not None:
+                    found[name] = os.fsdecode(value)
+            elif "fileKeyRef" in source:
+                raise ValueError(f"the fileKeyRef of {name} is not simulated")
+            else:
+                value_of = variable.get("value", "")
+                found[name] = self.downward(source, container["name"]) if source else expand(value_of, found)
+        return found
+
+
+def expand(text: str, variables: Mapping[str, str]) -> str:
+    """Replace each known ``$(NAME)`` with its value, and ``$$`` with ``$``. Raises `ValueError` if that is too long."""
+    parts, length = re.split(r"(\$\$|\$\([^)]{1,256}\))", text), 0
+    for index, part in enumerate(parts):
+        if index % 2:
+            parts[index] = "$" if part == "$$" else variables.get(part[2:-1], part)
+        if (length := length + len(parts[index])) > _MAX_LENGTH:
+            raise ValueError(f"an argument or variable is longer than {_MAX_LENGTH} characters")
+    return "".join(parts)

@@ -1,0 +1,111 @@
+"""`Network`, the private network of some programs, which crdkit can connect to and relay connections out of."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import fcntl
+import socket
+import struct
+import subprocess
+from collections.abc import Awaitable, Callable
+from typing import Final, TypeAlias
+
+from crdkit.supervision.isolation import SCRIPT
+
+Streams: TypeAlias = tuple[asyncio.StreamReader, asyncio.StreamWriter]
+Dial: TypeAlias = Callable[[], Awaitable[Streams]]
+
+LOOPBACK: Final = "127.0.0.1"
+_SIOCSIFFLAGS, _SIOCSIFADDR, _IFF_UP = 0x8914, 0x8916, 1
+_HOLDER_SECONDS: Final = 30
+
+
+class Network:
+    """The machine's network, until `isolate` makes it a new one with only loopback. Call `close` when done.
+
+    A socket belongs to the network in which it was created. So a small process stays inside and hands out sockets.
+    """
+
+    def __init__(self) -> None:
+        self.holder: subprocess.Popen[bytes] | None = None
+        self._is_private = False
+        self._servers: list[asyncio.Server] = []
+        self._relays: set[asyncio.Task[None]] = set()
+
+    async def isolate(self, hostname: str, addresses: list[str]) -> None:
+        """Create the private network, with more IPv4 ``addresses``. Raises `OSError` without Linux user namespaces."""
+        self._channel, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_STREAM)
+        self._channel.settimeout(_HOLDER_SECONDS)
+        self._is_private = True
+        with theirs:
+            command = [*SCRIPT, str(theirs.fileno()), hostname]
+            self.holder = subprocess.Popen(command, pass_fds=[theirs.fileno()], start_new_session=True)  # noqa: S603, ASYNC220
+        if (response := await asyncio.to_thread(self._channel.recv, 1024)) != b".":
+            raise OSError(response.decode())
+        with await self._new_socket() as control:
+            fcntl.ioctl(control, _SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", _IFF_UP))
+            for number, address in enumerate(addresses):
+                request = struct.pack("16sH2x4s16x", b"lo:%d" % number, socket.AF_INET, socket.inet_aton(address))
+                fcntl.ioctl(control, _SIOCSIFADDR, request)
+
+    async def _new_socket(self) -> socket.socket:
+        def request() -> socket.socket:
+            self._channel.send(b".")
+            if not (descriptors := socket.recv_fds(self._channel, 1, 1)[1]):
+                raise OSError("the network has been closed")
+            return socket.socket(fileno=descriptors[0])
+
+        new = await asyncio.to_thread(request) if self._is_private else socket.socket()
+        new.set_inheritable(False)
+        new.setblocking(False)
+        return new
+
+    async def connect(self, address: str, port: int) -> Streams:
+        """Connect to a port in the network. On the machine's, any address means loopback. Raises `OSError`."""
+        with contextlib.ExitStack() as cleanup:
+            connection = cleanup.enter_context(await self._new_socket())
+            await asyncio.get_running_loop().sock_connect(connection, (address if self.holder else LOOPBACK, port))
+            cleanup.pop_all()
+        return await asyncio.open_connection(sock=connection)
+
+    async def relay(self, address: str, port: int, dial: Dial) -> int:
+        """Listen in the network, and join each connection to one from ``dial``. Return the port. Raises `OSError`."""
+
+        def accept(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+            self._relays.add(task := asyncio.create_task(_join(reader, writer, dial)))
+            task.add_done_callback(self._relays.discard)
+
+        with contextlib.ExitStack() as cleanup:
+            listener = cleanup.enter_context(await self._new_socket())
+            listener.bind((address, port))
+            cleanup.pop_all()
+        self._servers.append(await asyncio.start_server(accept, sock=listener))
+        return int(listener.getsockname()[1])
+
+    async def close(self) -> None:
+        """End all relayed connections, and the process that holds the network."""
+        for server in self._servers:
+            server.close()
+        for task in self._relays:
+            task.cancel()
+        await asyncio.gather(*self._relays, return_exceptions=True)
+        if self.holder:
+            self.holder.kill()
+            self.holder.wait()
+            self._channel.close()
+            self.holder = None
+
+
+async def _join(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, dial: Dial) -> None:
+    async def copy(source: asyncio.StreamReader, sink: asyncio.StreamWriter) -> None:
+        while data := await source.read(65536):
+            sink.write(data)
+            await sink.drain()
+        sink.write_eof()
+
+    # Closing both connections passes a failure on. uvloop raises RuntimeError for a write to a closed one.
+    with contextlib.closing(writer), contextlib.suppress(OSError, LookupError, RuntimeError):
+        other_reader, other_writer = await dial()
+        with contextlib.closing(other_writer):
+            await asyncio.gather(copy(reader, other_writer), copy(other_reader, writer))
