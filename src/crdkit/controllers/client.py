@@ -54,10 +54,11 @@ class Client:
     async def write(
         self, verb: str, kind: BuiltinKind, obj: JsonObject, user: User, subresource: str = ""
     ) -> JsonObject:
-        """Create or update an object of a built-in kind, or a subresource of one, and return the response."""
-        metadata = obj["metadata"]
+        """Create or update an object of a kind that is served, or a subresource of one, and return the response."""
+        metadata, resource = obj["metadata"], self._registry.find(kind.group, kind.version, kind.plural)
+        assert resource is not None
         name = metadata["name"] if subresource or verb == "update" else ""
-        request = self._request(verb, self._registry.resource_of(kind), metadata.get("namespace", ""), name, obj, user)
+        request = self._request(verb, resource, metadata.get("namespace", ""), name, obj, user)
         request.subresource = subresource
         response = await self._registry.handle(request)
         assert isinstance(response, Response)
@@ -86,6 +87,7 @@ class Client:
     ) -> None:
         """Apply a configuration as the field manager ``manager``, taking over any conflicting fields."""
         resource, metadata = self._registry.resource_of(kind), config["metadata"]
+        config = {"apiVersion": kind.api_version, "kind": kind.kind} | config
         request = self._request("patch", resource, metadata.get("namespace", ""), metadata["name"], config, user)
         request.content_type, request.query = APPLY_PATCH, Query(fieldManager=[manager], force=["true"])
         request.subresource = subresource

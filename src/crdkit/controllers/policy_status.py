@@ -38,14 +38,8 @@ class PolicyStatusController(Controller):
 
         checker = TypeChecker(registry.kinds(), registry.crds.served(), registry.kube)
         warnings = await run_in_thread(checker.expression_warnings, policy["spec"])
-        config = {
-            "apiVersion": VALIDATING_POLICY.api_version,
-            "kind": VALIDATING_POLICY.kind,
-            "metadata": {"name": policy["metadata"]["name"], "resourceVersion": str(entry.revision)},
-            "status": {
-                "observedGeneration": generation,
-                "typeChecking": {"expressionWarnings": warnings} if warnings else {},
-            },
-        }
+        metadata = {"name": policy["metadata"]["name"], "resourceVersion": str(entry.revision)}
+        type_checking = {"expressionWarnings": warnings} if warnings else {}
+        config = {"metadata": metadata, "status": {"observedGeneration": generation, "typeChecking": type_checking}}
         with ignore_concurrent_changes():
             await self.client.apply(VALIDATING_POLICY, config, _USER, _MANAGER, "status")

@@ -65,7 +65,7 @@ class RoleAggregationController(Controller):
             return
         # The UID keeps the apply from recreating a role that has just been deleted.
         metadata = {name: role["metadata"][name] for name in ("name", "uid")}
-        config = {"apiVersion": role["apiVersion"], "kind": role["kind"], "metadata": metadata, "rules": rules}
+        config = {"metadata": metadata, "rules": rules}
         with ignore_concurrent_changes():
             await self.client.apply(CLUSTER_ROLE, config, controller_user(_NAME), _NAME)
             role["rules"] = rules

@@ -163,8 +163,12 @@ class Server:
         authenticator = self._create_authenticator()
         rules = RuleResolver(self._cache)
         authorizer: Authorizer = RbacAuthorizer(rules) if settings.rbac else AlwaysAllow()
-        caller = HttpCaller(settings.services, self._has_service)
-        on_close(caller.close)
+        caller: Caller = (http_caller := HttpCaller(settings.services, self._has_service))
+        on_close(http_caller.close)
+        if settings.simulate:
+            from crdkit.simulation.cert_manager.controllers import AdmittingCaller
+
+            caller = AdmittingCaller(caller, settings.services)
         self.registry = Registry(
             self._cache,
             settings.kube,

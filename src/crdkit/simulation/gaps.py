@@ -197,9 +197,8 @@ class GapReporter(Reconciler):
     component = "crdkit-simulation"
 
     def __init__(self, environment: Environment, kind: BuiltinKind) -> None:
-        self.kind = kind
         self._gaps = [gap for gap in GAPS if kind in gap.kinds]
-        super().__init__(environment)
+        super().__init__(environment, kind)
 
     @override
     def is_relevant(self, obj: JsonObject) -> bool:

@@ -63,8 +63,9 @@ class Reconciler(Controller):
     component: ClassVar[str]
     workers = 4
 
-    def __init__(self, environment: Environment) -> None:
+    def __init__(self, environment: Environment, kind: BuiltinKind | None = None) -> None:
         super().__init__(environment.registry)
+        self.kind = kind or self.kind
         self.prefix = self.kind.prefix
         self.informers, self.clock, self._recorder = environment.informers, environment.clock, environment.recorder
         self.objects = self.informers[self.kind]

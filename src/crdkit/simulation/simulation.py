@@ -11,6 +11,7 @@ from typing_extensions import override
 from crdkit.controllers.controller import Controller
 from crdkit.controllers.manager import ControllerSet
 from crdkit.resources.registry import Registry
+from crdkit.simulation.cert_manager.controllers import cert_manager
 from crdkit.simulation.clock import Clock
 from crdkit.simulation.controllers import (
     cron_jobs,
@@ -159,7 +160,7 @@ class SimulatedCluster(ControllerSet):
         )
         if built_in:
             self.controllers += [controller(self.environment) for controller in _CONTROL_PLANE]
-            self.controllers += gap_reporters(self.environment)
+            self.controllers += [*gap_reporters(self.environment), *cert_manager(self.environment)]
 
     @override
     async def start(self) -> None:

@@ -298,7 +298,8 @@ class _Validator:
             reason = f"the catalog has only older versions of {kind}"
             report.findings.append(_finding(step, "apiVersion", reason))
             return reason
-        if self._settings.strict_kinds or not unknown_kinds.may_have_crd(manifest, self._kinds):
+        is_served = self._cluster.find(manifest)  # A running server may have CRDs that are not in the input.
+        if is_served or self._settings.strict_kinds or not unknown_kinds.may_have_crd(manifest, self._kinds):
             return None
         if mistake := unknown_kinds.likely_mistake(manifest, self._kinds):
             report.findings.append(_finding(step, mistake[0], f"{_NO_CRD}{kind} ({mistake[1]})"))

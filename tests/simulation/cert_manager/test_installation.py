@@ -1,0 +1,103 @@
+"""cert-manager's CRDs, and installing the real cert-manager over them."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from crdkit.testing import Rejected, Server
+from tests.simulation.cert_manager.conftest import SELF_SIGNED, Object, certificate, settle
+from tests.simulation.conftest import conditions
+from tests.support.programs import HELM_4
+
+NAME = "certificates.cert-manager.io"
+PATH = f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{NAME}"
+SCHEMA = {"type": "object", "description": "Theirs", "x-kubernetes-preserve-unknown-fields": True}
+VERSION = {"name": "v1", "served": True, "storage": True, "subresources": {"status": {}}}
+THEIR_CRD = {
+    "apiVersion": "apiextensions.k8s.io/v1",
+    "kind": "CustomResourceDefinition",
+    "metadata": {"name": NAME},
+    "spec": {
+        "group": "cert-manager.io",
+        "scope": "Namespaced",
+        "names": {"kind": "Certificate", "plural": "certificates", "shortNames": ["cert"]},
+        "versions": [VERSION | {"schema": {"openAPIV3Schema": SCHEMA}}],
+    },
+}
+WEB = certificate(privateKey={"algorithm": "ECDSA"})
+
+
+def webhooks(service: str, group: str = "cert-manager.io") -> Object:
+    webhook = {
+        "name": "webhook.example.com",
+        "clientConfig": {"service": {"name": service, "namespace": "cert-manager"}},
+        "rules": [{"apiGroups": [group], "apiVersions": ["v1"], "operations": ["*"], "resources": ["*/*"]}],
+        "sideEffects": "None",
+        "admissionReviewVersions": ["v1"],
+    }
+    type_meta = {"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration"}
+    return type_meta | {"metadata": {"name": "hooks"}, "webhooks": [webhook]}
+
+
+def is_replaced(cluster: Server) -> bool:
+    return bool(cluster.get("crd", NAME)["spec"]["versions"] == THEIR_CRD["spec"]["versions"])  # type: ignore[index]
+
+
+@pytest.mark.parametrize("server_side", [False, True])
+def test_the_real_crds_replace_ours_until_they_are_deleted(cluster: Server, *, server_side: bool) -> None:
+    settle(cluster, WEB)
+    if server_side:
+        response = cluster.request(
+            "PATCH", f"{PATH}?fieldManager=a", THEIR_CRD, content_type="application/apply-patch+yaml"
+        )
+        assert response.code == 200
+    else:
+        cluster.apply(THEIR_CRD)
+    settle(cluster, webhooks("release-cert-manager-webhook"), SELF_SIGNED)
+    assert is_replaced(cluster)
+    assert conditions(cluster, "cert/web") == {"Ready": "True/Ready"}
+
+    uid = cluster.get("crd", NAME)["metadata"]["uid"]
+    cluster.delete("crd", NAME)
+    cluster.wait_for("crd", NAME, lambda crd: crd["metadata"]["uid"] != uid)
+    settle(cluster, WEB)
+    assert not is_replaced(cluster)
+    assert conditions(cluster, "certs/web") == {"Ready": "True/Ready"}
+
+
+@pytest.mark.parametrize(("service", "group"), [("policy", "cert-manager.io"), ("cert-manager-webhook", "")])
+def test_other_webhooks_are_still_called(cluster: Server, service: str, group: str) -> None:
+    cluster.apply(webhooks(service, group))
+    with pytest.raises(Rejected, match="failed calling webhook"):
+        cluster.apply(SELF_SIGNED if group else {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}})
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("helm", [HELM_4])
+def test_helm_sees_our_crds_and_adopts_them(cluster: Server, helm: str, tmp_path: Path) -> None:
+    (tmp_path / "templates").mkdir()
+    (tmp_path / "Chart.yaml").write_text("{apiVersion: v2, name: theirs, version: 1.0.0}")
+    template = '{{ if .Capabilities.APIVersions.Has "cert-manager.io/v1/Certificate" }}%s{{ end }}'
+    (tmp_path / "templates/crd.yaml").write_text(template % json.dumps(THEIR_CRD))
+    with cluster.redirect_clients():
+        subprocess.run(
+            [helm, "install", "cert-manager", tmp_path, "-n", "cert-manager", "--create-namespace"], check=True
+        )
+    assert is_replaced(cluster)
+
+
+@pytest.mark.slow
+def test_run_applies_certificates_and_keeps_them_across_restarts(tmp_path: Path) -> None:
+    (tmp_path / "in.yaml").write_text("\n---\n".join(map(json.dumps, (WEB, SELF_SIGNED))))
+    run = [sys.executable, "-m", "crdkit", "run", "--simulate", "--data-dir", "data"]
+    script = "kubectl wait --for=condition=Ready cert/web && kubectl get secret web -o jsonpath={.data}"
+    first, second = (
+        subprocess.check_output([*run, *paths, "--", "sh", "-c", script], cwd=tmp_path) for paths in (["in.yaml"], [])
+    )
+    assert b"tls.crt" in first
+    assert first == second
