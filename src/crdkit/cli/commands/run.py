@@ -39,6 +39,7 @@ from crdkit.supervision.python_site.sitecustomize import write_service_account
     help="Give COMMAND a pod's variables and ServiceAccount files. Needs Linux user namespaces.  "
     "[default: only Python's load_incluster_config() works]",
 )
+@click.option("--kind", is_flag=True, help="Put a stand-in for kind on COMMAND's PATH. Implies --simulate.")
 @temporary_server_options
 @inputs.read_options
 @reporting.input_errors()
@@ -47,6 +48,7 @@ def run(
     paths: tuple[str, ...],
     reading: ReadOptions,
     in_cluster: bool | None,
+    kind: bool,
     flags: ServerFlags,
     command: Sequence[str],
 ) -> None:
@@ -63,9 +65,14 @@ def run(
         raise click.UsageError("expected a command after --, as in: crdkit run config/crd -- pytest")
     if in_cluster and flags.http:
         raise click.UsageError("--in-cluster cannot be used with --http")
+    flags.simulate |= kind
     manifests = _read(paths, reading) if paths else ()
 
     async def job(server: Server, address: Address) -> int:
+        if kind:
+            from crdkit.envtest.kind import install  # noqa: PLC0415 (it imports the simulation)
+
+            await install(server.registry, address.kubeconfig)
         if manifests and not await _apply(server, manifests):
             return reporting.EXIT_CANNOT_RUN
         with _start(command, address.kubeconfig, in_cluster, is_temporary=not flags.data_dir) as child:

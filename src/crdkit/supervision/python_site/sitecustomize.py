@@ -32,7 +32,7 @@ def write_service_account(kubeconfig: str) -> tuple[str, dict[str, str]] | None:
 
     try:
         config = json.loads(Path(kubeconfig).read_bytes())
-        (cluster,), (user,), (context,) = config["clusters"], config["users"], config["contexts"]
+        (cluster, *_), (user, *_), (context, *_) = config["clusters"], config["users"], config["contexts"]
         files = {
             "ca.crt": base64.b64decode(cluster["cluster"]["certificate-authority-data"]),
             "token": user["user"]["token"].encode(),
