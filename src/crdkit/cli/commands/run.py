@@ -58,6 +58,7 @@ from crdkit.supervision.python_site.sitecustomize import write_service_account
     help="Give COMMAND a pod's variables and ServiceAccount files. Needs Linux user namespaces.  "
     "[default: only Python's load_incluster_config() works]",
 )
+@click.option("--kind", is_flag=True, help="Put a stand-in for kind on COMMAND's PATH. Implies --simulate.")
 @temporary_server_options
 @inputs.read_options
 @reporting.input_errors()
@@ -68,6 +69,7 @@ def run(
     commands: tuple[str, ...],
     routes: tuple[str, ...],
     in_cluster: bool | None,
+    kind: bool,
     flags: ServerFlags,
     command: Sequence[str],
 ) -> None:
@@ -85,10 +87,14 @@ def run(
     if (in_cluster or commands) and flags.http:
         raise click.UsageError(f"{'--exec' if commands else '--in-cluster'} cannot be used with --http")
     programs = options.parsed("--exec", lambda values: Programs.parse(values, routes), commands) if commands else None
-    flags.simulate |= bool(programs)
+    flags.simulate |= kind or bool(programs)
     manifests = _read(paths, reading) if paths else ()
 
     async def job(server: Server, address: Address) -> int:
+        if kind:
+            from crdkit.envtest.kind import install  # noqa: PLC0415 (it imports the simulation)
+
+            await install(server.registry, address.kubeconfig)
         if manifests and not await _install(server, manifests):
             return await _summarize(server, reporting.EXIT_CANNOT_RUN)
         with _start(command, address.kubeconfig, in_cluster, is_temporary=not flags.data_dir) as child:
