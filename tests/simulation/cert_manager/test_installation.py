@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -30,6 +31,7 @@ THEIR_CRD = {
     },
 }
 WEB = certificate(privateKey={"algorithm": "ECDSA"})
+needs_kubectl = pytest.mark.skipif(not shutil.which("kubectl"), reason="needs kubectl")
 
 
 def webhooks(service: str, group: str = "cert-manager.io") -> Object:
@@ -92,6 +94,7 @@ def test_helm_sees_our_crds_and_adopts_them(cluster: Server, helm: str, tmp_path
 
 
 @pytest.mark.slow
+@needs_kubectl
 def test_run_applies_certificates_and_keeps_them_across_restarts(tmp_path: Path) -> None:
     (tmp_path / "in.yaml").write_text("\n---\n".join(map(json.dumps, (WEB, SELF_SIGNED))))
     run = [sys.executable, "-m", "crdkit", "run", "--simulate", "--data-dir", "data"]
@@ -101,3 +104,14 @@ def test_run_applies_certificates_and_keeps_them_across_restarts(tmp_path: Path)
     )
     assert b"tls.crt" in first
     assert first == second
+
+
+@pytest.mark.slow
+@needs_kubectl
+def test_a_webhook_that_has_an_address_is_called(tmp_path: Path) -> None:
+    for name, obj in (("hooks.json", webhooks("cert-manager-webhook")), ("issuer.json", SELF_SIGNED)):
+        (tmp_path / name).write_text(json.dumps(obj))
+    options = ["--simulate", "--service-resolver", "cert-manager-webhook.cert-manager=127.0.0.1:1", "hooks.json"]
+    command = [sys.executable, "-m", "crdkit", "run", *options, "--", "kubectl", "apply", "-f", "issuer.json"]
+    result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert "failed calling webhook" in result.stderr
