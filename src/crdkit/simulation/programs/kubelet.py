@@ -34,6 +34,7 @@ from crdkit.simulation.objects import (
     SERVICE,
     WORKLOADS,
     claims_of,
+    integer,
     is_deleted,
     labels_of,
     name_of,
@@ -62,6 +63,10 @@ _LIMITATION: Final = (
     "them, use Linux: in Docker, pass --security-opt seccomp=unconfined --security-opt apparmor=unconfined; on Ubuntu, "
     "run sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0"
 )
+
+
+def _selects(service: JsonObject, pod: JsonObject) -> bool:
+    return bool(selector := service["spec"].get("selector")) and selector.items() <= labels_of(pod).items()
 
 
 class ProgramKubelet(PodKubelet):
@@ -166,10 +171,17 @@ class ProgramKubelet(PodKubelet):
             self._copies[sandbox.workload].append(key)
             return
         try:
-            await sandbox.isolate(pod, {route[:2]: partial(self._dial, route) for route in self._programs.routes})
+            routes = {route[:2]: partial(self._dial, route) for route in self._programs.routes}
+            await sandbox.isolate(routes, self._served_ports(pod))
         except OSError as error:
             await self._release(key, keep_logs=False)
             raise StatusError(failure(500, "InternalError", f"cannot create the pod's network: {error}")) from error
+
+    def _served_ports(self, pod: JsonObject) -> set[int | str]:
+        """Return the ports that a pod declares, and those that Services forward to."""
+        services = [it for it in self.informers[SERVICE].in_namespace(namespace_of(pod)) if _selects(it, pod)]
+        targets = {port["targetPort"] for service in services for port in service["spec"].get("ports", ())}
+        return targets | {port["containerPort"] for it in containers_of(pod) for port in it.spec.get("ports", ())}
 
     async def _update_volumes(self, pod: JsonObject, sandbox: Sandbox) -> None:
         containers = [container for container in containers_of(pod) if self._program(pod, container)]
@@ -325,10 +337,10 @@ class ProgramKubelet(PodKubelet):
     @override
     async def connect(self, pod: JsonObject, port: str) -> Streams:
         sandbox = self._sandboxes.get(self.key_of(pod))
-        if sandbox and sandbox.running() and re.fullmatch(r"[0-9]{1,5}", port) and int(port) < 2**16:
-            declared = {it["containerPort"] for each in pod["spec"]["containers"] for it in each.get("ports", ())}
-            if sandbox.network.holder or int(port) in declared:  # The machine's other ports are not the pod's.
-                return await sandbox.network.connect(LOOPBACK, int(port))
+        # Without isolation, the machine's other ports are not the pod's.
+        ports = range(2**16) if sandbox and sandbox.network.holder else self._served_ports(pod)
+        if sandbox and sandbox.running() and integer(port, -1) in ports:
+            return await sandbox.network.connect(LOOPBACK, int(port))
         return await super().connect(pod, port)
 
     async def resolve(self, service: Service) -> str | None:
@@ -336,12 +348,13 @@ class ProgramKubelet(PodKubelet):
 
         Raises `LookupError`, with the message of kube-apiserver, if no program accepts connections.
         """
-        spec = (self.informers[SERVICE].get(service.namespace, service.name) or {}).get("spec", {})
-        selector = spec.get("selector", {}).items()
-        pods = [pod for pod in self.objects.in_namespace(service.namespace) if selector <= labels_of(pod).items()]
-        if not selector or (pods and not any(self._program(pod, it) for pod in pods for it in containers_of(pod))):
+        found = self.informers[SERVICE].get(service.namespace, service.name)
+        if found is None or not found["spec"].get("selector"):
             return None
-        names = [port.get("name") for port in spec.get("ports", ()) if port["port"] == service.port]
+        pods = [pod for pod in self.objects.in_namespace(service.namespace) if _selects(found, pod)]
+        if pods and not any(self._program(pod, container) for pod in pods for container in containers_of(pod)):
+            return None
+        names = [port.get("name") for port in found["spec"].get("ports", ()) if port["port"] == service.port]
         for subset in (self.informers[ENDPOINTS].get(service.namespace, service.name) or {}).get("subsets", ()):
             numbers = [port["port"] for port in subset.get("ports", ()) if port.get("name") in names]
             for address in subset.get("addresses", ()) if numbers else ():

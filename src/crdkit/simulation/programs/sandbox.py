@@ -8,7 +8,7 @@ import re
 import shutil
 import site
 import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -51,21 +51,19 @@ class Sandbox:
         self._files: dict[str, volumes.Files] = {}
         self._local_ports: dict[int, int] = {}
 
-    async def isolate(self, pod: JsonObject, routes: Mapping[tuple[str, int], Dial]) -> None:
-        """Give the pod a network from which only the API server and ``routes`` can be reached. Raises `OSError`."""
-        addresses = {"localhost": LOOPBACK}
+    async def isolate(self, routes: Mapping[tuple[str, int], Dial], served: Collection[object]) -> None:
+        """Give the pod a network from which only the API server and ``routes`` can be reached. Raises `OSError`.
+
+        A route takes its port on every address, so those on the ports that the pod has ``served`` are left out.
+        """
+        routes, addresses = {key: dial for key, dial in routes.items() if key[1] not in served}, {"localhost": LOOPBACK}
         for name, _ in routes:
             addresses.setdefault(name, name if re.fullmatch(r"[0-9.]+", name) else f"127.0.1.{len(addresses)}")
         await self.network.isolate(self._hostname, [self.address, *(it for it in addresses if addresses[it] == it)])
         for (name, port), dial in routes.items():
             await self.network.relay(addresses[name], port, dial)
-        # Only on port 443 do the API server's names work, but a pod that serves that port needs it for itself.
-        is_taken = any(it["containerPort"] == 443 for each in pod["spec"]["containers"] for it in each.get("ports", ()))
-        dial = partial(asyncio.open_connection, *self._api)
-        self._api = (
-            LOOPBACK,
-            await self.network.relay(LOOPBACK, 0 if is_taken or (LOOPBACK, 443) in routes else 443, dial),
-        )
+        port = 0 if 443 in served or (LOOPBACK, 443) in routes else 443
+        self._api = LOOPBACK, await self.network.relay(LOOPBACK, port, partial(asyncio.open_connection, *self._api))
         addresses |= {_API_NAMES: LOOPBACK, self._hostname: self.address}
         lines = (f"{address} {names}\n" for names, address in addresses.items())
         (self.directory / "hosts").write_text("".join(lines), encoding="utf-8")
