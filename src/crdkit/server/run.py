@@ -281,11 +281,12 @@ class Server:
             filters.append(self.hooks.injector)
         if self.simulation is not None:
             from crdkit.server.streaming.pods import PodStreams
+            from crdkit.server.test_hooks.cert_manager import replace_simulated_crds
             from crdkit.server.test_hooks.simulation import SimulationHandler
 
             handlers.insert(0, SimulationHandler(self.simulation))
             self._streams = PodStreams(self.simulation, authorizer)
-            filters.append(self._streams)
+            filters += [self._streams, partial(replace_simulated_crds, registry)]
         return Application(
             registry, authenticator, authorizer, path_handlers=handlers, observers=observers, extra_filters=filters
         )

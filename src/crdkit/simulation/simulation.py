@@ -185,8 +185,8 @@ class SimulatedCluster(ControllerSet):
         super().__init__(
             *built_in,
             self.environment.recorder,
+            self.kubelet,  # first, because it may yield while it starts, and the others look for a new cluster
             node_kubelet,
-            self.kubelet,
             provisioners.VolumeProvisioner(self.environment, script),
             provisioners.VolumeReclaimer(self.environment),
             provisioners.LoadBalancerProvisioner(self.environment, script),

@@ -6,11 +6,14 @@ import asyncio
 import ipaddress
 import ssl
 from collections.abc import Sequence
+from contextlib import suppress
 from datetime import UTC, datetime
 from typing import Final
 
 from cryptography import x509
+from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
+from cryptography.hazmat.primitives.serialization import Encoding
 from cryptography.x509.oid import NameOID
 
 _UNKNOWN_AUTHORITY: Final = "x509: certificate signed by unknown authority"
@@ -29,6 +32,22 @@ async def explain_certificate_error(host: str, port: int, name: str, ca_bundle: 
         )
     except (OSError, ValueError, x509.InvalidVersion, x509.DuplicateExtension, x509.UnsupportedGeneralNameType):
         return _UNKNOWN_AUTHORITY
+
+
+async def namesake_of_ca(host: str, port: int, name: str, ca_bundle: bytes) -> bytes:
+    """Return the PEM certificate at ``host:port`` if a CA with the same subject has signed it, or else empty bytes.
+
+    OpenSSL takes such a certificate for a self-signed one. Go accepts it, and Pepr's operators rely on that.
+    """
+    with suppress(OSError, ValueError, x509.InvalidVersion, x509.DuplicateExtension, x509.UnsupportedGeneralNameType):
+        certificate = await asyncio.wait_for(_fetch_certificate(host, port, name), _TIMEOUT_SECONDS)
+        for ca in x509.load_pem_x509_certificates(ca_bundle):
+            with suppress(ValueError, TypeError, InvalidSignature, x509.ExtensionNotFound):
+                certificate.verify_directly_issued_by(ca)
+                is_ca = ca.extensions.get_extension_for_class(x509.BasicConstraints).value.ca
+                if is_ca and ca.subject == certificate.subject and not _validity_error(ca):
+                    return certificate.public_bytes(Encoding.PEM)
+    return b""
 
 
 async def _fetch_certificate(host: str, port: int, name: str) -> x509.Certificate:

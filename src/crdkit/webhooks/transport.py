@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import ssl
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from io import BytesIO
 from typing import Any, Final
@@ -18,7 +19,7 @@ from typing_extensions import override
 from crdkit.gocompat import fmt, pem
 from crdkit.gocompat.lru import LRUCache
 from crdkit.webhooks.caller import JSON, CallFailed, WebhookResponse
-from crdkit.webhooks.certificates import explain_certificate_error
+from crdkit.webhooks.certificates import explain_certificate_error, namesake_of_ca
 from crdkit.webhooks.client_config import ClientConfig
 from crdkit.webhooks.network_errors import describe_connect_error, describe_read_error, post_failed
 from crdkit.webhooks.services import ServiceResolver
@@ -88,7 +89,13 @@ class Transport:
     async def send(self, config: ClientConfig, url: str, body: bytes | None, referer: str) -> WebhookResponse:
         """POST a body to a webhook's URL or redirect target, or GET it if ``body`` is None. Raises `CallFailed`."""
         try:
-            return await self._send(config, url, body, referer)
+            try:
+                return await self._send(config, url, body, referer)
+            except aiohttp.ClientConnectorCertificateError as error:
+                name = config.service.host if config.service else error.host
+                if not (certificate := await namesake_of_ca(error.host, error.port or 0, name, config.ca_bundle)):
+                    raise
+                return await self._send(replace(config, ca_bundle=certificate), url, body, referer)
         except aiohttp.ClientPayloadError as error:
             message = "unexpected error when reading response body. Please retry. Original error: unexpected EOF"
             raise CallFailed(message) from error

@@ -62,7 +62,7 @@ from crdkit.supervision.python_site.sitecustomize import write_service_account
 @temporary_server_options
 @inputs.read_options
 @reporting.input_errors()
-def run(
+def run(  # noqa: PLR0913 (one parameter per option)
     *,
     paths: tuple[str, ...],
     reading: ReadOptions,

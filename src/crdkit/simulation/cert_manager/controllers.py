@@ -36,6 +36,7 @@ _ISSUED: Final = "crdkit/issued"  # An annotation with a hash of a Secret's data
 ISSUERS: Final = {"Issuer": _kind("Issuer", "iss"), "ClusterIssuer": _kind("ClusterIssuer", "ciss", namespaced=False)}
 CERTIFICATE: Final = _kind("Certificate", "cert", "certs")
 _CRDS: Final = {f"{kind.plural}.{GROUP}": kind for kind in (*ISSUERS.values(), CERTIFICATE)}
+_ANY_OBJECT: Final = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
 _STRING, _POLICY = {"type": "string"}, {"type": "string", "enum": ["Always", "Never"]}
 _STRINGS, _MAP = {"type": "array", "items": _STRING}, {"type": "object", "additionalProperties": _STRING}
 _CERTIFICATE_SPEC: Final = _object(  # These schemas have only the fields that are simulated.
@@ -56,6 +57,11 @@ def cert_manager(environment: Environment) -> list[Reconciler]:
     issuance = [_Issuance(environment, kind) for kind in _CRDS.values()]
     injectors = [_Injector(environment, kind) for kind in (MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS)]
     return [_Installer(environment, CUSTOM_RESOURCE_DEFINITION), *issuance, *injectors]
+
+
+def is_simulated_crd(crd: JsonObject) -> bool:
+    """Return whether a CRD is one of the simulation's own, which the real cert-manager's may replace."""
+    return name_of(crd) in _CRDS and crd["spec"]["versions"][0]["schema"] == _ANY_OBJECT
 
 
 class _Issuance(Reconciler):
@@ -180,14 +186,16 @@ class _Installer(_Injector):
     @override
     async def sync_absent(self, key: str) -> None:
         if kind := _CRDS.get(name := key.removeprefix(self.prefix)):
-            # Helm adopts a CRD that is marked as part of its release, so assume the usual release.
-            release = {f"meta.helm.sh/release-{field}": "cert-manager" for field in ("name", "namespace")}
-            metadata = {"name": name, "labels": {"app.kubernetes.io/managed-by": "Helm"}, "annotations": release}
-            schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
-            version = {"name": "v1", "served": True, "storage": True, "subresources": {"status": {}}, "schema": schema}
+            version = {
+                "name": "v1",
+                "served": True,
+                "storage": True,
+                "subresources": {"status": {}},
+                "schema": _ANY_OBJECT,
+            }
             names = {"kind": kind.kind, "plural": kind.plural, "shortNames": [*kind.short_names]}
             spec = {"group": GROUP, "names": names, "scope": "Namespaced" if kind.namespaced else "Cluster"}
-            crd = await self.create(self.kind, {"metadata": metadata, "spec": spec | {"versions": [version]}})
+            crd = await self.create(self.kind, {"metadata": {"name": name}, "spec": spec | {"versions": [version]}})
             # Own no fields, so that a server-side apply of the real CRD has no conflicts.
             entries = [crd["metadata"]["managedFields"][0] | {"fieldsV1": {"f:metadata": {"f:labels": {}}}}]
             await self.update(self.kind, with_metadata(self.objects.at(key) or crd, managedFields=entries))

@@ -120,10 +120,10 @@ class Process:
         with suppress(TimeoutError):
             async with asyncio.timeout(probe.get("initialDelaySeconds", 0)):
                 await (self._context.hurry if is_eager else asyncio.Event()).wait()
-        due, successes, failures = loop.time() + probe["periodSeconds"] * is_eager, 0, 0
+        due, successes, failures = loop.time() + probe["periodSeconds"], 0, 0
         while True:
             failure = await self._attempt(probe)
-            # The failure of an early attempt does not count, since a kubelet would not have made it.
+            # The failure of an early attempt does not count, since a kubelet might not have made it.
             if not failure or loop.time() >= due:
                 due, is_eager = loop.time() + probe["periodSeconds"], is_eager and bool(failure)
                 successes, failures = (0, failures + 1) if failure else (successes + 1, 0)
