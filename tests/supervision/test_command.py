@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import signal
-import subprocess
 import sys
 from pathlib import Path
 
@@ -12,7 +11,8 @@ import psutil
 import pytest
 
 from crdkit.supervision.command import Command
-from crdkit.supervision.keeper import SERVICE_ACCOUNT
+from crdkit.supervision.isolation import SERVICE_ACCOUNT
+from tests.support.programs import require_user_namespaces
 from tests.support.waiting import wait_until
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux lets a process adopt orphans")
@@ -26,11 +26,6 @@ def in_temporary_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> N
 
 def shell(script: str, **options) -> Command:
     return Command(["sh", "-c", script], os.environ, **options)
-
-
-def require_user_namespaces() -> None:
-    if subprocess.call("unshare -Urm mount -t tmpfs none /mnt", shell=True):
-        pytest.skip("needs user namespaces")
 
 
 def daemon_pid() -> int:
@@ -69,10 +64,10 @@ def test_a_program_that_cannot_start(program: str, status: int, capfd: pytest.Ca
 def test_service_account_files_are_private_and_hide_nothing_else(tmp_path: Path) -> None:
     require_user_namespaces()
     (tmp_path / "token").write_text("secret")
-    existed = SERVICE_ACCOUNT.exists()
+    existed = Path(SERVICE_ACCOUNT).exists()
     script = f"cat {SERVICE_ACCOUNT}/token > seen; id -u > user; ls -A /var/run/ > entries"
     with shell(script, service_account=str(tmp_path)) as command:
         assert command.wait() == 0
     assert (Path("seen").read_text(), int(Path("user").read_text())) == ("secret", os.getuid())
     assert set(Path("entries").read_text().split()) >= {path.name for path in Path("/var/run").iterdir()}
-    assert SERVICE_ACCOUNT.exists() == existed
+    assert Path(SERVICE_ACCOUNT).exists() == existed

@@ -43,6 +43,12 @@ def slow_unless_newest(version: str, installed: dict[str, Path]) -> list[pytest.
     return [pytest.mark.slow] if version in list(installed)[:-1] else []
 
 
+def require_user_namespaces() -> None:
+    """Skip the test unless this machine lets a user create namespaces."""
+    if subprocess.call("unshare -Urnm mount -t tmpfs none /mnt", shell=True):
+        pytest.skip("needs user namespaces")
+
+
 def _helm_parameter(major: str) -> object:
     missing = pytest.mark.skipif(major not in HELM_VERSIONS, reason=f"needs a recent Helm {major}: {INSTALL_HINT}")
     marks = [missing, *slow_unless_newest(major, HELM_VERSIONS)]

@@ -9,6 +9,13 @@ import pytest
 from tests.support.pytest_process import run_pytest
 from tests.testing.kites import CRD, KITE
 
+PROGRAM_TESTS = """
+def test_program(apiserver):
+    spec = {"restartPolicy": "Never", "containers": [{"name": "a", "image": "app:1", "args": ["echo bye; exit 3"]}]}
+    apiserver.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}, "spec": spec})
+    phase = apiserver.wait_for("Pod", "a", lambda pod: pod["status"]["phase"] not in ("Pending", "Running"), timeout=60)
+    assert phase["status"]["phase"] == "Succeeded"
+"""
 TESTS = """
 import os
 import sys
@@ -106,3 +113,14 @@ def test_a_fault_that_no_request_met_appears_in_the_report(tmp_path: Path) -> No
     output = run_pytest(tmp_path).stdout
     assert "UnusedFaultWarning: no request met the injected error for resource=pods" in output
     assert "1 passed, 1 warning" in output
+
+
+@pytest.mark.slow
+def test_programs_and_rules(tmp_path: Path) -> None:
+    (tmp_path / "pytest.ini").write_text("[pytest]\ncrdkit_exec = app:*=sh -c\ncrdkit_simulation_rules = rules.yaml")
+    (tmp_path / "rules.yaml").write_text("[{behavior: fail, image: typo}]")
+    (tmp_path / "test_it.py").write_text(PROGRAM_TESTS)
+    output = run_pytest(tmp_path).stdout
+    assert "pod default/a container a exited with 3\n    bye" in output
+    assert "no pod matched the behavior rule for image=typo" in output
+    assert "--exec rule" not in output

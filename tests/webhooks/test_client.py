@@ -319,6 +319,15 @@ async def test_invalid_bundle_entries_are_skipped(caller, authority, context):
     assert response.status == 200
 
 
+async def test_certificate_with_the_subject_of_its_ca(caller, authority, tmp_path):
+    async with webhook_server(OK, authority.issue(tmp_path, common=authority.name)) as server:
+        assert (await caller.post(config_for(server, authority), b"{}", timeout_seconds=30)).status == 200
+        assert "unknown authority" in await failure(caller, config_for(server, CertificateAuthority(authority.name)))
+    for flaw in ({"names": ["other.example"]}, {"begin": -2, "end": -1}):
+        async with webhook_server(OK, authority.issue(tmp_path, common=authority.name, **flaw)) as server:
+            assert UNTRUSTED in await failure(caller, config_for(server, authority))
+
+
 async def test_envtest_leaf_certificate_bundle_and_double_slash(caller, authority, context, tmp_path):
     leaf = (tmp_path / "server.pem").read_bytes().partition(b"-----END PRIVATE KEY-----\n")[2]
     async with webhook_server(OK, context) as server, webhook_server(OK, authority.issue(tmp_path)) as sibling:

@@ -94,7 +94,7 @@ class Simulation:
 
     async def resolve(self, service: Service) -> str | None:
         """Return the ``host:port`` of a program behind a Service, or None if it has none. Raises `LookupError`."""
-        return await self.running.programs.resolve(service) if self.running and self.running.programs else None
+        return await it.services.resolve(service) if (it := self.running and self.running.programs) else None
 
     async def wait_for_webhooks(self) -> list[str]:
         """Wait while programs that serve webhooks are starting. Return a line for each Service that did not start."""

@@ -96,9 +96,8 @@ class Backend:
         response = await self.server.application.handle(request)
         body = response.body.joined() if isinstance(response.body, ChunkedBody) else response.body
         if isinstance(body, bytes):
-            return Response(
-                response.code, json.decode(body) if response.content_type.startswith(JSON) else body.decode()
-            )
+            is_json = body and response.content_type.startswith(JSON)
+            return Response(response.code, json.decode(body) if is_json else body.decode())
         await body.aclose()
         raise ValueError(f"{path} is a watch: use a Kubernetes client to open it")
 

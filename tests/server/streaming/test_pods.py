@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import zlib
+from collections import Counter
 
 import httpx2
 import pytest
@@ -42,6 +43,24 @@ def test_log_options(cluster: Server, query: str, expected: str) -> None:
     cluster.simulation.advance(3600)
     cluster.simulation.log("c")
     assert cluster.request("GET", f"{POD}/log?{query}") == (200, expected)
+
+
+def test_long_log_is_sent_in_pieces(cluster: Server) -> None:
+    cluster.simulation.log("line\n" * 100_000)
+    start(cluster, "Pod/web")
+    with httpx2.Client(
+        base_url=cluster.url, headers={"Authorization": f"Bearer {cluster.token}"}, verify=False
+    ) as http:
+        response = http.get(f"{POD}/log?timestamps=true&tailLines=99999")
+    assert "content-length" not in response.headers
+    assert Counter(line.partition("Z ")[2] for line in response.text.splitlines()) == {"line": 99_999}
+
+
+@pytest.mark.parametrize("name", ["web", "web:80", "https:web:443"])
+def test_proxy_is_reported(cluster: Server, name: str) -> None:
+    start(cluster, "Pod/web")
+    assert cluster.request("GET", f"/api/v1/namespaces/default/pods/{name}/proxy/").code == 501
+    assert cluster.simulation.gaps() == ["Pod web: pods/proxy is not simulated: the request fails with 501"]
 
 
 def test_log_needs_a_container_that_has_run(cluster: Server) -> None:

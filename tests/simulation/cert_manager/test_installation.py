@@ -50,10 +50,14 @@ def is_replaced(cluster: Server) -> bool:
     return bool(cluster.get("crd", NAME)["spec"]["versions"] == THEIR_CRD["spec"]["versions"])  # type: ignore[index]
 
 
-@pytest.mark.parametrize("server_side", [False, True])
-def test_the_real_crds_replace_ours_until_they_are_deleted(cluster: Server, *, server_side: bool) -> None:
+@pytest.mark.parametrize("method", ["apply", "server-side", "create"])
+def test_the_real_crds_replace_ours_until_they_are_deleted(cluster: Server, method: str) -> None:
     settle(cluster, WEB)
-    if server_side:
+    if method == "create":
+        assert cluster.request("POST", f"{PATH.rpartition('/')[0]}?dryRun=All", THEIR_CRD).code == 409
+        assert not is_replaced(cluster)
+        assert [cluster.request("POST", PATH.rpartition("/")[0], THEIR_CRD).code for _ in range(2)] == [201, 409]
+    elif method == "server-side":
         response = cluster.request(
             "PATCH", f"{PATH}?fieldManager=a", THEIR_CRD, content_type="application/apply-patch+yaml"
         )
@@ -81,15 +85,13 @@ def test_other_webhooks_are_still_called(cluster: Server, service: str, group: s
 
 @pytest.mark.slow
 @pytest.mark.parametrize("helm", [HELM_4])
-def test_helm_sees_our_crds_and_adopts_them(cluster: Server, helm: str, tmp_path: Path) -> None:
+def test_helm_finds_our_kinds_and_replaces_their_crds(cluster: Server, helm: str, tmp_path: Path) -> None:
     (tmp_path / "templates").mkdir()
     (tmp_path / "Chart.yaml").write_text("{apiVersion: v2, name: theirs, version: 1.0.0}")
     template = '{{ if .Capabilities.APIVersions.Has "cert-manager.io/v1/Certificate" }}%s{{ end }}'
     (tmp_path / "templates/crd.yaml").write_text(template % json.dumps(THEIR_CRD))
     with cluster.redirect_clients():
-        subprocess.run(
-            [helm, "install", "cert-manager", tmp_path, "-n", "cert-manager", "--create-namespace"], check=True
-        )
+        subprocess.run([helm, "install", "any", tmp_path, "-n", "cert-manager", "--create-namespace"], check=True)
     assert is_replaced(cluster)
 
 

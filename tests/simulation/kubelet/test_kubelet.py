@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from datetime import timedelta
+from ipaddress import ip_address
 from typing import Any
 
 import pytest
@@ -10,6 +11,7 @@ import pytest
 from crdkit.simulation.kubelet.behavior import parse_behavior
 from crdkit.testing import Server
 from tests.simulation.conftest import annotate, conditions, messages, start, status
+from tests.workloads.steps import manifest
 
 
 def container(cluster: Server, pod: str) -> dict[str, Any]:
@@ -63,6 +65,94 @@ def test_rules_apply_to_existing_and_future_pods_unless_they_are_annotated(clust
     }
     crashing = "CrashLoopBackOff"
     assert states == {"old": crashing, "new": crashing, "labeled": "ContainerCreating", "chosen": None, "other": None}
+
+
+MIGRATE = {"initContainers": [{"name": "migrate", "image": "migrate:1"}]}
+
+
+@pytest.mark.parametrize("match", [{"container": "migrate"}, {"image": "migrate:*"}])
+def test_init_container_that_fails_holds_back_the_pod(cluster: Server, match: dict[str, Any]) -> None:
+    cluster.simulation.behave("fail", **match)
+    start(cluster, "Pod/web", MIGRATE)
+    found = status(cluster, "Pod/web")
+    assert (found["phase"], conditions(cluster, "Pod/web")["Initialized"]) == (
+        "Pending",
+        "False/ContainersNotInitialized",
+    )
+    assert found["initContainerStatuses"][0]["state"]["waiting"]["reason"] == "CrashLoopBackOff"
+    assert container(cluster, "web")["state"] == {"waiting": {"reason": "PodInitializing"}}
+    start(cluster, "Pod/task", MIGRATE | {"restartPolicy": "Never"})
+    assert status(cluster, "Pod/task")["phase"] == "Failed"
+    cluster.simulation.behave("succeed,after=1m", **match)
+    cluster.simulation.advance(61)
+    assert conditions(cluster, "Pod/web")["Ready"] == "True/"
+
+
+def test_rule_for_a_whole_pod_leaves_its_init_containers_alone(cluster: Server) -> None:
+    cluster.simulation.behave("running", image="*")
+    start(cluster, "Pod/web", MIGRATE)
+    assert conditions(cluster, "Pod/web")["Ready"] == "True/"
+
+
+def test_one_container_of_two_fails_alone(cluster: Server) -> None:
+    cluster.simulation.behave("fail", container="b")
+    start(cluster, "Pod/web", spec={"containers": [{"name": name, "image": "app:1"} for name in "ab"]})
+    found = status(cluster, "Pod/web")
+    assert (found["phase"], [each["ready"] for each in found["containerStatuses"]]) == ("Running", [True, False])
+
+
+def test_restarts_of_a_job_grow_until_its_backoff_limit(cluster: Server) -> None:
+    start(cluster, "Job/work", {"fate": "fail", "restartPolicy": "OnFailure"}, spec={"backoffLimit": 4})
+    cluster.simulation.advance(35)
+    assert [pod["status"]["containerStatuses"][0]["restartCount"] for pod in cluster.list("Pod")] == [3]
+    cluster.simulation.advance(40)
+    assert conditions(cluster, "Job/work")["Failed"] == "True/BackoffLimitExceeded"
+
+
+@pytest.mark.parametrize(("shutdown", "seconds", "exit_code"), [("10s", 10, 0), ("1h", 30, 137)])
+def test_pod_stays_terminating(cluster: Server, shutdown: str, seconds: int, exit_code: int) -> None:
+    start(cluster, "Pod/web", {"fate": f"running,shutdown={shutdown}", "finalizers": ["example.com/keep"]})
+    cluster.delete("Pod", "web")
+    cluster.simulation.advance(seconds - 8)
+    assert "running" in container(cluster, "web")["state"]
+    cluster.simulation.advance(9)
+    assert container(cluster, "web")["state"]["terminated"]["exitCode"] == exit_code
+
+
+def test_new_image_restarts_the_container(cluster: Server) -> None:
+    start(cluster, "Pod/web")
+    cluster.patch("Pod", "web", [{"op": "replace", "path": "/spec/containers/0/image", "value": "app:2"}])
+    cluster.simulation.advance(1)
+    found = container(cluster, "web")
+    assert (found["image"], found["restartCount"], found["ready"]) == ("app:2", 1, True)
+    assert "terminated" in found["lastState"]
+
+
+def test_summary_names_pods_that_succeed_by_default_and_rules_that_match_nothing(cluster: Server) -> None:
+    cluster.simulation.behave("succeed", pod="chosen-*")
+    cluster.simulation.behave("fail", image="typo:*")
+    for name in ("hook", "chosen"):
+        start(cluster, f"Job/{name}")
+    cluster.simulation.advance(1)
+    cluster.delete("Job", "chosen")
+    cluster.simulation.advance(1)
+    first, second = cluster.simulation.gaps()
+    assert first.startswith("Job hook: The command of a container is not simulated")
+    assert second == "no pod matched the behavior rule for image=typo:*"
+
+
+def test_addresses_are_reserved_ones(cluster: Server) -> None:
+    start(cluster, "Pod/web")
+    assert all(ip_address(status(cluster, "Pod/web")[name]).is_reserved for name in ("podIP", "hostIP"))
+
+
+def test_controllers_let_a_second_write_come_first(cluster: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("crdkit.simulation.informers._REACTION_SECONDS", 60)
+    path = "/apis/apps/v1/namespaces/default/deployments"
+    created = cluster.request("POST", path, manifest("Deployment", "web", {}, {})).body
+    for _ in range(20):  # Each request gives the controllers a turn.
+        assert cluster.list("ReplicaSet") == []
+    assert cluster.request("PUT", f"{path}/web", created).code == 200
 
 
 @pytest.mark.parametrize("target", ["Deployment/web", "Namespace/default"])

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import re
 import shutil
 import tempfile
 import time
-from collections import defaultdict
 from collections.abc import Awaitable, Callable, Iterator, Sequence
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -20,7 +19,7 @@ from crdkit.gocompat import json
 from crdkit.meta.status import StatusError, failure
 from crdkit.meta.types import JsonObject
 from crdkit.resources.core.pod.conditions import is_finished
-from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, MUTATING_WEBHOOKS, SERVICE_ACCOUNT, VALIDATING_WEBHOOKS
+from crdkit.scheme.kinds import SERVICE_ACCOUNT
 from crdkit.simulation import gaps
 from crdkit.simulation.kubelet.behavior import Behavior
 from crdkit.simulation.kubelet.kubelet import PodKubelet
@@ -28,29 +27,26 @@ from crdkit.simulation.kubelet.pod_status import Container, Obstacle, State, bac
 from crdkit.simulation.kubelet.script import LogEntry, Script
 from crdkit.simulation.objects import (
     CLAIM,
-    ENDPOINTS,
     MAX_PROGRAMS,
     NODE,
-    SERVICE,
     WORKLOADS,
     claims_of,
     integer,
     is_deleted,
-    labels_of,
     name_of,
     namespace_of,
     uid_of,
 )
 from crdkit.simulation.programs import volumes
-from crdkit.simulation.programs.options import Programs, Route
+from crdkit.simulation.programs.options import Programs
 from crdkit.simulation.programs.process import Context, Process
 from crdkit.simulation.programs.sandbox import Sandbox
+from crdkit.simulation.programs.services import Services
 from crdkit.simulation.programs.variables import Sources
 from crdkit.simulation.reconciler import Environment
 from crdkit.simulation.recorder import NOT_SIMULATED
 from crdkit.storage.types import Event
 from crdkit.supervision.network import LOOPBACK, Network, Streams
-from crdkit.webhooks.client_config import ClientConfig, Service
 
 logger = logging.getLogger(__name__)
 
@@ -65,10 +61,6 @@ _LIMITATION: Final = (
 )
 
 
-def _selects(service: JsonObject, pod: JsonObject) -> bool:
-    return bool(selector := service["spec"].get("selector")) and selector.items() <= labels_of(pod).items()
-
-
 class ProgramKubelet(PodKubelet):
     """Runs ``programs`` in place of the containers that they match, and simulates the others."""
 
@@ -79,9 +71,8 @@ class ProgramKubelet(PodKubelet):
         self._sandboxes: dict[str, Sandbox] = {}
         self._crowded: set[str] = set()
         """The keys of the pods that wait for another program to exit."""
-        self._copies: defaultdict[str, list[str]] = defaultdict(list)
-        """Without isolation: the keys of each workload's pods, of which only the last runs its programs."""
         self._crashes: dict[str, Process] = {}
+        self.services = Services(self.informers, self._sandboxes, self._has_program)
 
     @override
     async def start(self) -> None:
@@ -124,20 +115,23 @@ class ProgramKubelet(PodKubelet):
             await self._release(key, keep_logs=False)
 
     async def _release(self, key: str, *, keep_logs: bool) -> None:
+        self._crowded.discard(key)
         if sandbox := self._sandboxes.get(key):
             await sandbox.close()
             if not keep_logs:
                 del self._sandboxes[key]
-            if key in (copies := self._copies[sandbox.workload]):
-                copies.remove(key)
-            self.queue.add(*copies[-1:], *self._crowded)
-        self._crowded.discard(key)
+            self.queue.add(*(self._copies(sandbox).keys() - {key}), *self._crowded)
+
+    def _copies(self, sandbox: Sandbox) -> dict[str, Sandbox]:
+        """Return the pods that would compete with one for the machine's ports. Only the last runs its programs."""
+        shared = self._sandboxes.items() if self._programs.limitation else ()
+        return {key: each for key, each in shared if each.workload == sandbox.workload}
 
     @override
     async def prepare(self, pod: JsonObject) -> Obstacle | None:
         key = self.key_of(pod)
         if key not in self._sandboxes:
-            if is_deleted(pod) or not any(self._program(pod, container) for container in containers_of(pod)):
+            if is_deleted(pod) or not self._has_program(pod):
                 return None
             if sum(bool(sandbox.network.holder) for sandbox in self._sandboxes.values()) >= MAX_PROGRAMS:
                 return self._wait_for_room(pod)
@@ -158,30 +152,18 @@ class ProgramKubelet(PodKubelet):
 
     async def _create_sandbox(self, pod: JsonObject) -> None:
         key, workload = self.key_of(pod), pod
-        (api,) = (self.informers[ENDPOINTS].get("default", "kubernetes") or {})["subsets"]
         for _ in range(2 if pod["spec"]["restartPolicy"] == "Always" else 0):
             workload = self.informers.controller(workload, WORKLOADS) or workload
-        address = self.address_for(pod)
-        sandbox = Sandbox(
-            pod, uid_of(workload), address, (api["addresses"][0]["ip"], api["ports"][0]["port"]), self._directory
-        )
+        sandbox = Sandbox(pod, uid_of(workload), self.address_for(pod), self._programs.api, self._directory)
+        self.queue.add(*list(self._copies(sandbox))[-1:])
         self._sandboxes[key] = sandbox
-        if self._programs.limitation:
-            self.queue.add(*self._copies[sandbox.workload][-1:])
-            self._copies[sandbox.workload].append(key)
-            return
+        routes = {route[:2]: partial(self.services.dial, route) for route in self._programs.routes}
         try:
-            routes = {route[:2]: partial(self._dial, route) for route in self._programs.routes}
-            await sandbox.isolate(routes, self._served_ports(pod))
+            if not self._programs.limitation:
+                await sandbox.isolate(routes, self.services.ports_of(pod))
         except OSError as error:
             await self._release(key, keep_logs=False)
             raise StatusError(failure(500, "InternalError", f"cannot create the pod's network: {error}")) from error
-
-    def _served_ports(self, pod: JsonObject) -> set[int | str]:
-        """Return the ports that a pod declares, and those that Services forward to."""
-        services = [it for it in self.informers[SERVICE].in_namespace(namespace_of(pod)) if _selects(it, pod)]
-        targets = {port["targetPort"] for service in services for port in service["spec"].get("ports", ())}
-        return targets | {port["containerPort"] for it in containers_of(pod) for port in it.spec.get("ports", ())}
 
     async def _update_volumes(self, pod: JsonObject, sandbox: Sandbox) -> None:
         containers = [container for container in containers_of(pod) if self._program(pod, container)]
@@ -207,10 +189,8 @@ class ProgramKubelet(PodKubelet):
                 "boundObjectRef": {"apiVersion": "v1", "kind": "Pod", "name": name_of(pod), "uid": uid_of(pod)},
             }
             metadata = {"name": pod["spec"].get("serviceAccountName", "default"), "namespace": namespace_of(pod)}
-            request = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "metadata": metadata}
-            issued = await self.client.write(
-                "create", SERVICE_ACCOUNT, request | {"spec": spec}, self.user(pod), "token"
-            )
+            request = {"metadata": metadata, "spec": spec}
+            issued = await self.client.write("create", SERVICE_ACCOUNT, request, self.user(pod), "token")
             sandbox.tokens[name] = time.time() + 0.8 * seconds, issued["status"]["token"]
         return sandbox.tokens[name][1]
 
@@ -230,6 +210,9 @@ class ProgramKubelet(PodKubelet):
     def _program(self, pod: JsonObject, container: Container) -> Sequence[str] | None:
         return next(iter(self.script.programs.newest_first(pod, container.spec)), None)
 
+    def _has_program(self, pod: JsonObject) -> bool:
+        return any(self._program(pod, container) for container in containers_of(pod))
+
     def _runs(self, pod: JsonObject, container: Container) -> list[Process]:
         sandbox = self._sandboxes.get(self.key_of(pod))
         return sandbox.processes.get(container.name, []) if sandbox else []
@@ -238,16 +221,14 @@ class ProgramKubelet(PodKubelet):
     def run_container(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
         key, program, runs = self.key_of(pod), self._program(pod, container), self._runs(pod, container)
         if (sandbox := self._sandboxes.get(key)) is None:
-            return (
-                container.state.waiting("ContainerCreating")
-                if program
-                else super().run_container(pod, container, behavior)
-            )
-        if self._copies[sandbox.workload][-1:] not in ([], [key]):
+            waiting = container.state.waiting("ContainerCreating")
+            return waiting if program else super().run_container(pod, container, behavior)
+        if program and list(self._copies(sandbox))[-1:] not in ([], [key]):
             gaps.SECOND_COPY.report(self, pod)
             program = None
+        is_same = bool(program and runs and runs[-1].container["image"] == container.spec["image"])
         if runs and runs[-1].exit_code is None:
-            if program is None or runs[-1].container["image"] != container.spec["image"]:
+            if not is_same:
                 runs[-1].stop(grace_period(pod))
         elif program is None:
             sandbox.states.pop(container.name, None)
@@ -256,11 +237,10 @@ class ProgramKubelet(PodKubelet):
         if state.name == "terminated" and container.restarts_after(state.details["exitCode"] or runs[-1].is_stopping):
             state = state.backing_off()
         if state.name == "waiting" and program:
-            is_same = runs and runs[-1].container["image"] == container.spec["image"]
-            due = runs[-1].exit_time + back_off(state.restarts) if is_same else 0
-            state = (
-                state._replace(until=due) if due > self.clock.now() else self._launch(pod, container, program, state)
-            )
+            if is_same and (due := runs[-1].exit_time + back_off(state.restarts)) > self.clock.now():
+                state = state._replace(until=due)
+            else:
+                state = self._launch(pod, container, program, state)
         sandbox.states[container.name] = state._replace(until=float("inf"))
         return state
 
@@ -286,16 +266,15 @@ class ProgramKubelet(PodKubelet):
 
     def _launch(self, pod: JsonObject, container: Container, program: Sequence[str], state: State) -> State:
         key = self.key_of(pod)
-        sandbox, others = self._sandboxes[key], [it for it in self._sandboxes.values() if it.running()]
-        if self._programs.limitation and any(it is not sandbox and it.workload == sandbox.workload for it in others):
+        sandbox = self._sandboxes[key]
+        if sandbox.fault or any(each.running() for each in self._copies(sandbox).values() if each is not sandbox):
             self._crowded.add(key)
-            return state.waiting("ContainerCreating")
-        if sum(len(it.running()) for it in others) >= MAX_PROGRAMS or sandbox.fault:
-            return state.waiting(*(("ContainerCreating", sandbox.fault) if sandbox.fault else self._wait_for_room(pod)))
+            return state.waiting("ContainerCreating", sandbox.fault)
+        if sum(len(each.running()) for each in self._sandboxes.values()) >= MAX_PROGRAMS:
+            return state.waiting(*self._wait_for_room(pod))
         self._crowded.discard(key)
-        context = Context(
-            self._directory, sandbox.network, sandbox.address, self.clock, self._hurry, partial(self._on_change, pod)
-        )
+        changed = partial(self._on_change, pod)
+        context = Context(self._directory, sandbox.network, sandbox.address, self.clock, self._hurry, changed)
         try:
             command, ignored = sandbox.command(program, container.spec, self._sources(pod, sandbox))
             process = Process(command, container.spec, grace_period(pod), context)
@@ -338,42 +317,10 @@ class ProgramKubelet(PodKubelet):
     async def connect(self, pod: JsonObject, port: str) -> Streams:
         sandbox = self._sandboxes.get(self.key_of(pod))
         # Without isolation, the machine's other ports are not the pod's.
-        ports = range(2**16) if sandbox and sandbox.network.holder else self._served_ports(pod)
+        ports = range(2**16) if sandbox and sandbox.network.holder else self.services.ports_of(pod)
         if sandbox and sandbox.running() and integer(port, -1) in ports:
             return await sandbox.network.connect(LOOPBACK, int(port))
         return await super().connect(pod, port)
-
-    async def resolve(self, service: Service) -> str | None:
-        """Return the ``host:port`` of a ready program behind a Service, or None if its pods are all simulated.
-
-        Raises `LookupError`, with the message of kube-apiserver, if no program accepts connections.
-        """
-        found = self.informers[SERVICE].get(service.namespace, service.name)
-        if found is None or not found["spec"].get("selector"):
-            return None
-        pods = [pod for pod in self.objects.in_namespace(service.namespace) if _selects(found, pod)]
-        if pods and not any(self._program(pod, container) for pod in pods for container in containers_of(pod)):
-            return None
-        names = [port.get("name") for port in found["spec"].get("ports", ()) if port["port"] == service.port]
-        for subset in (self.informers[ENDPOINTS].get(service.namespace, service.name) or {}).get("subsets", ()):
-            numbers = [port["port"] for port in subset.get("ports", ()) if port.get("name") in names]
-            for address in subset.get("addresses", ()) if numbers else ():
-                key = self.objects.key(service.namespace, address.get("targetRef", {}).get("name", ""))
-                if (sandbox := self._sandboxes.get(key)) and sandbox.running():
-                    try:
-                        return f"{LOOPBACK}:{await sandbox.local_port(numbers[0])}"
-                    except OSError as error:
-                        raise LookupError(
-                            f"dial tcp {address['ip']}:{numbers[0]}: connect: connection refused"
-                        ) from error
-        raise LookupError(f'no endpoints available for service "{service.name}"')
-
-    async def _dial(self, route: Route) -> Streams:
-        host, port = route.host, route.host_port
-        if match := re.fullmatch(r"([^.]+)\.([^.]+)\.svc(\.cluster\.local)?", host):
-            address = await self.resolve(Service(match[2], match[1], port))
-            host, port = (LOOPBACK, int(address.rpartition(":")[2])) if address else (host, port)
-        return await asyncio.open_connection(host, port)
 
     async def wait_for_webhooks(self, settle: Callable[[], Awaitable[None]]) -> list[str]:
         """Wait until the programs behind the Services of webhooks accept connections, or no program is running.
@@ -384,27 +331,12 @@ class ProgramKubelet(PodKubelet):
         self._hurry.set()
         try:
             while True:
-                await settle()
-                failures = []
-                for service in self._webhook_services():
-                    try:
-                        await self.resolve(service)
-                    except LookupError as error:
-                        failures.append(f"the webhook at {service.host} has not started: {error}")
+                with suppress(ValueError):  # An operator may keep the controllers busy.
+                    await settle()
+                failures = await self.services.unreachable_webhooks()
                 is_starting = any(sandbox.running() for sandbox in self._sandboxes.values()) or self.queue.is_busy
                 if not (failures and is_starting) or time.monotonic() > end:
                     return failures
                 await asyncio.sleep(0.02)
         finally:
             self._hurry.clear()
-
-    def _webhook_services(self) -> set[Service]:
-        crds = self.informers[CUSTOM_RESOURCE_DEFINITION].all()
-        configs = [crd["spec"].get("conversion", {}).get("webhook", {}) for crd in crds]
-        for kind in (MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS):
-            configs += [webhook for each in self.informers[kind].all() for webhook in each.get("webhooks", ())]
-        return {
-            it
-            for each in configs
-            if "clientConfig" in each and (it := ClientConfig.parse(each["clientConfig"]).service)
-        }

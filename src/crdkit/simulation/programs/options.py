@@ -30,6 +30,8 @@ class Programs:
 
     commands: list[tuple[str, list[str]]]
     routes: list[Route]
+    api: tuple[str, int] = ("", 0)
+    """The address of the API server, once it listens."""
     limitation: str | None = None
     """Why this machine cannot isolate pods, or an empty string. It is None until a kubelet has tried."""
 

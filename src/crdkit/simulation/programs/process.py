@@ -78,14 +78,15 @@ class Process:
             yield list(islice(reversed(self._log), count))[::-1]
 
     async def _collect(self, output: IO[bytes]) -> None:
-        reader = asyncio.StreamReader()
-        await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), output)
+        reader, loop = asyncio.StreamReader(), asyncio.get_running_loop()
+        transport, _ = await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), output)
         while data := await reader.read(65536):
             self._log.append(LogEntry(data, self._context.clock.now(), previous=False))
             self._entries, self._log_bytes = self._entries + 1, self._log_bytes + len(data) + _ENTRY_BYTES
             while self._log_bytes > MAX_LOG_BYTES:
                 self._log_bytes -= len(self._log.popleft().text) + _ENTRY_BYTES
             await asyncio.sleep(_READ_PAUSE)
+        transport.close()
         for helper in self._helpers:
             helper.cancel()
         await asyncio.wait(self._helpers)

@@ -1,0 +1,116 @@
+"""``crdkit run --exec``, with and without user namespaces."""
+
+from __future__ import annotations
+
+import json
+import os
+import socket
+import subprocess
+import sys
+from pathlib import Path
+
+import psutil
+import pytest
+
+from tests.simulation.programs.conftest import CHECKED, FOREVER, WEBHOOK, Object, operator, pod, shell
+from tests.support.programs import needs_kubectl, require_user_namespaces
+from tests.support.waiting import TIMEOUT, wait_until
+
+pytestmark = [pytest.mark.slow, needs_kubectl]
+CRDKIT = (sys.executable, "-m", "crdkit")
+FORBID = 'echo 0 > /proc/sys/user/max_user_namespaces; exec setpriv --bounding-set=-all --inh-caps=-all "$@"'
+WITHOUT_NAMESPACES = ("unshare", "-Ur", "sh", "-c", FORBID, "sh")
+SHELL = "--exec=shell:*=sh -c"
+
+
+@pytest.fixture(autouse=True)
+def isolated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    require_user_namespaces()
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "tmp").mkdir()
+    monkeypatch.setenv("TMPDIR", str(tmp_path / "tmp"))
+
+
+def write(name: str, *objects: Object) -> str:
+    Path(name).write_text("\n---\n".join(map(json.dumps, objects)))
+    return name
+
+
+def run(*arguments: str, script: str, prefix: tuple[str, ...] = ()) -> subprocess.CompletedProcess[str]:
+    command = [*prefix, *CRDKIT, "run", *arguments, "--", "sh", "-c", script]
+    result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=2 * TIMEOUT)
+    assert list(Path("tmp").iterdir()) == []
+    return result
+
+
+def test_custom_resources_wait_for_the_webhook() -> None:
+    names = {"kind": "Kite", "plural": "kites"}
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
+    spec = {"group": "example.com", "scope": "Cluster", "names": names, "versions": [version]}
+    crd = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "spec": spec}
+    manifests = operator()
+    manifests[-1]["webhooks"][0]["rules"][0] |= {"apiGroups": ["example.com"], "resources": ["kites"]}
+    kite = CHECKED | {"apiVersion": "example.com/v1", "kind": "Kite"}
+    file = write("in.yaml", kite, crd | {"metadata": {"name": "kites.example.com"}}, *manifests)
+    result = run(f"--exec=webhook:*={WEBHOOK}", file, script="echo ran")
+    assert (result.returncode, result.stdout) == (2, "")
+    assert "rejected with --port=9443" in result.stderr
+
+
+def test_port_forward_reaches_the_program() -> None:
+    server = f"exec {sys.executable} -m http.server -b 127.0.0.1 8080"
+    get = f"{sys.executable} -c \"import sys, urllib.request as r; print(r.urlopen('http://' + sys.argv[1]).status)\""
+    script = f"""until kubectl logs app | grep -q Serving; do sleep 0.1; done
+        kubectl port-forward app :8080 > out & until grep -q Forwarding out; do sleep 0.1; done
+        {get} $(awk '{{print $3; exit}}' out)"""
+    assert run(SHELL, write("in.yaml", pod(shell(server))), script=script).stdout == "200\n"
+
+
+def test_summary_shows_crashes_and_unused_programs() -> None:
+    file = write("in.yaml", pod(shell("echo broken; exit 1")))
+    result = run(SHELL, "--exec=typo=sh", file, script="kubectl wait pod app --for jsonpath={.status.phase}=Failed")
+    assert result.stderr.splitlines() == [
+        "crdkit run: pod default/app container main exited with 1",
+        "    broken",
+        "crdkit run: warning: no pod matched the --exec rule for image=typo",
+    ]
+
+
+def test_one_copy_runs_without_user_namespaces() -> None:
+    with socket.create_server(("", 0)) as probe:
+        port = probe.getsockname()[1]
+    Path("in.yaml").write_text(Path(write("in.yaml", *operator(replicas=2))).read_text().replace("9443", str(port)))
+    check = f"kubectl rollout status deploy/hook > /dev/null; kubectl create -f {write('checked.yaml', CHECKED)} 2>&1"
+    script = f"{check}; kubectl rollout restart deploy/hook; {check}"
+    result = run(f"--exec=webhook:*={WEBHOOK}", "in.yaml", script=script, prefix=WITHOUT_NAMESPACES)
+    assert result.stdout.count(f"rejected with --port={port}.") == 2, result
+    assert result.stderr.count("user namespaces are unavailable") == 1
+    assert "only the newest pod runs it" in result.stderr
+    assert "exited with" not in result.stderr
+
+
+def test_program_finds_its_files_without_user_namespaces() -> None:
+    fields = {"volumeMounts": [{"name": "a", "mountPath": "/tmp/certs"}], "env": [{"name": "A", "value": "/tmp/certs"}]}
+    container = shell("cat $A/name $TMPDIR/certs/name; kubectl auth whoami -o jsonpath={..username}", **fields)
+    volume = {"name": "a", "downwardAPI": {"items": [{"path": "name", "fieldRef": {"fieldPath": "metadata.name"}}]}}
+    script = "kubectl wait pod app --for jsonpath={.status.phase}=Succeeded > /dev/null; kubectl logs app"
+    result = run(SHELL, write("in.yaml", pod(container, volumes=[volume])), script=script, prefix=WITHOUT_NAMESPACES)
+    assert result.stdout == "appappsystem:serviceaccount:default:default"
+
+
+def test_no_process_outlives_a_killed_crdkit() -> None:
+    file = write("in.yaml", pod(shell(f"setsid sleep 600 & touch started; {FOREVER}")))
+    with subprocess.Popen([*CRDKIT, "run", SHELL, file, "--", "sleep", "600"]) as process:
+        wait_until(Path("started").exists)
+        descendants = psutil.Process(process.pid).children(recursive=True)
+        process.kill()
+    wait_until(lambda: not any(each.is_running() and each.status() != "zombie" for each in descendants))
+    assert os.listdir("tmp") == []  # noqa: PTH208
+
+
+def test_only_the_command_line_names_programs() -> None:
+    Path(".crdkit.yaml").write_text("run: {exec: ['*=touch ran']}")
+    result = run("--simulate", write("in.yaml", pod(shell("touch ran"))), script="true")
+    assert (result.returncode, "unknown option 'exec'" in result.stderr) == (2, True)
+    serve = subprocess.run([*CRDKIT, "serve", SHELL], capture_output=True, text=True, check=False)
+    assert "No such option" in serve.stderr

@@ -1,0 +1,119 @@
+"""A server whose pods run shell scripts and a small webhook, and builders for those pods."""
+
+from __future__ import annotations
+
+import shlex
+import socket
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from crdkit.testing import Server
+from tests.support.programs import require_user_namespaces
+from tests.support.waiting import TIMEOUT, wait_until
+
+Object = dict[str, Any]
+WEBHOOK = shlex.join([sys.executable, str(Path(__file__).with_name("webhook.py"))])
+PROGRAMS = ["shell:*=sh -c", f"python:*={shlex.quote(sys.executable)} -c", f"webhook:*={WEBHOOK}"]
+FOREVER = "while sleep 0.05; do :; done"
+
+
+@pytest.fixture(scope="package")
+def outside() -> Iterator[socket.socket]:
+    """Provide a listener on this machine, which pods reach as ``db.example.com:5432``."""
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        listener.settimeout(TIMEOUT)
+        yield listener
+
+
+@pytest.fixture(scope="package")
+def running_server(outside: socket.socket) -> Iterator[Server]:
+    require_user_namespaces()
+    routes = [f"db.example.com:5432=127.0.0.1:{outside.getsockname()[1]}", "hook.default.svc:8443"]
+    with Server(exec=PROGRAMS, exec_allow=routes, timeout=TIMEOUT) as server:
+        yield server
+
+
+@pytest.fixture
+def cluster(running_server: Server) -> Iterator[Server]:
+    yield running_server
+    running_server.reset()
+
+
+def resource(kind: str, name: str, api_version: str = "v1", **fields: Any) -> Object:
+    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name}, **fields}
+
+
+def shell(script: str, name: str = "main", **fields: Any) -> Object:
+    """Return a container that runs a shell script."""
+    return {"name": name, "image": "shell:1", "args": [script]} | fields
+
+
+def pod(container: Object, name: str = "app", **spec: Any) -> Object:
+    return resource("Pod", name, spec={"containers": [container], "restartPolicy": "Never"} | spec)
+
+
+def log(cluster: Server, name: str = "app", query: str = "") -> str:
+    response = cluster.request("GET", f"/api/v1/namespaces/default/pods/{name}/log?{query}")
+    return str(response.body) if response.code == 200 else ""
+
+
+def output(cluster: Server, obj: Object) -> str:
+    """Create a pod, and return its log once it has finished."""
+    cluster.apply(obj)
+    name = obj["metadata"]["name"]
+    cluster.wait_for("Pod", name, lambda found: found["status"]["phase"] in ("Succeeded", "Failed"))
+    return log(cluster, name)
+
+
+def container_status(cluster: Server, condition: Any, name: str = "app") -> Object:
+    """Wait until the status of a pod's first container meets a condition, and return it."""
+    found = cluster.wait_for("Pod", name, lambda found: condition(found["status"]["containerStatuses"][0]))
+    return found["status"]["containerStatuses"][0]
+
+
+def wait_for_log(cluster: Server, text: str, name: str = "app") -> None:
+    wait_until(lambda: text in log(cluster, name))
+
+
+def operator(*, target_port: int | str = "https", replicas: int = 1) -> list[Object]:
+    """Return the manifests of a validating webhook for ConfigMaps with the label ``checked``."""
+    container = {
+        "name": "hook",
+        "image": "webhook:1",
+        "command": ["/webhook", "--certificates=/certs"],
+        "args": ["--port=$(PORT)", "--leader-elect"],
+        "env": [{"name": "PORT", "value": "9443"}],
+        "ports": [{"name": "https", "containerPort": 9443}],
+        "readinessProbe": {"httpGet": {"port": "https", "scheme": "HTTPS"}, "initialDelaySeconds": 0},
+        "volumeMounts": [{"name": "certs", "mountPath": "/certs"}],
+    }
+    labels, volumes = {"app": "hook"}, [{"name": "certs", "secret": {"secretName": "hook"}}]
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [container], "volumes": volumes}}
+    certificate = {"secretName": "hook", "issuerRef": {"name": "own"}, "dnsNames": ["hook.default.svc"]}
+    webhook = {
+        "name": "hook.example.com",
+        "clientConfig": {"service": {"name": "hook", "namespace": "default", "port": 8443}},
+        "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["configmaps"]}],
+        "objectSelector": {"matchLabels": {"checked": "yes"}},
+        "sideEffects": "None",
+        "admissionReviewVersions": ["v1"],
+    }
+    configuration = resource("ValidatingWebhookConfiguration", "hook", "admissionregistration.k8s.io/v1")
+    configuration["metadata"]["annotations"] = {"cert-manager.io/inject-ca-from": "default/hook"}
+    deployment = {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template}
+    return [
+        resource("Issuer", "own", "cert-manager.io/v1", spec={"selfSigned": {}}),
+        resource(
+            "Certificate", "hook", "cert-manager.io/v1", spec=certificate | {"privateKey": {"algorithm": "ECDSA"}}
+        ),
+        resource("Deployment", "hook", "apps/v1", spec=deployment),
+        resource("Service", "hook", spec={"selector": labels, "ports": [{"port": 8443, "targetPort": target_port}]}),
+        configuration | {"webhooks": [webhook]},
+    ]
+
+
+CHECKED = resource("ConfigMap", "checked") | {"metadata": {"name": "checked", "labels": {"checked": "yes"}}}
