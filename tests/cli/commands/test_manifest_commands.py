@@ -115,9 +115,9 @@ def test_lint_fails_without_crds() -> None:
 
 
 def test_lint_finds_nothing_in_the_examples() -> None:
-    result = crdkit(
-        "lint", Path(__file__).parents[3] / "examples", "--exclude", "examples/console"
-    )  # has a deliberate mistake
+    # The console's example has a deliberate mistake, and a chart needs Helm.
+    excluded = ("--exclude=examples/console", "--exclude=examples/shirt-operator/chart")
+    result = crdkit("lint", Path(__file__).parents[3] / "examples", *excluded)
     assert (result.exit_code, result.stdout) == (0, "")
 
 
