@@ -5,6 +5,7 @@ subtrees:
   - file: docs/installation
   - file: docs/quick-starts/go
   - file: docs/quick-starts/python
+  - file: docs/quick-starts/operator
   - file: docs/quick-starts/explore
   - file: docs/quick-starts/ci
   - file: docs/quick-starts/crd

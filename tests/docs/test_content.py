@@ -15,6 +15,12 @@ def test_tutorial_shows_the_whole_kopf_example() -> None:
     assert {path.name: files.get(path.name) for path in paths} == {path.name: path.read_text() for path in paths}
 
 
+def test_quick_start_shows_the_test_of_the_shirt_operator() -> None:
+    files = {block.filename: block.source for block in code_blocks(ROOT / "docs/quick-starts/operator.md")}
+    for name in ("pytest.ini", "test_chart.py"):
+        assert files[name] == (ROOT / "examples/shirt-operator" / name).read_text()
+
+
 def test_every_lint_rule_is_documented() -> None:
     page = (ROOT / "docs/guides/lint.md").read_text()
     assert set(re.findall(r"`([a-z-]+)`(?=[^\n|]* \|)", page)) >= {rule.id for rule in RULES}
