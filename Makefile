@@ -87,7 +87,7 @@ bench: $(STAMP) ## Run the operator workload; compare with SERVER=url TOKEN=toke
 	$(BIN)/python -m benchmarks.compare $(if $(SERVER),--server $(SERVER) --token '$(TOKEN)') \
 		$(if $(PIDS),--pid $(PIDS) --chart docs/images/benchmark.svg)
 
-bench-parts: $(STAMP) ## Time start-up, the test server, the simulation and the offline tools
+bench-parts: $(STAMP) ## Time start-up, the test server, the simulation, --exec and the offline tools
 	$(BIN)/python -m benchmarks
 
 .PHONY: tools lint-workflows dist smoke

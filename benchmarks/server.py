@@ -23,15 +23,8 @@ from benchmarks import parcels
 
 ESTABLISH_TIMEOUT: Final = 30.0
 CREATED: Final = 201
-SERVE: Final = (
-    sys.executable,
-    "-c",
-    "from crdkit.cli.main import main; main()",
-    "serve",
-    "--port",
-    "0",
-    "--output=json",
-)
+CRDKIT: Final = (sys.executable, "-c", "from crdkit.cli.main import main; main()")
+SERVE: Final = (*CRDKIT, "serve", "--port", "0", "--output=json")
 _CACHE: Final = "PYTHONPYCACHEPREFIX"
 _RESIDENT = re.compile(r"VmRSS:\s+(\d+)")
 

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+import shutil
 import xml.etree.ElementTree as ET
 
 import pytest
 
 from benchmarks import __main__ as command
-from benchmarks import gateway, simulation, startup, tools
+from benchmarks import gateway, programs, simulation, startup, tools
 from benchmarks.compare import report
 from benchmarks.compare.__main__ import compare, parse_arguments
 
@@ -45,6 +46,11 @@ def test_validate_benchmark():
 
 def test_simulation_benchmark():
     assert all(row.value > 0 for row in simulation.measure(SECONDS, large=5))
+
+
+@pytest.mark.skipif(not shutil.which("helm"), reason="needs Helm")
+def test_exec_benchmark():
+    assert [row.value > 0 for row in programs.measure(SECONDS)] == [True, True]
 
 
 def test_startup_benchmark():
