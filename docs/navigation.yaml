@@ -16,6 +16,7 @@ subtrees:
   - file: docs/guides/envtest
   - file: docs/guides/pytest
   - file: docs/guides/run
+  - file: docs/guides/operators
   - file: docs/guides/simulation
   - file: docs/guides/fault-injection
   - file: docs/guides/explore

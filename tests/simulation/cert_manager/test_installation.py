@@ -22,7 +22,7 @@ VERSION = {"name": "v1", "served": True, "storage": True, "subresources": {"stat
 THEIR_CRD = {
     "apiVersion": "apiextensions.k8s.io/v1",
     "kind": "CustomResourceDefinition",
-    "metadata": {"name": NAME},
+    "metadata": {"name": NAME, "labels": {"app": "cert-manager"}},
     "spec": {
         "group": "cert-manager.io",
         "scope": "Namespaced",

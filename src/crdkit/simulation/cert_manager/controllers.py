@@ -196,8 +196,8 @@ class _Installer(_Injector):
             names = {"kind": kind.kind, "plural": kind.plural, "shortNames": [*kind.short_names]}
             spec = {"group": GROUP, "names": names, "scope": "Namespaced" if kind.namespaced else "Cluster"}
             crd = await self.create(self.kind, {"metadata": {"name": name}, "spec": spec | {"versions": [version]}})
-            # Own no fields, so that a server-side apply of the real CRD has no conflicts.
-            entries = [crd["metadata"]["managedFields"][0] | {"fieldsV1": {"f:metadata": {"f:labels": {}}}}]
+            # Own only a field that cannot differ, so that a server-side apply of the real CRD has no conflicts.
+            entries = [crd["metadata"]["managedFields"][0] | {"fieldsV1": {"f:spec": {"f:group": {}}}}]
             await self.update(self.kind, with_metadata(self.objects.at(key) or crd, managedFields=entries))
 
 
