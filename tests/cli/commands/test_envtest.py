@@ -59,7 +59,8 @@ FILE_OPTIONS = re.findall(r"^  (--\S+) (?:FILE|DIRECTORY|PATH)\b", envtest("--he
 @pytest.mark.parametrize("separator", [" ", "="])
 @pytest.mark.parametrize("option", sorted({"--audit-policy-file", "--token-file", *FILE_OPTIONS}))
 def test_server_options_are_passed_on_with_absolute_paths(option: str, separator: str, tmp_path: Path) -> None:
-    (tmp_path / "a=b").write_text("{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None}]}")
+    policy = "{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None}]}"
+    (tmp_path / "a=b").write_text("[]" if option == "--simulation-rules" else policy)
     script = (assets(*f"{option}{separator}a=b".split(), "--api-audiences", "a=b") / "kube-apiserver").read_text()
     assert f"{option}={tmp_path}/a=b --api-audiences a=b " in script
 
