@@ -82,3 +82,19 @@ def test_owner_references_are_removed(apiserver: Server) -> None:
     (warning,) = Files(apiserver).apply(obj("ConfigMap", "a", metadata={"ownerReferences": [owner]}), config_map("b"))
     assert warning.startswith("metadata.ownerReferences: removed")
     assert "ownerReferences" not in apiserver.get("ConfigMap", "a")["metadata"]
+
+
+def test_update_is_repeated_if_an_operator_writes_in_between(apiserver: Server) -> None:
+    def interfere(request: dict[str, Any]) -> dict[str, Any]:
+        if not request["oldObject"]["metadata"].get("labels") and not request["object"]["metadata"].get("labels"):
+            apiserver.patch("ConfigMap", "a", {"metadata": {"labels": {"seen": "yes"}}})
+        return {"allowed": True}
+
+    files = Files(apiserver)
+    assert files.apply(config_map("a")) == []
+    apiserver._backend.webhook_routes["127.0.0.1:1"] = interfere
+    hook = HOOK | {"admissionReviewVersions": ["v1"], "rules": [RULE | {"operations": ["UPDATE"]}]}
+    apiserver.apply(obj("ValidatingWebhookConfiguration", "a", ADMISSION, webhooks=[hook]))
+    assert files.apply(config_map("a") | {"data": {"new": "value"}}) == []
+    found = apiserver.get("ConfigMap", "a")
+    assert (found["data"]["new"], found["metadata"]["labels"]) == ("value", {"seen": "yes"})

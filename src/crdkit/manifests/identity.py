@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
-from crdkit.meta.version import SUPPORTED
+from crdkit.meta.version import SUPPORTED, KubeVersion
 from crdkit.scheme.kinds import all_kinds
 
 DEFAULT_NAMESPACE: Final = "default"
@@ -71,3 +71,14 @@ def display_name(value: JsonObject, *, namespaced: bool = False) -> str:
     kind, name = kind or "object", name or f"{string_at(value, 'metadata', 'generateName')}*"
     namespace = string_at(value, "metadata", "namespace") or (DEFAULT_NAMESPACE if namespaced else "")
     return f"{kind} {namespace}/{name}" if namespace else f"{kind} {name}"
+
+
+def is_installed(manifest: JsonObject) -> bool:
+    """Return whether a manifest is part of an installation, unlike a Helm hook for a test, an upgrade or a deletion."""
+    hooks = string_at(manifest, "metadata", "annotations", "helm.sh/hook")
+    return not hooks or "install" in hooks
+
+
+def needs_operator(manifest: JsonObject, kube: KubeVersion) -> bool:
+    """Return whether a manifest is a custom resource, other than the certificates that an operator starts with."""
+    return group_kind(manifest).group not in {"cert-manager.io", *(kind.group for kind in all_kinds(kube))}

@@ -145,10 +145,12 @@ class Simulation:
 
     def unmatched_rules(self, *, shared: bool) -> list[str]:
         """Return a line for each rule that no pod has matched. ``shared`` selects the rules of the checkpoint."""
-        self.script.note_matches(self.cluster().kubelet.objects.all())
+        self.script.note_matches(pods := self.cluster().kubelet.objects.all())
         unmatched = ((sort, rule) for sort, rule in self.script.rules() if not rule.has_matched)
         lines = (f"no pod matched the {sort} rule for {it.matcher}" for sort, it in unmatched if it.is_shared == shared)
-        return list(dict.fromkeys(lines))
+        images = sorted({it["image"] for pod in pods for it in pod["spec"]["containers"]})
+        hint = f"; pods have the images {', '.join(images[:8])}" if images else ""
+        return [line + hint * ("--exec" in line) for line in dict.fromkeys(lines)]
 
     def checkpoint(self) -> Checkpoint:
         """Return the state that `roll_back` restores."""

@@ -9,6 +9,7 @@ from urllib.parse import urlencode
 
 from crdkit.gocompat import json
 from crdkit.manifests import kubectl_apply
+from crdkit.manifests.identity import needs_operator
 from crdkit.meta.status import failure
 from crdkit.meta.types import JsonObject
 from crdkit.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
@@ -78,7 +79,7 @@ class Client:
         ``manifest`` is a dictionary, YAML or JSON text, the path of a file or directory tree, a glob pattern, or an
         iterable of these. CRDs are applied first and are established on return; namespaces come next. An update
         keeps the fields that others have set. ``namespace`` is for objects without one, and ``strict`` rejects
-        unknown and duplicate fields.
+        unknown and duplicate fields. With ``exec``, custom resources come last, once the operator serves its webhooks.
 
         Kustomizations and Helm charts are rendered, with the top-level options of ``.crdkit.yaml``. ``options``
         overrides those, as in ``{"helm-values": ["test.yaml"]}``.
@@ -86,8 +87,21 @@ class Client:
         Raises `ManifestError` for unreadable input, before anything is applied. Raises `Rejected` at the first
         object that the server rejects; earlier objects stay applied.
         """
+        kube, simulation = self._backend.settings.kube, self._backend.server.simulation
+        objects = manifests.read(manifest, kube, options or {}, strict=strict)
+        if not (simulation and simulation.programs):
+            return self._apply_all(objects, namespace, strict=strict)
+        first, later = ([it for it in objects if needs_operator(it.value, kube) == late] for late in (False, True))
+        applied = self._apply_all(first, namespace, strict=strict)
+        if first and later:
+            self._backend.run(simulation.wait_for_webhooks())
+        return applied + self._apply_all(later, namespace, strict=strict)
+
+    def _apply_all(
+        self, objects: Sequence[manifests.ManifestObject], namespace: str, *, strict: bool
+    ) -> builtins.list[JsonObject]:
         applied = []
-        for obj, origin in manifests.read(manifest, self._backend.settings.kube, options or {}, strict=strict):
+        for obj, origin in objects:
             try:
                 result = self._apply(obj, obj["metadata"].get("namespace") or namespace, _field_validation(strict))
                 is_crd = obj["apiVersion"] == CUSTOM_RESOURCE_DEFINITION.api_version

@@ -9,6 +9,7 @@ from typing import Any, Final, NamedTuple, TypeAlias
 
 from crdkit.gocompat import json
 from crdkit.manifests import documents, loading
+from crdkit.manifests.identity import is_installed
 from crdkit.manifests.options import CONFIG_FILE, SHARED_KEYS, ReadOptions, read_config
 from crdkit.meta.types import JsonObject
 from crdkit.meta.version import KubeVersion
@@ -67,7 +68,7 @@ def _read_path(path: str, options: ReadOptions) -> list[documents.Document]:
     manifests = loading.load([path], options)
     for file, message in manifests.warnings:
         raise ManifestError(f"{file}: {message}")
-    found = list(documents.parsed(manifests.distinct()))
+    found = [document for document in documents.parsed(manifests.distinct()) if is_installed(document.value)]
     if not found:
         raise ManifestError(f"no objects to apply in {path}")
     return found

@@ -62,7 +62,7 @@ def _read_options(config: pytest.Config) -> None:
         ("runtime_config", lambda value: ",".join(value.split())),
         ("simulate", bool),
         ("simulation_rules", (config.inipath.parent if config.inipath else config.rootpath).joinpath),
-        ("exec", tuple),
+        ("exec", _checked_programs),
         ("exec_allow", tuple),
         ("skip_unresolved_webhooks", bool),
         ("enable_admission_plugins", tuple),
@@ -79,6 +79,13 @@ def _read_options(config: pytest.Config) -> None:
     for path in config.getini("crdkit_crds"):
         if not path.exists():
             raise pytest.UsageError(f"crdkit_crds: {path} does not exist")
+
+
+def _checked_programs(values: list[str]) -> list[str]:
+    from crdkit.simulation.programs.options import Programs  # noqa: PLC0415 (keeps pytest's start-up fast)
+
+    Programs.parse(values, ())
+    return values
 
 
 def _check_gates(options: dict[str, Any]) -> None:

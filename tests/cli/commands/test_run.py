@@ -54,6 +54,14 @@ def run(*arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run([*RUN, *arguments], capture_output=True, text=True, check=False)
 
 
+def test_only_hooks_for_installation_are_applied() -> None:
+    hook = (
+        "{apiVersion: v1, kind: ConfigMap, metadata: {name: a, annotations: {helm.sh/hook: '%s'}}, data: {color: %s}}"
+    )
+    Path("in.yaml").write_text(f"{hook % ('pre-install,pre-upgrade', 'red')}\n---\n{hook % ('pre-delete', 'blue')}")
+    assert run("in.yaml", "--", sys.executable, "client.py").stdout == "red None\n"
+
+
 def test_the_command_sees_the_manifests_and_decides_the_status() -> None:
     result = run("in.yaml", "--", sys.executable, "client.py")
     assert (result.returncode, result.stdout, result.stderr) == (7, "red None\n", "")

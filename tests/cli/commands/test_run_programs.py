@@ -12,7 +12,16 @@ from pathlib import Path
 import psutil
 import pytest
 
-from tests.simulation.programs.conftest import CHECKED, FOREVER, WEBHOOK, Object, operator, pod, shell
+from tests.simulation.programs.conftest import (
+    CHECKED,
+    FOREVER,
+    WEBHOOK,
+    Object,
+    operator,
+    operator_with_sample,
+    pod,
+    shell,
+)
 from tests.support.programs import needs_kubectl, require_user_namespaces
 from tests.support.waiting import TIMEOUT, wait_until
 
@@ -44,14 +53,7 @@ def run(*arguments: str, script: str, prefix: tuple[str, ...] = ()) -> subproces
 
 
 def test_custom_resources_wait_for_the_webhook() -> None:
-    names = {"kind": "Kite", "plural": "kites"}
-    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
-    spec = {"group": "example.com", "scope": "Cluster", "names": names, "versions": [version]}
-    crd = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "spec": spec}
-    manifests = operator()
-    manifests[-1]["webhooks"][0]["rules"][0] |= {"apiGroups": ["example.com"], "resources": ["kites"]}
-    kite = CHECKED | {"apiVersion": "example.com/v1", "kind": "Kite"}
-    file = write("in.yaml", kite, crd | {"metadata": {"name": "kites.example.com"}}, *manifests)
+    file = write("in.yaml", *operator_with_sample())
     result = run(f"--exec=webhook:*={WEBHOOK}", file, script="echo ran")
     assert (result.returncode, result.stdout) == (2, "")
     assert "rejected with --port=9443" in result.stderr
@@ -72,8 +74,13 @@ def test_summary_shows_crashes_and_unused_programs() -> None:
     assert result.stderr.splitlines() == [
         "crdkit run: pod default/app container main exited with 1",
         "    broken",
-        "crdkit run: warning: no pod matched the --exec rule for image=typo",
+        "crdkit run: warning: no pod matched the --exec rule for image=typo; pods have the images shell:1",
     ]
+
+
+def test_summary_says_why_a_program_has_not_started() -> None:
+    result = run(f"--exec=webhook:*={WEBHOOK}", write("in.yaml", *operator()[2:]), script="true")
+    assert 'has not started: secret "hook" not found' in result.stderr
 
 
 def test_one_copy_runs_without_user_namespaces() -> None:

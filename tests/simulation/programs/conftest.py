@@ -117,3 +117,14 @@ def operator(*, target_port: int | str = "https", replicas: int = 1) -> list[Obj
 
 
 CHECKED = resource("ConfigMap", "checked") | {"metadata": {"name": "checked", "labels": {"checked": "yes"}}}
+
+
+def operator_with_sample() -> list[Object]:
+    """Return a custom resource, its CRD, and the manifests of a webhook that rejects it."""
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
+    spec = {"group": "example.com", "scope": "Cluster", "names": {"kind": "Kite", "plural": "kites"}}
+    crd = resource("CustomResourceDefinition", "kites.example.com", "apiextensions.k8s.io/v1")
+    manifests = operator()
+    manifests[-1]["webhooks"][0]["rules"][0] |= {"apiGroups": ["example.com"], "resources": ["kites"]}
+    sample = CHECKED | {"apiVersion": "example.com/v1", "kind": "Kite"}
+    return [sample, crd | {"spec": spec | {"versions": [version]}}, *manifests]

@@ -13,6 +13,7 @@ from tests.simulation.programs.conftest import (
     PROGRAMS,
     log,
     operator,
+    operator_with_sample,
     output,
     pod,
     resource,
@@ -85,6 +86,11 @@ def test_webhook_is_called_through_its_service(cluster: Server) -> None:
     cluster.patch("Deployment", "hook", {"spec": {"replicas": 0}})
     cluster.simulation.advance(0)
     assert 'no endpoints available for service "hook"' in rejection(cluster)
+
+
+def test_custom_resources_are_applied_once_the_webhook_is_up(cluster: Server) -> None:
+    with pytest.raises(Rejected, match="rejected with"):
+        cluster.apply(operator_with_sample())
 
 
 def test_wrong_target_port_is_refused(cluster: Server) -> None:

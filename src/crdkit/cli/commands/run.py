@@ -13,10 +13,9 @@ import click
 from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import ServerFlags, temporary_server_options
 from crdkit.manifests.documents import Document, Input
-from crdkit.manifests.identity import defined_kind, group_kind
+from crdkit.manifests.identity import is_installed, needs_operator
 from crdkit.manifests.options import ReadOptions
 from crdkit.offline.applier import Applier
-from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.report import formats
 from crdkit.report.findings import Severity
@@ -117,13 +116,15 @@ def _read(paths: Sequence[str], reading: ReadOptions) -> Sequence[Input]:
     reporting.warn_about(manifests)
     if manifests.warnings or not manifests.inputs:
         reporting.fail("the input is incomplete" if manifests.warnings else "the input contains no objects")
-    return manifests.distinct()
+    return [
+        it for it in manifests.distinct() if not isinstance(it.document, Document) or is_installed(it.document.value)
+    ]
 
 
 async def _summarize(server: Server, status: int) -> int:
     """Report what was not simulated and what the programs in pods last wrote, and return the exit status."""
     if (simulation := server.simulation) and simulation.running:
-        for output in simulation.last_output(running=bool(status)):
+        for output in simulation.last_output(running=status not in (0, 126, 127)):
             reporting.warn(f"crdkit run: {output}")
         for gap in await simulation.running.gaps():
             reporting.warn(f"crdkit run: warning: {gap}")
@@ -138,9 +139,10 @@ async def _install(server: Server, manifests: Sequence[Input]) -> bool:
     applier = Applier(server.registry, FieldValidation.STRICT, webhooks=True)
     if not (server.simulation and server.simulation.programs):
         return await _apply(applier, manifests)
-    values = [document.value if isinstance(document, Document) else {} for _, document in manifests]
-    kinds = {kind for kind in map(defined_kind, filter(is_crd, values)) if kind.group != "cert-manager.io"}
-    first = [each for each, value in zip(manifests, values, strict=True) if group_kind(value) not in kinds]
+    kube = server.registry.kube
+    first = [
+        it for it in manifests if not (isinstance(it.document, Document) and needs_operator(it.document.value, kube))
+    ]
     if not await _apply(applier, first):
         return False
     for failure in await server.simulation.wait_for_webhooks():
@@ -154,6 +156,8 @@ async def _apply(applier: Applier, manifests: Sequence[Input]) -> bool:
     if report.findings:
         click.echo(formats.render(report, formats.Output.TEXT), err=True)
     if report.skip_reasons or any(finding.severity is Severity.ERROR for finding in report.findings):
+        if any("no CRD" in reason for reason in report.skip_reasons.values()):
+            reporting.warn("crdkit: name the missing CRDs as more manifests, or leave the objects out with --exclude")
         reporting.warn("crdkit: not all manifests could be applied, so the command was not run")
         return False
     return True

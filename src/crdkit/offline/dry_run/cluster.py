@@ -137,9 +137,15 @@ class TargetCluster:
         return crd is not None and crd.conversion.get("strategy") == "Webhook"
 
     async def apply(
-        self, resource: Resource, manifest: JsonObject, deployer: Deployer = DEFAULT_DEPLOYER, *, dry_run: bool
+        self,
+        resource: Resource,
+        manifest: JsonObject,
+        deployer: Deployer = DEFAULT_DEPLOYER,
+        *,
+        dry_run: bool,
+        retries: int = 10,
     ) -> ValidationResult:
-        """Send a manifest as ``deployer`` would, with fieldValidation=Warn."""
+        """Send a manifest as ``deployer`` would, with fieldValidation=Warn, and again if an operator wrote first."""
         if deployer.method is Method.CLIENT_SIDE and deployer.annotates:
             if not string_at(manifest, "metadata", "name") and string_at(manifest, "metadata", "generateName"):
                 message = "cannot use generate name with apply"
@@ -148,11 +154,14 @@ class TargetCluster:
                 )
             namespace = object_key(manifest, namespaced=resource.info.namespaced).namespace
             manifest = kubectl_apply.annotated(manifest, namespace)
+        entry = self._stored(resource, manifest)
         request = await self._request(resource, manifest, deployer, dry_run=dry_run)
         await self._ensure_namespace(request.namespace)
         try:
             response = await self._registry.handle(request)
         except StatusError as error:
+            if error.code == 409 and retries and self._stored(resource, manifest) != entry:
+                return await self.apply(resource, manifest, deployer, dry_run=dry_run, retries=retries - 1)
             errors = status_errors(error)
             return ValidationResult(error.code, None, errors, request.warnings, _unknown_fields(request), str(error))
         assert isinstance(response, Response)

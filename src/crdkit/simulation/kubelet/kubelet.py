@@ -270,7 +270,7 @@ class PodKubelet(Machine):
             times[container.name] = now
         started = times.get(container.name) or seconds_of(pod["status"].get("startTime"))
         state = pod_status.next_state(container, behavior, started, now)
-        if behavior is _DEFAULT and container.role == "regular" and state.name == "terminated":
+        if behavior is _DEFAULT and container.role == "regular" and container.policy != "Always":
             gaps.COMPLETION.report(self, pod)
         return state
 

@@ -31,6 +31,7 @@ from crdkit.simulation.objects import (
     NODE,
     WORKLOADS,
     claims_of,
+    condition_of,
     integer,
     is_deleted,
     name_of,
@@ -54,9 +55,9 @@ _START_SECONDS: Final = 60
 _RESYNC_SECONDS: Final = 60
 _MAX_CRASHES: Final = 10
 _LIMITATION: Final = (
-    "pods get no network and mounts of their own, because user namespaces are unavailable ({}). Each workload runs one "
+    "pods get no network and mounts of their own, because user namespaces are unavailable. Each workload runs one "
     "copy on this machine's network, with KUBECONFIG, with mount paths rewritten and without --leader-elect. To get "
-    "them, use Linux: in Docker, pass --security-opt seccomp=unconfined --security-opt apparmor=unconfined; on Ubuntu, "
+    "them in Docker, pass --security-opt seccomp=unconfined --security-opt apparmor=unconfined; on Ubuntu, "
     "run sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0"
 )
 
@@ -81,7 +82,7 @@ class ProgramKubelet(PodKubelet):
             try:
                 await network.isolate("crdkit", [])
             except OSError as error:
-                self._programs.limitation = _LIMITATION.format(error)
+                self._programs.limitation = f"{_LIMITATION} (the error was: {error})"
                 logger.warning("crdkit: %s", self._programs.limitation)
             await network.close()
         await super().start()
@@ -302,14 +303,24 @@ class ProgramKubelet(PodKubelet):
         return runs[0 if previous and container.state.name != "waiting" else -1].follow_log()
 
     def last_output(self, *, running: bool) -> list[str]:
-        """Return the last lines of each program that has crashed, and with ``running`` of those that still run."""
+        """Return the last lines of each program that has crashed, and with ``running`` of those that still run.
+
+        A program that cannot start gets a line with the reason.
+        """
         processes = {f"{name} exited with {it.exit_code}": it for name, it in self._crashes.items()}
         for key, sandbox in self._sandboxes.items() if running else ():
             pod = key.removeprefix(self.prefix)
             processes |= {f"{pod} container {it.container['name']} is running": it for it in sandbox.running()}
         texts = {title: b"".join(entry.text for entry in next(it.follow_log())) for title, it in processes.items()}
         tails = {title: text[-4000:].decode(errors="replace").splitlines()[-15:] for title, text in texts.items()}
+        tails |= {line: [] for each in self.objects.all() for line in self._obstacles(each)}
         return ["\n    ".join([f"pod {title}", *lines]) for title, lines in tails.items()]
+
+    def _obstacles(self, pod: JsonObject) -> Iterator[str]:
+        for container in containers_of(pod):
+            reason = (container.state.details or condition_of(pod["status"], "PodScheduled")).get("message")
+            if reason and self._program(pod, container) and not container.state.has_run:
+                yield f"{namespace_of(pod)}/{name_of(pod)} has not started: {reason}"
 
     # Connections
 
