@@ -13,7 +13,10 @@ from crdkit.server.directories import write_private
 from crdkit.simulation.kubelet.kubelet import NODE_NAME
 from crdkit.simulation.objects import POD
 
-_OWN, _SWITCHES = Path("~/.kube/config").expanduser().resolve(), ("--all -A", "--quiet -q", "--retain")
+_OWN, _SWITCHES = (
+    Path("~/.kube/config").expanduser().resolve(),
+    ("--all -A", "--quiet -q", "--retain", "--internal", "--version"),
+)
 _CONTROL_PLANE = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
 
 
@@ -37,7 +40,7 @@ def _run(flags: argparse.Namespace) -> None:
     config = (flags.config and yaml.read(flags.config.read()).value) or {}
     name = flags.name or os.getenv("KIND_CLUSTER_NAME") or config.get("name") or "kind"
     current = state.read_text() if (state := flags.directory / "cluster").exists() else None
-    match flags.words:
+    match ["version"] if flags.version else flags.words:
         case ["version"]:
             print("kind v0.30.0 (a stand-in from crdkit)")
         case ["get", "clusters"]:

@@ -184,6 +184,7 @@ class Server:
         await publish_address(self._cache, self.registry.builtin(), tls.WILDCARD_HOSTS.get(ip, ip), port)
         if settings.programs:
             settings.programs.api = tls.WILDCARD_HOSTS.get(ip, ip), port
+            settings.programs.directory = settings.directory
         if settings.client_ca_file is not None:
             ca_bundle = settings.client_ca_file.read_text(encoding="utf-8", errors="replace")
             from crdkit.resources.bootstrap.client_ca import publish_client_ca

@@ -129,7 +129,8 @@ def _warn_of_omissions(server: Server) -> None:
     for fault in server.faults.unused():
         selected = ", ".join(f"{name}={value}" for name, value in vars(fault.matcher).items() if value)
         warnings.warn(f"no request met the injected {fault} for {selected}", UnusedFaultWarning, stacklevel=1)
-    _warn_of_simulation(server.simulation.gaps() if server.simulates else [])
+    if server.simulates:
+        _warn_of_simulation([*server.simulation.gaps(), *server.simulation.last_output(running=False)])
 
 
 def _warn_of_simulation(lines: list[str]) -> None:
@@ -175,7 +176,7 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
     if report.failed and (server := item.stash.get(_SERVER, None)):
         report.sections.append(("apiserver requests", server.request_log()))
         if server.simulates and (output := server.simulation.last_output()):
-            report.sections.append(("apiserver programs", output))
+            report.sections.append(("apiserver programs", "\n".join(output)))
     return report
 
 

@@ -131,9 +131,9 @@ class Simulation:
         programs, lines = self._simulation.programs, self._backend.call(self._simulation.unmatched_rules, shared=True)
         return [programs.limitation, *lines] if programs and programs.limitation else lines
 
-    def last_output(self) -> str:
-        """Return the last lines from each program in a pod that is running, or has crashed since the last reset."""
-        return "\n".join(self._backend.call(self._simulation.last_output, running=True))
+    def last_output(self, *, running: bool = True) -> list[str]:
+        """Return the last lines of each program that has crashed since the reset or, with ``running``, is running."""
+        return self._backend.call(self._simulation.last_output, running=running)
 
     def behave(self, behavior: str, **match: Unpack[PodMatch]) -> None:
         """Make the matching pods behave as if ``behavior`` were their ``crdkit/simulate`` annotation.

@@ -32,7 +32,7 @@ def outside() -> Iterator[socket.socket]:
 @pytest.fixture(scope="package")
 def running_server(outside: socket.socket) -> Iterator[Server]:
     require_user_namespaces()
-    routes = [f"db.example.com:5432=127.0.0.1:{outside.getsockname()[1]}", "hook.default.svc:8443"]
+    routes = [f"db.example.com:5432=127.0.0.1:{outside.getsockname()[1]}", "hook.default.svc:8443", "127.0.0.1:1"]
     with Server(exec=PROGRAMS, exec_allow=routes, timeout=TIMEOUT) as server:
         yield server
 

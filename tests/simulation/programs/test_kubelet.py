@@ -5,11 +5,13 @@ from __future__ import annotations
 import psutil
 import pytest
 
-from crdkit.testing import Server
+from crdkit.testing import Rejected, Server
 from tests.simulation.programs.conftest import (
     FOREVER,
+    WEBHOOK,
     container_status,
     log,
+    operator_with_sample,
     output,
     pod,
     resource,
@@ -23,7 +25,8 @@ SERVE = """
 import http.server, os
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
-        self.send_response(int(open("/config/code").read()))
+        self.send_response(302 if self.path == "/" else int(open("/config/code").read()))
+        self.send_header("Location", "/health")
         self.end_headers()
 http.server.HTTPServer(("", 80), Handler).serve_forever()
 """
@@ -34,9 +37,9 @@ def test_program_replaces_the_first_word_of_the_command(cluster: Server) -> None
     assert output(cluster, pod(container)) == "first second\nerror\n"
     found = cluster.get("Pod", "app")["status"]
     assert (found["phase"], found["containerStatuses"][0]["state"]["terminated"]["exitCode"]) == ("Failed", 3)
-    assert (
-        cluster.simulation.last_output() == "pod default/app container main exited with 3\n    first second\n    error"
-    )
+    assert cluster.simulation.last_output() == [
+        "pod default/app container main exited with 3\n    first second\n    error"
+    ]
 
 
 def test_crash_loop_backs_off_on_the_clock(cluster: Server) -> None:
@@ -66,6 +69,22 @@ def test_sidecar_is_stopped_after_the_job(cluster: Server) -> None:
     output(cluster, pod(shell("true"), initContainers=[shell(FOREVER, "side", restartPolicy="Always")]))
     found = cluster.get("Pod", "app")["status"]
     assert (found["phase"], found["initContainerStatuses"][0]["state"]["terminated"]["exitCode"]) == ("Succeeded", 143)
+    assert (found["initContainerStatuses"][0]["restartCount"], cluster.simulation.last_output()) == (0, [])
+
+
+def test_many_short_programs(cluster: Server) -> None:
+    spec = {"template": {"spec": pod(shell("true"))["spec"]}, "completions": 25, "parallelism": 25, "backoffLimit": 0}
+    cluster.apply(resource("Job", "many", "batch/v1", spec=spec))
+    cluster.wait_for("Job", "many", "Complete")
+
+
+def test_waiting_for_webhooks_outlasts_exits_on_purpose(cluster: Server) -> None:
+    manifests = operator_with_sample()
+    spec = manifests[4]["spec"]["template"]["spec"]
+    script = f"echo >> $HOME/runs; [ $(wc -l < $HOME/runs) -lt 3 ] || exec {WEBHOOK} --certificates=/certs --port=9443"
+    spec["containers"][0] |= {"image": "shell:1", "command": ["sh"], "args": [script]}
+    with pytest.raises(Rejected, match="rejected with"):
+        cluster.apply(manifests)
 
 
 @pytest.mark.parametrize(("trap", "grace", "exit_code"), [("echo bye; exit 0", 600, 0), ("echo bye", 2, 137)])

@@ -21,7 +21,7 @@ def test_invalid_command(value: str) -> None:
         Programs.parse([value], [])
 
 
-@pytest.mark.parametrize("value", ["db", "db:0", "db:70000", "db:0=host:1", "a b:1", "db=host:1"])
+@pytest.mark.parametrize("value", ["db", "db:0", "db:70000", "db:0=host:1", "a b:1", "db=host:1", "999.1.1.1:80"])
 def test_invalid_route(value: str) -> None:
-    with pytest.raises(ValueError, match="HOST:PORT"):
+    with pytest.raises(ValueError, match=r"HOST:PORT|not permitted"):
         Programs.parse([], [value])

@@ -30,6 +30,7 @@ def test_variables_that_load_code() -> None:
         "NODE_OPTIONS",
         "JAVA_TOOL_OPTIONS",
         "BASH_ENV",
+        "HOME",
         "PATH",
     ]
     usual = ["PYTHONUNBUFFERED", "NODE_NAME", "ENV", "GOMAXPROCS", "GIT_REPO", "CONFIG_PATH"]
@@ -55,6 +56,12 @@ def test_sources(cluster: Server, monkeypatch: pytest.MonkeyPatch) -> None:
     assert found.items() >= (expected | {"IP": cluster.get("Pod", "app")["status"]["podIP"]}).items()
     assert not found.keys() & {"ABSENT", "LD_PRELOAD", "CLOUD_PASSWORD", "KUBECONFIG"}
     assert any("LD_PRELOAD could load code" in line for line in cluster.simulation.gaps())
+
+
+def test_total_size_is_bounded(cluster: Server) -> None:
+    env = [{"name": "A", "value": "x" * 100_000}, *({"name": f"B{n}", "value": "$(A)"} for n in range(1000))]
+    cluster.apply(pod(shell("env", env=env)))
+    container_status(cluster, lambda status: "at most 8 MiB" in status["state"]["waiting"]["message"])
 
 
 def test_variables_that_double_do_not_fill_the_memory(cluster: Server) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
@@ -20,7 +21,7 @@ def test_key_cannot_leave_its_volume(tmp_path: Path, name: str) -> None:
     (tmp_path / "volume").mkdir()
     with pytest.raises(ValueError, match="leads out of its volume"):
         volumes.write(tmp_path / "volume", {name.format(tmp=tmp_path): (b"", 0o644)})
-    assert not list(tmp_path.rglob("escaped"))
+    assert list(tmp_path.rglob("*")) == [tmp_path / "volume"]
 
 
 def test_write_replaces_the_files(tmp_path: Path) -> None:
@@ -57,6 +58,15 @@ def test_mount_cannot_replace_code(tmp_path: Path, target: str) -> None:
     mount = Mount(str(tmp_path / "volume"), target.format(app=tmp_path / "app", lib=Path(sys.prefix, "lib")))
     with pytest.raises(ValueError, match="could replace code"):
         list(volumes.protect([sys.executable, str(tmp_path / "app/main.py")], [mount]))
+
+
+@pytest.mark.parametrize(("name", "mode"), [("there", 0o644), ("module.py", 0o644), ("kubectl", 0o755)])
+def test_volume_cannot_add_code_to_an_unknown_directory(tmp_path: Path, name: str, mode: int) -> None:
+    (tmp_path / "there").touch()
+    (source := tmp_path / "source").touch(mode)
+    with pytest.raises(ValueError, match="could replace code"):
+        list(volumes.protect(["/bin/sh"], [Mount(str(source), str(tmp_path / name), is_read_only=True)]))
+    assert not list(volumes.protect(["/bin/sh"], [Mount(str(source), f"/scripts/{name}", is_read_only=True)]))
 
 
 def test_program_stays_visible_below_a_mount(tmp_path: Path) -> None:
@@ -113,6 +123,20 @@ def test_host_path_is_empty(cluster: Server, tmp_path: Path) -> None:
 def test_mount_over_the_system_keeps_the_container_waiting(cluster: Server) -> None:
     cluster.apply(pod(shell("true", volumeMounts=[{"name": "scratch", "mountPath": "/usr/lib"}]), volumes=[SCRATCH]))
     container_status(cluster, lambda status: "could replace code" in status["state"]["waiting"]["message"])
+
+
+@pytest.mark.parametrize(("paths", "message"), [(["d", "d/e"], "File exists"), (range(100), "at most 8 MiB")])
+def test_volume_that_cannot_be_written(cluster: Server, paths: Iterable[object], message: str) -> None:
+    cluster.apply(resource("ConfigMap", "a", data={"k": "x" * 100_000}))
+    volume = {"name": "a", "configMap": {"name": "a", "items": [{"key": "k", "path": str(path)} for path in paths]}}
+    cluster.apply(pod(shell("true", volumeMounts=[{"name": "a", "mountPath": "/a"}]), volumes=[volume]))
+    cluster.simulation.advance(0)
+    container_status(cluster, lambda status: message in status["state"]["waiting"]["message"])
+
+
+def test_home_and_the_program_survive_a_volume_at_tmp(cluster: Server) -> None:
+    container = shell("touch $HOME/a /tmp/b && echo done", volumeMounts=[{"name": "scratch", "mountPath": "/tmp"}])
+    assert output(cluster, pod(container, volumes=[SCRATCH])) == "done\n"
 
 
 def test_secret_is_updated_in_a_running_pod(cluster: Server) -> None:

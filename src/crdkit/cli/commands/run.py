@@ -85,6 +85,8 @@ def run(  # noqa: PLR0913 (one parameter per option)
         raise click.UsageError("expected a command after --, as in: crdkit run config/crd -- pytest")
     if (in_cluster or commands) and flags.http:
         raise click.UsageError(f"{'--exec' if commands else '--in-cluster'} cannot be used with --http")
+    if routes and not commands:
+        raise click.UsageError("--exec-allow needs --exec")
     programs = options.parsed("--exec", lambda values: Programs.parse(values, routes), commands) if commands else None
     flags.simulate |= kind or bool(programs)
     manifests = _read(paths, reading) if paths else ()

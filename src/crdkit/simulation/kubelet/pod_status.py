@@ -112,6 +112,7 @@ def containers_of(pod: JsonObject) -> Iterator[Container]:
             status, own = statuses.get(spec["name"], {}), "sidecar" if role == "init" and is_sidecar(spec) else role
             name, details = next(iter(status.get("state", {}).items()), ("waiting", {}))
             state = State(name, details, status.get("restartCount", 0), status.get("lastState", {}).get("terminated"))
+            state = state._replace(is_started=status.get("started", False))
             yield Container(spec, own, policies.get(own, "Always"), state, status.get("image", spec["image"]))
 
 
@@ -205,11 +206,13 @@ def next_states(
     """
     containers, states = list(containers_of(pod)), {}
     is_ending, is_initializing = is_deleted(pod) or deadline(pod, now) <= now, False
+    helpers = [each for each in containers if each.role in ("sidecar", "ephemeral") and each.state.has_run]
     for container in containers:
-        state, is_helper = container.state, container.role in ("sidecar", "ephemeral")
-        if state.name == "terminated" and (is_ending or not container.restarts_after(state.details["exitCode"])):
+        state = container.state
+        is_done = state.name == "terminated" and (is_ending or not container.restarts_after(state.details["exitCode"]))
+        if is_done or container in helpers:
             pass
-        elif is_ending and not (is_helper and state.name == "running"):
+        elif is_ending:
             state = stop(container)
         elif (obstacle or is_initializing) and not state.has_run:
             state = state.waiting(*obstacle if obstacle and container.role == "regular" else ["PodInitializing"])
@@ -218,13 +221,14 @@ def next_states(
         states[container.name] = state
         is_initializing |= not _lets_others_start(container, state)
     main = [(each.role, states[each.name]) for each in containers if each.role in ("init", "regular")]
-    has_failed = any(state.details.get("exitCode") for role, state in main if role == "init")
-    if all(state.name == "terminated" for _, state in main) or (has_failed and not is_ending):
-        helpers = (each for each in containers if each.role in ("sidecar", "ephemeral") and states[each.name].has_run)
-        states |= {each.name: stop(each) for each in helpers if states[each.name].name != "terminated"}
-        if all(state.name != "running" for state in states.values()):
-            has_failed = deadline(pod, now) <= now or any(state.details.get("exitCode") for _, state in main)
-            return "Failed" if has_failed else "Succeeded", states
+    is_over = all(state.name == "terminated" for _, state in main)
+    is_over |= not is_ending and any(state.details.get("exitCode") for role, state in main if role == "init")
+    for helper in helpers:  # These outlast the others.
+        if not is_over or helper.state.name != "terminated":
+            states[helper.name] = stop(helper) if is_over else run(helper)
+    if is_over and all(state.name != "running" for state in states.values()):
+        has_failed = deadline(pod, now) <= now or any(state.details.get("exitCode") for _, state in main)
+        return "Failed" if has_failed else "Succeeded", states
     return "Running" if all(state.has_run for _, state in main) else "Pending", states
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import shutil
 import tempfile
 import time
 from collections.abc import Awaitable, Callable, Iterator, Sequence
@@ -53,6 +52,7 @@ logger = logging.getLogger(__name__)
 
 _START_SECONDS: Final = 60
 _RESYNC_SECONDS: Final = 60
+_HURRIED_RESTARTS: Final = 4
 _MAX_CRASHES: Final = 10
 _LIMITATION: Final = (
     "pods get no network and mounts of their own, because user namespaces are unavailable. Each workload runs one "
@@ -67,7 +67,10 @@ class ProgramKubelet(PodKubelet):
 
     def __init__(self, environment: Environment, script: Script, programs: Programs) -> None:
         super().__init__(environment, script)
-        self._directory = Path(tempfile.mkdtemp(prefix="crdkit-pods-")).resolve()
+        self._temporary = tempfile.TemporaryDirectory(
+            prefix="pods-", dir=programs.directory, ignore_cleanup_errors=True
+        )
+        self._directory = Path(self._temporary.name).resolve()
         self._programs, self._hurry = programs, asyncio.Event()
         self._sandboxes: dict[str, Sandbox] = {}
         self._crowded: set[str] = set()
@@ -91,7 +94,7 @@ class ProgramKubelet(PodKubelet):
     async def stop(self) -> None:
         await super().stop()
         await asyncio.gather(*(sandbox.close() for sandbox in self._sandboxes.values()))
-        shutil.rmtree(self._directory, ignore_errors=True)
+        self._temporary.cleanup()
 
     # Pods
 
@@ -142,7 +145,7 @@ class ProgramKubelet(PodKubelet):
             await self._update_volumes(pod, sandbox)
             sandbox.fault = ""
         except (OSError, ValueError, StatusError) as error:
-            sandbox.fault = str(error)
+            sandbox.fault = getattr(error, "strerror", None) or str(error)  # A temporary name would change the status.
         self.queue.add_after(key, 1 if sandbox.fault else _RESYNC_SECONDS)
         return ("ContainerCreating", sandbox.fault) if sandbox.fault else None
 
@@ -170,11 +173,12 @@ class ProgramKubelet(PodKubelet):
         containers = [container for container in containers_of(pod) if self._program(pod, container)]
         used = {mount["name"] for container in containers for mount in container.spec.get("volumeMounts", ())}
         claims = {it["name"]: self.informers[CLAIM].get(namespace_of(pod), name) for name, it in claims_of(pod).items()}
+        sources = self._sources(pod, sandbox)
         for volume in (volume for volume in pod["spec"].get("volumes", ()) if volume["name"] in used):
             name = volume["name"]
             if volume.keys() & volumes.PROJECTED:
                 token = partial(self._token, pod, sandbox)
-                sandbox.update_volume(name, await volumes.files_of(volume, self._sources(pod, sandbox), token))
+                sandbox.update_volume(name, await volumes.files_of(volume, sources, token))
             else:
                 sandbox.update_volume(name, None, self._directory / uid_of(it) if (it := claims.get(name)) else None)
                 if name not in claims and "emptyDir" not in volume:
@@ -235,10 +239,16 @@ class ProgramKubelet(PodKubelet):
             sandbox.states.pop(container.name, None)
             return super().run_container(pod, container, behavior)
         state = self._observe(pod, container, sandbox)
+        if is_same and state.details.get("exitCode") and len(self._crashes) < _MAX_CRASHES:
+            self._crashes[f"{namespace_of(pod)}/{name_of(pod)} container {container.name}"] = runs[-1]
         if state.name == "terminated" and container.restarts_after(state.details["exitCode"] or runs[-1].is_stopping):
             state = state.backing_off()
         if state.name == "waiting" and program:
-            if is_same and (due := runs[-1].exit_time + back_off(state.restarts)) > self.clock.now():
+            # Some operators exit on purpose while they set up their certificates.
+            is_hurried = (
+                is_same and self._hurry.is_set() and not runs[-1].exit_code and state.restarts < _HURRIED_RESTARTS
+            )
+            if is_same and not is_hurried and (due := runs[-1].exit_time + back_off(state.restarts)) > self.clock.now():
                 state = state._replace(until=due)
             else:
                 state = self._launch(pod, container, program, state)
@@ -261,8 +271,6 @@ class ProgramKubelet(PodKubelet):
             return state
         if (process := self._runs(pod, container)[-1]).exit_code is None:
             return state.running(self.clock.now(), is_started=process.is_started, is_ready=process.is_ready)
-        if process.exit_code and not is_deleted(pod) and len(self._crashes) < _MAX_CRASHES:
-            self._crashes[f"{namespace_of(pod)}/{name_of(pod)} container {container.name}"] = process
         return state.terminated(process.exit_code, process.exit_time)
 
     def _launch(self, pod: JsonObject, container: Container, program: Sequence[str], state: State) -> State:
@@ -340,6 +348,7 @@ class ProgramKubelet(PodKubelet):
         """
         end = time.monotonic() + _START_SECONDS
         self._hurry.set()
+        self.queue.add(*self._sandboxes)
         try:
             while True:
                 with suppress(ValueError):  # An operator may keep the controllers busy.

@@ -7,6 +7,7 @@ import re
 import shlex
 import shutil
 from collections.abc import Iterable
+from ipaddress import IPv4Address
 from pathlib import Path
 from typing import Final, NamedTuple, Self
 
@@ -31,7 +32,8 @@ class Programs:
     commands: list[tuple[str, list[str]]]
     routes: list[Route]
     api: tuple[str, int] = ("", 0)
-    """The address of the API server, once it listens."""
+    directory: Path | None = None
+    """The address of the API server once it listens, and its directory."""
     limitation: str | None = None
     """Why this machine cannot isolate pods, or an empty string. It is None until a kubelet has tried."""
 
@@ -56,4 +58,6 @@ def _parse_route(value: str) -> Route:
     match = re.fullmatch(f"(?:{_ADDRESS}=)?{_ADDRESS}", value)
     if not match or not all(0 < int(port) < 2**16 for port in (match[2] or match[4], match[4])):
         raise ValueError(f"{value!r} is not of the form HOST:PORT or NAME:PORT=HOST:PORT")
+    if re.fullmatch(r"[0-9.]+", match[1] or match[3]):
+        IPv4Address(match[1] or match[3])
     return Route(match[1] or match[3], int(match[2] or match[4]), match[3], int(match[4]))

@@ -7,20 +7,24 @@ from __future__ import annotations
 
 import asyncio
 import os
+import re
 import signal
 import ssl
+import string
 from collections import deque
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from contextlib import closing, suppress
+from functools import partial
 from itertools import islice
 from pathlib import Path
-from typing import IO, Final, NamedTuple
+from typing import Final, NamedTuple
+from urllib.parse import quote, urljoin
 
 from crdkit.meta.types import JsonObject
 from crdkit.simulation.clock import Clock
 from crdkit.simulation.kubelet.script import LogEntry
 from crdkit.supervision.command import Command
-from crdkit.supervision.network import LOOPBACK, Network
+from crdkit.supervision.network import LOOPBACK, Dial, Network
 
 MAX_LOG_BYTES: Final = 10 * 1024 * 1024
 """How much of a program's output is kept, as with the kubelet's containerLogMaxSize."""
@@ -56,11 +60,10 @@ class Process:
         self._log: deque[LogEntry] = deque()
         self._log_bytes = self._entries = 0
         reader, writer = os.pipe()
-        output = os.fdopen(reader, "rb", buffering=0)
         with os.fdopen(writer, "wb") as pipe:
             self._command = Command(command, os.environ, temporary=context.directory, output=pipe, is_detached=True)
         self._helpers = [asyncio.create_task(self._probe_for_life())]
-        self.finished = asyncio.create_task(self._collect(output))
+        self.finished = asyncio.create_task(self._collect(reader))
 
     def stop(self, grace: float) -> None:
         """Send SIGTERM to the program, and SIGKILL after ``grace`` seconds."""
@@ -77,16 +80,14 @@ class Process:
             count, seen = self._entries - seen, self._entries
             yield list(islice(reversed(self._log), count))[::-1]
 
-    async def _collect(self, output: IO[bytes]) -> None:
-        reader, loop = asyncio.StreamReader(), asyncio.get_running_loop()
-        transport, _ = await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), output)
-        while data := await reader.read(65536):
+    async def _collect(self, pipe: int) -> None:
+        while data := await _read(pipe):
             self._log.append(LogEntry(data, self._context.clock.now(), previous=False))
             self._entries, self._log_bytes = self._entries + 1, self._log_bytes + len(data) + _ENTRY_BYTES
             while self._log_bytes > MAX_LOG_BYTES:
                 self._log_bytes -= len(self._log.popleft().text) + _ENTRY_BYTES
             await asyncio.sleep(_READ_PAUSE)
-        transport.close()
+        os.close(pipe)
         for helper in self._helpers:
             helper.cancel()
         await asyncio.wait(self._helpers)
@@ -97,14 +98,14 @@ class Process:
     async def _probe_for_life(self) -> None:
         if not self.is_started:
             if not await anext(self._results("startup")):
-                self.stop(self._grace)
+                self.stop(self.container["startupProbe"].get("terminationGracePeriodSeconds", self._grace))
                 return
             self.is_started, self.is_ready = True, "readinessProbe" not in self.container
             self._context.changed("")
         self._helpers.append(asyncio.create_task(self._probe_readiness()))
         async for is_alive in self._results("liveness"):
             if not is_alive:
-                self.stop(self._grace)
+                self.stop(self.container["livenessProbe"].get("terminationGracePeriodSeconds", self._grace))
                 return
 
     async def _probe_readiness(self) -> None:
@@ -143,24 +144,47 @@ class Process:
         if not isinstance(port := named.get(action["port"], action["port"]), int):
             return f"the container has no port named {port}"
         address = LOOPBACK if action.get("host") in ("localhost", LOOPBACK) else self._context.address
+        connect = partial(self._context.network.connect, address, port)
         try:
             async with asyncio.timeout(probe["timeoutSeconds"]):
-                reader, writer = await self._context.network.connect(address, port)
-                with closing(writer):
-                    return await _get(action, f"{address}:{port}", reader, writer) if "httpGet" in probe else ""
-        except (OSError, ValueError) as error:
-            return f"{address}:{port}: {error or 'timed out'}"
+                if "httpGet" in probe:
+                    return await _get(action, f"{address}:{port}", connect)
+                (await connect())[1].close()
+                return ""
+        except (OSError, ValueError, EOFError, asyncio.LimitOverrunError) as error:
+            return f"{address}:{port}: {str(error) or 'timed out'}"
 
 
-async def _get(action: JsonObject, host: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> str:
-    if action["scheme"] == "HTTPS":
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-        await writer.start_tls(context)
+async def _read(pipe: int) -> bytes:
+    """Return the next bytes in a pipe. uvloop's own transport would close the descriptor twice."""
+    loop, is_readable = asyncio.get_running_loop(), asyncio.Event()
+    loop.add_reader(pipe, is_readable.set)
+    try:
+        await is_readable.wait()
+    finally:
+        loop.remove_reader(pipe)
+    return os.read(pipe, 65536)
+
+
+async def _get(action: JsonObject, host: str, connect: Dial) -> str:
+    """Run an HTTP probe, which follows redirects to other paths. Return why it failed, or an empty string."""
     headers = {"Host": host, "User-Agent": "kube-probe", "Connection": "close"}
     headers |= {each["name"].title(): each["value"] for each in action.get("httpHeaders", ())}
-    lines = [f"GET /{action['path'].removeprefix('/')} HTTP/1.1", *map(": ".join, headers.items()), "", ""]
-    writer.write("\r\n".join(lines).encode())
-    code = (await reader.readline())[9:12].decode(errors="replace")
-    await reader.read(10 * 1024)  # A server may log an error if its response is not read.
-    return "" if code.startswith(("2", "3")) else f"HTTP probe failed with statuscode: {code}"
+    path = "/" + action["path"].removeprefix("/")
+    for _ in range(10):
+        reader, writer = await connect()
+        with closing(writer):
+            if action["scheme"] == "HTTPS":
+                context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+                context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+                await writer.start_tls(context)
+            lines = [f"GET {quote(path, safe=string.punctuation)} HTTP/1.1", *map(": ".join, headers.items()), "", ""]
+            writer.write("\r\n".join(lines).encode())
+            head = (await reader.readuntil(b"\r\n\r\n")).decode(errors="replace")
+            if not re.search(r"(?im)^content-length: *+0\r", head):
+                await reader.read(10 * 1024)  # A server may log an error if its response is not read.
+        code, location = head[9:12], re.search(r"(?im)^location: *+([^\s:]++)\r", head)
+        if not (code.startswith("3") and location):
+            return "" if code.startswith(("2", "3")) else f"HTTP probe failed with statuscode: {code}"
+        path = urljoin(path, location[1])
+    return "stopped after 10 redirects"

@@ -36,7 +36,8 @@ class Sandbox:
     def __init__(self, pod: JsonObject, workload: str, address: str, api: tuple[str, int], parent: Path) -> None:
         self.uid, self.workload, self.address, self._api = uid_of(pod), workload, address, api
         self._hostname = pod["spec"].get("hostname") or name_of(pod)[:63]
-        self.directory = Path(tempfile.mkdtemp(dir=parent))
+        self._temporary = tempfile.TemporaryDirectory(dir=parent, ignore_cleanup_errors=True)
+        self.directory = Path(self._temporary.name)
         self.network, self._machine = Network(), Network()
         self.volumes: dict[str, Mount] = {}
         self.tokens: dict[bytes, tuple[float, str]] = {}
@@ -59,7 +60,9 @@ class Sandbox:
         routes, addresses = {key: dial for key, dial in routes.items() if key[1] not in served}, {"localhost": LOOPBACK}
         for name, _ in routes:
             addresses.setdefault(name, name if re.fullmatch(r"[0-9.]+", name) else f"127.0.1.{len(addresses)}")
-        await self.network.isolate(self._hostname, [self.address, *(it for it in addresses if addresses[it] == it)])
+        await self.network.isolate(
+            self._hostname, [self.address, *(it for it in addresses.values() if it[:4] != "127.")]
+        )
         for (name, port), dial in routes.items():
             await self.network.relay(addresses[name], port, dial)
         port = 0 if 443 in served or (LOOPBACK, 443) in routes else 443
@@ -84,18 +87,21 @@ class Sandbox:
         """
         directory = self.directory / "containers" / container["name"]
         (home := directory / "home").mkdir(parents=True, exist_ok=True)
-        defaults = {"HOSTNAME": self._hostname, "HOME": str(home), "PYTHONUNBUFFERED": "1"}
+        defaults = {"HOSTNAME": self._hostname, "PYTHONUNBUFFERED": "1"}
         defaults |= {"KUBERNETES_SERVICE_HOST": self._api[0], "KUBERNETES_SERVICE_PORT": str(self._api[1])}
         given = sources.variables(container, defaults)
-        arguments = [expand(each, given) for each in (*container.get("command", ())[1:], *container.get("args", ()))]
+        arguments = [
+            sources.counted(expand(each, given))
+            for each in (*container.get("command", ())[1:], *container.get("args", ()))
+        ]
         mounts = list(volumes.mounts_of(container, self.volumes, given))
         ignored = sorted(filter(LOADS_CODE.fullmatch, given))
         variables = {name: value for name, value in given.items() if name not in ignored}
         # The variables that find the program's code come from the machine, as they would from the image.
-        inherited = {name: it for name, it in os.environ.items() if LOADS_CODE.fullmatch(name) and name != "KUBECONFIG"}
-        inherited["PYTHONUSERBASE"] = site.getuserbase()
+        inherited = {name: it for name, it in os.environ.items() if LOADS_CODE.fullmatch(name) and "CONFIG" not in name}
+        inherited |= {"PYTHONUSERBASE": site.getuserbase(), "HOME": str(home)}
         if holder := self.network.holder:
-            mounts += list(volumes.protect(program, mounts))
+            mounts += list(volumes.protect([*program, str(home)], mounts))
             mounts.insert(0, Mount(str(self.directory / "hosts"), "/etc/hosts"))
             if (Path.home() / ".kube").is_dir():  # Java finds this directory whatever HOME says.
                 mounts.insert(0, Mount(str(home), str(Path.home() / ".kube")))
@@ -145,4 +151,4 @@ class Sandbox:
             await asyncio.shield(process.finished)
         await self.network.close()
         await self._machine.close()
-        await asyncio.to_thread(shutil.rmtree, self.directory, ignore_errors=True)
+        await asyncio.to_thread(self._temporary.cleanup)

@@ -9,31 +9,45 @@ import os
 import re
 from base64 import b64decode
 from collections.abc import Mapping
-from typing import Final, NamedTuple
+from functools import lru_cache
+from typing import AnyStr, Final
 
 from crdkit.gocompat import fmt, json
+from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.resources.builtin.field_types.resource_lists import milli_value
 from crdkit.scheme.kinds import CONFIG_MAP, SECRET
+from crdkit.simulation.kubelet.pod_status import containers_of
 from crdkit.simulation.objects import namespace_of
 from crdkit.storage.cache import Cache
 
 LOADS_CODE: Final = re.compile(
     r"(LD_|DYLD_|_?JAVA_|JDK_|RUBY|GEM_|BUNDLE_GEMFILE|PERL|BASH_|LUA_|CORECLR_|GIT_(SSH|CONFIG|EXEC|ASKPASS|PROXY)).*"
-    r"|PYTHON(?!UNBUFFERED|HASHSEED|DONTWRITEBYTECODE|FAULTHANDLER).*|OPENSSL_(CONF|ENGINES|MODULES)|NODE_(OPTIONS|PATH)"
-    r"|PATH|CLASSPATH|GCONV_PATH|GLIBC_TUNABLES|SHELLOPTS|PS4|ZDOTDIR|DOTNET_STARTUP_HOOKS|GOFLAGS|KUBECONFIG"
+    r"|PYTHON(?!_|UNBUFFERED|HASHSEED|DONTWRITEBYTECODE|FAULTHANDLER).*|OPENSSL_(CONF|ENGINES|MODULES)|SSLKEYLOGFILE"
+    r"|NODE_(OPTIONS|PATH)|PATH|CLASSPATH|GCONV_PATH|GLIBC_TUNABLES|SHELLOPTS|PS4|ZDOTDIR|DOTNET_STARTUP_HOOKS|GOFLAGS"
+    r"|HOME|XDG_CONFIG_HOME|KUBECONFIG"  # A configuration file can name a program.
 )
 """The variables that can make a program load or run other code. A manifest cannot set them."""
 _MAX_LENGTH: Final = 128 * 1024
 """Linux's limit for one argument or variable."""
+_MAX_TOTAL: Final = 8 * 1024 * 1024
 
 
-class Sources(NamedTuple):
+@record(frozen=False)
+class Sources:
     """Looks up the values that the variables and volumes of a ``pod`` refer to. The methods raise `ValueError`."""
 
     cache: Cache
     pod: JsonObject
     allocatable: Mapping[str, str]
+    total: int = 0
+
+    def counted(self, value: AnyStr) -> AnyStr:
+        """Return a value after adding it to the pod's total, since a small pod can refer to a large value often."""
+        self.total += len(value) + 1024
+        if self.total > _MAX_TOTAL:
+            raise ValueError(f"a pod's variables or volumes may take at most {_MAX_TOTAL >> 20} MiB")
+        return value
 
     def data(self, field: str, link: JsonObject, *, binary: bool = False) -> dict[str, bytes]:
         """Return the contents of the Secret or ConfigMap that ``link`` refers to, as the value of ``field``."""
@@ -41,10 +55,7 @@ class Sources(NamedTuple):
         entry = self.cache.get(f"{kind.prefix}{namespace_of(self.pod)}/{name}")
         if entry is None and not link.get("optional"):
             raise ValueError(f"{kind.kind.lower()} {fmt.quote(name or '')} not found")
-        source = json.decode(entry.value) if entry else {}
-        decode = b64decode if kind is SECRET else str.encode
-        data: dict[str, bytes] = {key: decode(value) for key, value in source.get("data", {}).items()}
-        data |= {key: b64decode(value) for key, value in source.get("binaryData", {}).items() if binary}
+        data = _contents(entry.value, is_secret=kind is SECRET, binary=binary) if entry else {}
         for key in (each["key"] for each in (link, *link.get("items", ())) if "key" in each):
             if key not in data and not link.get("optional"):
                 raise ValueError(f"couldn't find key {key} in {kind.kind} {namespace_of(self.pod)}/{name}")
@@ -53,7 +64,7 @@ class Sources(NamedTuple):
     def downward(self, source: JsonObject, container: str = "") -> str:
         """Return the value of the ``fieldRef`` or ``resourceFieldRef`` in ``source``."""
         if link := source.get("resourceFieldRef"):
-            specs = {each["name"]: each for field in ("containers", "initContainers") for each in self._spec(field)}
+            specs = {each.name: each.spec for each in containers_of(self.pod)}
             bound, _, name = link["resource"].partition(".")
             given = specs.get(link.get("containerName") or container, {}).get("resources", {}).get(bound, {})
             amount = given.get(name, self.allocatable.get(name, "0") if bound == "limits" else "0")
@@ -67,27 +78,31 @@ class Sources(NamedTuple):
             return "\n".join(f"{name}={fmt.quote(text)}" for name, text in sorted(value.items()))
         return value if isinstance(value, str) else ",".join(each["ip"] for each in value)
 
-    def _spec(self, field: str) -> list[JsonObject]:
-        return list(self.pod["spec"].get(field, ()))
-
     def variables(self, container: JsonObject, defaults: Mapping[str, str]) -> dict[str, str]:
         """Return the variables of a container, which may override and refer to ``defaults``."""
         found = dict(defaults)
         for source in container.get("envFrom", ()):
             field = "secretRef" if "secretRef" in source else "configMapRef"
             data = self.data(field, source[field])
-            found |= {source.get("prefix", "") + key: os.fsdecode(value) for key, value in data.items()}
+            found |= {source.get("prefix", "") + key: os.fsdecode(self.counted(value)) for key, value in data.items()}
         for variable in container.get("env", ()):
             name, source = variable["name"], variable.get("valueFrom", {})
             if field := next((field for field in ("secretKeyRef", "configMapKeyRef") if field in source), ""):
                 if (value := self.data(field, source[field]).get(source[field]["key"])) is not None:
-                    found[name] = os.fsdecode(value)
+                    found[name] = os.fsdecode(self.counted(value))
             elif "fileKeyRef" in source:
                 raise ValueError(f"the fileKeyRef of {name} is not simulated")
             else:
-                value_of = variable.get("value", "")
-                found[name] = self.downward(source, container["name"]) if source else expand(value_of, found)
+                text = self.downward(source, container["name"]) if source else expand(variable.get("value", ""), found)
+                found[name] = self.counted(text)
         return found
+
+
+@lru_cache(4)
+def _contents(stored: bytes, *, is_secret: bool, binary: bool) -> dict[str, bytes]:
+    source, decode = json.decode(stored), b64decode if is_secret else str.encode
+    data: dict[str, bytes] = {key: decode(value) for key, value in source.get("data", {}).items()}
+    return data | {key: b64decode(value) for key, value in source.get("binaryData", {}).items() if binary}
 
 
 def expand(text: str, variables: Mapping[str, str]) -> str:

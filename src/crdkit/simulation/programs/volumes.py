@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 import shutil
+import site
 import tempfile
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -21,6 +22,8 @@ PROJECTED: Final = ("secret", "configMap", "downwardAPI", "projected")
 _SYSTEM: Final = re.compile(
     r"/(usr(/local)?|etc)?|(/usr(/local)?)?/(s?bin|lib\w*)(/.*)?|/(proc|sys)(/.*)?|/etc/ld[.-].*"
 )
+_DATA: Final = re.compile(r"/[^/]*|/(etc|run|var|mnt|media|srv|dev|usr)/.*|/tmp/k8s-.*")
+"""Where the machine is not expected to have code. Anywhere else, an interpreter might have its libraries."""
 _CODE: Final = (".py", ".pyc", ".pth", ".so", ".js", ".mjs", ".cjs", ".node", ".jar", ".class", ".rb", ".pm")
 
 
@@ -32,13 +35,15 @@ async def files_of(volume: JsonObject, sources: Sources, token: Callable[[JsonOb
         for field, link in source.items():
             items = link.get("items", ()) if field in ("secret", "configMap", "downwardAPI") else ()
             if field == "serviceAccountToken":
-                files[link["path"]] = (await token(link)).encode(), default
+                files[link["path"]] = sources.counted(await token(link)).encode(), default
             elif field == "downwardAPI":
-                files |= {it["path"]: (sources.downward(it).encode(), it.get("mode", default)) for it in items}
+                contents = ((it, sources.downward(it).encode()) for it in items)
+                files |= {it["path"]: (sources.counted(text), it.get("mode", default)) for it, text in contents}
             elif field in ("secret", "configMap"):
                 data = sources.data(field, link, binary=True)
                 items = items or [{"key": key, "path": key} for key in data]
-                files |= {it["path"]: (data[it["key"]], it.get("mode", default)) for it in items if it["key"] in data}
+                contents = ((it, data[it["key"]]) for it in items if it["key"] in data)
+                files |= {it["path"]: (sources.counted(text), it.get("mode", default)) for it, text in contents}
             elif field in ("clusterTrustBundle", "podCertificate"):
                 raise ValueError(f"a {field} projection is not simulated")
     return files
@@ -47,10 +52,14 @@ async def files_of(volume: JsonObject, sources: Sources, token: Callable[[JsonOb
 def write(directory: Path, files: Files) -> None:
     """Replace the files of a volume at once, with the kubelet's symbolic links, which programs watch for changes."""
     version, current = Path(tempfile.mkdtemp(prefix="..", dir=directory)), directory / "..data"
-    for name, (content, mode) in files.items():
-        (path := inside(version, name)).parent.mkdir(parents=True, exist_ok=True)
-        path.write_bytes(content)
-        path.chmod(mode & 0o777 | 0o400)
+    try:
+        for name, (content, mode) in files.items():
+            (path := inside(version, name)).parent.mkdir(parents=True, exist_ok=True)
+            path.write_bytes(content)
+            path.chmod(mode & 0o777 | 0o400)
+    except (OSError, ValueError):
+        shutil.rmtree(version)
+        raise
     (directory / "..new").symlink_to(version.name)
     (directory / "..new").replace(current)
     names = {entry.name for entry in version.iterdir()}
@@ -85,17 +94,21 @@ def protect(command: Sequence[str], mounts: Sequence[Mount]) -> Iterator[Mount]:
     named = [Path(word).absolute() for word in command if os.path.exists(word)]  # noqa: PTH110 (a word may be too long)
     directories = {it if it.is_dir() else it.parent for path in named for it in (path, path.resolve())}
     # Above a bin directory are the libraries of an interpreter.
-    directories = {Path.cwd(), *(it.parent if it.name == "bin" else it for it in directories)}
+    directories = {Path.cwd(), Path(site.getuserbase()), *(it.parent if it.name == "bin" else it for it in directories)}
     directories |= {Path(entry) for entry in os.environ.get("PYTHONPATH", "").split(os.pathsep) if Path(entry).is_dir()}
     shared = {Path(it).resolve() for it in ("/", "/usr", "/usr/local", tempfile.gettempdir(), Path.home())}
     own = {path.resolve() for path in (*named, *directories)} - shared
     for mount in mounts:
         target = Path(os.path.realpath(mount.target))
-        adds_code = any(path.suffix in _CODE for path in (target, *Path(mount.source).rglob("*")))
-        is_among_own = any(map(target.is_relative_to, own)) and (target.exists() or adds_code)
-        if is_among_own or _SYSTEM.fullmatch(str(target)):
+        existing = next(path for path in (target, *target.parents) if path.exists())
+        is_guarded = any(map(target.is_relative_to, own)) or (mount.is_read_only and not _DATA.fullmatch(str(existing)))
+        files = [Path(mount.source), *Path(mount.source).rglob("*")]
+        is_code = target.suffix in _CODE or any(
+            it.suffix in _CODE or (it.is_file() and os.access(it, os.X_OK)) for it in files
+        )
+        if _SYSTEM.fullmatch(str(target)) or (is_guarded and (existing == target or is_code)):
             raise ValueError(f"a volume at {mount.target} could replace code of the program or the system")
-        yield from (Mount(str(path), str(path)) for path in own if target in path.parents)
+        yield from (Mount(str(path), str(path)) for path in own if target in path.parents and path.exists())
 
 
 def rewrite(text: str, mounts: Sequence[Mount]) -> str:
