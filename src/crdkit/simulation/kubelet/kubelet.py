@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator, Sequence
+from functools import cache
 from ipaddress import IPv4Network
 from itertools import count
 from typing import Final
@@ -311,13 +312,14 @@ class PodKubelet(Machine):
             if message:
                 self._waiting[key] = f"{CLAIM.prefix}{namespace}/{name}"
                 return "ContainerCreating", message
+        decode = cache(json.decode)  # A pod can refer to one large object many times.
         for kind, name, keys, reason in references(pod["spec"]):
             if name == "kube-root-ca.crt" and keys == ["ca.crt"]:  # Every pod mounts it, even if it is not published.
                 continue
             needed = f"{(SECRET if kind == SECRET.kind else CONFIG_MAP).prefix}{namespace}/{name}"
             message = f"{kind.lower()} {fmt.quote(name)} not found"
             if entry := self.cache.get(needed):
-                source = json.decode(entry.value) if keys else {}
+                source = decode(entry.value) if keys else {}
                 binary = source.get("binaryData", ()) if reason == "ContainerCreating" else ()  # only in volumes
                 missing = set(keys).difference(source.get("data", ()), binary)
                 message = f"couldn't find key {min(missing)} in {kind} {namespace}/{name}" if missing else ""
