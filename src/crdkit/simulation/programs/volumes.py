@@ -24,6 +24,7 @@ _SYSTEM: Final = re.compile(
 )
 _DATA: Final = re.compile(r"/[^/]*|/(etc|run|var|mnt|media|srv|dev|usr)/.*|/tmp/k8s-.*")
 """Where the machine is not expected to have code. Anywhere else, an interpreter might have its libraries."""
+_ABSOLUTE_PATH: Final = re.compile(r"(?:(?<=file://)|(?<![\w./*-]))/(?!/)[\w./@+~-]*+")
 _CODE: Final = (".py", ".pyc", ".pth", ".so", ".js", ".mjs", ".cjs", ".node", ".jar", ".class", ".rb", ".pm")
 
 
@@ -113,7 +114,10 @@ def protect(command: Sequence[str], mounts: Sequence[Mount]) -> Iterator[Mount]:
 
 def rewrite(text: str, mounts: Sequence[Mount]) -> str:
     """Replace the mount paths in an argument or variable with those of their sources."""
-    sources = {mount.target: mount.source for mount in mounts}
-    targets = "|".join(map(re.escape, sorted(sources, reverse=True)))
-    pattern = rf"(?:(?<=file://)|(?<![\w./*-]))(?:{targets})(?![\w.-])"
-    return re.sub(pattern, lambda match: sources[match[0]], text) if sources else text
+
+    def rewritten(path: re.Match[str]) -> str:
+        above = (mount for mount in mounts if f"{path[0]}/".startswith(f"{mount.target}/"))
+        mount = max(above, key=lambda each: len(each.target), default=Mount("", ""))
+        return mount.source + path[0].removeprefix(mount.target)
+
+    return _ABSOLUTE_PATH.sub(rewritten, text)
