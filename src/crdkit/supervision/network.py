@@ -56,7 +56,16 @@ class Network:
                 raise OSError("the network has been closed")
             return socket.socket(fileno=descriptors[0])
 
-        new = await asyncio.to_thread(request) if self._is_private else socket.socket()
+        if self._is_private:
+            pending = asyncio.get_running_loop().run_in_executor(None, request)
+            try:
+                new = await asyncio.shield(pending)
+            except asyncio.CancelledError:
+                with contextlib.suppress(OSError):
+                    (await pending).close()
+                raise
+        else:
+            new = socket.socket()
         new.set_inheritable(False)
         new.setblocking(False)
         return new

@@ -107,8 +107,8 @@ def test_program_finds_its_files_without_user_namespaces() -> None:
 
 def test_no_process_outlives_a_killed_crdkit() -> None:
     file = write("in.yaml", pod(shell(f"setsid sleep 600 & touch started; {FOREVER}")))
-    with subprocess.Popen([*CRDKIT, "run", SHELL, file, "--", "sleep", "600"]) as process:
-        wait_until(Path("started").exists)
+    with subprocess.Popen([*CRDKIT, "run", SHELL, file, "--", "sh", "-c", "touch ran; sleep 600"]) as process:
+        wait_until(lambda: Path("started").exists() and Path("ran").exists())
         descendants = psutil.Process(process.pid).children(recursive=True)
         process.kill()
     wait_until(lambda: not any(each.is_running() and each.status() != "zombie" for each in descendants))

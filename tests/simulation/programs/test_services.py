@@ -1,4 +1,4 @@
-"""What reaches a program, and what a program reaches."""
+"""Connections to and from programs."""
 
 from __future__ import annotations
 

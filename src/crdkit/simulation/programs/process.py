@@ -36,14 +36,14 @@ _EAGER_SECONDS: Final = 0.05
 
 
 class Context(NamedTuple):
-    """What a process needs from its pod. ``changed`` receives a message if the change was a failed probe."""
+    """The parts of a pod that a process uses. ``changed`` receives a message if the change was a failed probe."""
 
     directory: Path
     network: Network
     address: str
     clock: Clock
     hurry: asyncio.Event
-    """Set while no client can tell whether a probe waits for its initial delay."""
+    """Set while no client can observe whether a probe waits for its initial delay."""
     changed: Callable[[str], None]
 
 

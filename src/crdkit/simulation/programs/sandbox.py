@@ -28,7 +28,7 @@ _LEADER_ELECTION: Final = re.compile(r"--?(leader-elect|enable-leader-election)(
 
 
 class Sandbox:
-    """What the programs of a pod share. It keeps its files in a new directory in ``parent``.
+    """Holds the network, volumes and processes of a pod, with its files in a new directory in ``parent``.
 
     ``workload`` is the UID of the pod's workload, and ``api`` is the address of the API server on the machine.
     """
