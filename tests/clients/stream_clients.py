@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 import sys
 
 
@@ -27,11 +28,15 @@ async def use_kr8s(kubeconfig: str) -> None:
     print(*[line async for line in pod.logs(tail_lines=1)])
     result = await pod.exec(["greet", "you"], check=False)
     print(result.stdout.decode(), result.stderr.decode(), result.returncode, sep="|")
-    async with pod.portforward(80, local_port=None) as port:
-        reader, writer = await asyncio.open_connection("127.0.0.1", port)
-        writer.write(b"hello")
-        print((await reader.readexactly(5)).decode())
-        writer.close()
+    # The port that kr8s picks at random may belong to another test's connection, so this reserves one.
+    with socket.socket() as reserved:
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved.bind(("", 0))
+        async with pod.portforward(80, local_port=reserved.getsockname()[1]) as port:
+            reader, writer = await asyncio.open_connection("127.0.0.1", port)
+            writer.write(b"hello")
+            print((await reader.readexactly(5)).decode())
+            writer.close()
 
 
 if __name__ == "__main__":
