@@ -6,7 +6,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: website-operator, namespace: default}
 rules:
-- {apiGroups: [""], resources: [services], verbs: [create, patch]}
+- {apiGroups: [""], resources: [services], verbs: [create, list, patch, watch]}
 - {apiGroups: [apps], resources: [deployments], verbs: [create, list, patch, watch]}
 - {apiGroups: [example.com], resources: [websites], verbs: [list, patch, watch]}
 - {apiGroups: [example.com], resources: [websites/status], verbs: [patch]}

@@ -19,7 +19,7 @@ def configure(settings, **_):
 
 @kopf.on.create("example.com", "websites", backoff=1)
 @kopf.on.update("example.com", "websites", backoff=1)
-def reconcile(name, namespace, spec, **_):
+def reconcile(body, name, namespace, spec, **_):
     """Create or update the Deployment and the Service."""
     labels = {LABEL: name}
     pod = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "web", "image": spec["image"]}]}}
@@ -32,12 +32,25 @@ def reconcile(name, namespace, spec, **_):
     service = {
         "apiVersion": "v1",
         "kind": "Service",
-        "metadata": {"name": name},
+        "metadata": {"name": name, "labels": labels},
         "spec": {"selector": labels, "ports": [{"port": 80}]},
     }
-    kopf.append_owner_reference([deployment, service])
+    kopf.append_owner_reference([deployment, service], owner=body)
     client.AppsV1Api().patch_namespaced_deployment(name, namespace, deployment, **APPLY)
     client.CoreV1Api().patch_namespaced_service(name, namespace, service, **APPLY)
+
+
+@kopf.on.event("apps", "deployments", labels={LABEL: kopf.PRESENT})
+@kopf.on.event("v1", "services", labels={LABEL: kopf.PRESENT})
+def restore(event, name, namespace, **_):
+    """Create a deleted Deployment or Service again, if its Website still exists."""
+    if event["type"] == "DELETED":
+        sites = client.CustomObjectsApi().list_namespaced_custom_object(
+            "example.com", "v1", namespace, "websites", field_selector=f"metadata.name={name}"
+        )
+        for site in sites["items"]:
+            if "deletionTimestamp" not in site["metadata"]:
+                reconcile(site, name, namespace, site["spec"])
 
 
 @kopf.on.event("apps", "deployments", labels={LABEL: kopf.PRESENT})

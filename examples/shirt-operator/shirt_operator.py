@@ -102,9 +102,11 @@ def main():
     server = Server(options.port, options.cert_dir, options.colors.split(","))
     threading.Thread(target=server.serve_forever, daemon=True).start()
     log.info("Serving webhooks on port %d", options.port)
-    while True:  # A new watch begins with every Shirt, so that failures are retried.
+    while True:  # A new watch begins with every Shirt, so that failures are retried and lost orders return.
         try:
-            for event in watch.Watch().stream(custom.list_cluster_custom_object, GROUP, "v1", "shirts"):
+            for event in watch.Watch().stream(
+                custom.list_cluster_custom_object, GROUP, "v1", "shirts", timeout_seconds=10
+            ):
                 if event["type"] != "DELETED":
                     reconcile(event["object"], core, custom)
         except client.ApiException as error:

@@ -13,21 +13,11 @@ from xml.etree import ElementTree as ET
 import psutil
 import pytest
 
+from tests.explore.conftest import CRDKIT, KITE_OPERATOR, differences, explore_kites, run_explore
+from tests.support.programs import require_user_namespaces
 from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans"), pytest.mark.timeout(300)]
-HURRIED = """
-import sys
-from crdkit.cli.main import main
-from crdkit.explore import run
-
-run.REFERENCE_QUIET_SECONDS = run.QUIET_SECONDS
-if "hot-loop" in sys.argv:
-    run.BUSY_SECONDS /= 2
-main(prog_name="crdkit")
-"""
-"""The command line with shorter periods, since the toy operator has no timers."""
-CRDKIT = (sys.executable, "-c", HURRIED)
 EXPLORE = (*CRDKIT, "explore", "scenario.yaml", "--patience", "0.1")
 OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("toy_operator.py")))
 SCENARIO = """\
@@ -35,6 +25,31 @@ steps:
 - apply: {apiVersion: v1, kind: ConfigMap, metadata: {name: a, labels: {copy: "yes"}}}
 """
 WAIT = "- {wait: configmap/a, for: data.done=yes}\n"
+DELETE = """
+import time
+from kubernetes import client, config
+
+config.load_kube_config()
+api = client.CoreV1Api()
+api.delete_namespaced_config_map("a", "default")
+for _ in range(50):
+    if not api.list_namespaced_config_map("default", label_selector="copy").items:
+        break
+    time.sleep(0.1)
+else:
+    raise SystemExit("timed out")
+api.create_namespaced_config_map("default", {"metadata": {"name": "b"}})
+"""
+FAILING = """
+from crdkit.explore import faults
+
+finish = faults._Trial.finish
+def fail_once(self):
+    if self.fault.lag:
+        raise {}
+    return finish(self)
+faults._Trial.finish = fail_once
+"""
 
 
 @pytest.fixture(autouse=True)
@@ -45,7 +60,9 @@ def scenario(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def explore(bug: str, *options: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([*EXPLORE, *options, "--", *OPERATOR, bug], capture_output=True, text=True, check=False)
+    return subprocess.run(
+        [*EXPLORE, *options, "--", *OPERATOR, *bug.split()], capture_output=True, text=True, check=False
+    )
 
 
 @pytest.mark.slow
@@ -54,10 +71,10 @@ def test_a_correct_operator_passes_every_run(scenario: Path) -> None:
     result = explore("none", "-o", "junit")
     assert result.returncode == 0, result.stdout + result.stderr
     assert "created ConfigMap default/a, Secret default/a" in result.stderr
-    assert "varies between runs: Secret default/a: data.password" in result.stderr
-    assert "Warning: the operator logged 1 error. The last: ERROR: no license" in result.stderr
-    assert result.stderr.endswith("0 findings in 8 runs: 8 passed\n")
-    assert ET.fromstring(result.stdout).attrib == {"tests": "8", "failures": "0"}
+    assert "Varies between runs: Secret default/a: data.password" in result.stderr
+    assert "Warning: the operator logged 1 error. The most frequent: ERROR: no license" in result.stderr
+    assert result.stderr.endswith("faults: 9 of 9 tried: 9 passed\n0 findings\n")
+    assert ET.fromstring(result.stdout).attrib == {"tests": "9", "failures": "0"}
 
 
 def test_a_finding_can_be_replayed_and_accepted() -> None:
@@ -65,15 +82,17 @@ def test_a_finding_can_be_replayed_and_accepted() -> None:
     assert result.returncode == 1, result.stderr
     (group,) = json.loads(result.stdout)["groups"]
     assert (group["differences"], group["recurred"]) == (["Secret default/a: is missing"], 2)
-    assert sorted(run["status"] for run in json.loads(result.stdout)["runs"]) == ["failed"] * 3 + ["passed"] * 3
-    assert "500 create secrets default/a  &lt;- injected error</mark>" in Path("report.html").read_text()
+    assert sorted(run["status"] for run in json.loads(result.stdout)["histories"]) == ["failed"] * 3 + ["passed"] * 4
+    assert group["decisiveWrite"] == "Missing write: create secrets default/a"
+    assert "500 create secrets default/a  &lt;- the injected fault</mark>" in Path("report.html").read_text()
 
     Path("known.json").write_text(result.stdout)
     replay = shlex.split(group["replay"])
     assert replay[:2] == ["crdkit", "explore"]
     command = [*CRDKIT, "explore", "--baseline", "known.json", *replay[2:]]
     accepted = subprocess.run(command, capture_output=True, text=True, check=False)
-    assert (accepted.returncode, accepted.stderr.splitlines()[-1]) == (0, "0 findings in 1 run: 0 passed, 1 accepted")
+    assert accepted.returncode == 0
+    assert accepted.stderr.endswith("faults: 1 of 1 tried: 1 accepted\n0 findings\n")
 
 
 @pytest.mark.slow
@@ -81,10 +100,82 @@ def test_a_hot_loop_is_a_finding_without_a_fault() -> None:
     result = explore("hot-loop", "--budget", "0.000001")
     assert result.returncode == 1
     assert (
-        "No fault was injected.\n  After step 1 (apply ConfigMap/a):\n    the operator: never stops writing"
+        "Nothing disturbs the operator.\n  After step 1 (apply ConfigMap/a):\n    the operator: never stops writing"
         in result.stdout
     )
-    assert "3 more runs not made: the time budget ran out" in result.stderr
+    assert result.stderr.endswith("1 finding, but less than half of the faults could be tried: raise --budget\n")
+
+
+@pytest.mark.slow
+def test_a_finite_burst_is_no_hot_loop() -> None:
+    result = explore("burst", "--only=reference", "--patience=10")
+    assert (result.returncode, result.stderr.splitlines()[-1]) == (0, "Only the undisturbed runs were made")
+
+
+@pytest.mark.slow
+def test_a_killed_operator_is_restarted_during_a_command(scenario: Path) -> None:
+    Path("delete.py").write_text(DELETE)
+    scenario.write_text(f"{SCENARIO}{WAIT}- run: [{sys.executable}, delete.py]\n")
+    result = explore("finalizer 0", "--only=faults:down:1", "--only=faults:kill:2", "--patience=2")
+    assert result.returncode == 0, result.stdout + result.stderr
+
+
+@pytest.mark.slow
+def test_the_reference_waits_for_a_slow_finalizer(scenario: Path) -> None:
+    scenario.write_text(f"{SCENARIO}{WAIT}- delete: configmap/a\n")
+    result = explore("finalizer 3", "--only=reference", "--patience=20")
+    assert "2. delete configmap/a: 1 write\n     deleted ConfigMap default/a" in result.stderr
+    result = explore("finalizer 30", "--only=reference")
+    assert result.returncode == 2
+    assert 'ConfigMap default/a is still terminating, with the finalizers ["example.com/slow"]' in result.stderr
+
+
+def test_a_request_that_is_rejected_again_and_again_stops_the_reference() -> None:
+    result = explore("rejected", "--patience=20")
+    assert result.returncode == 2
+    assert 'the server keeps rejecting "create secrets default/Invalid": Secret "Invalid" is invalid' in result.stderr
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("fault", "bug", "difference"),
+    [
+        ("lag", "cache", "ConfigMap default/a-* (2): should not exist"),
+        ("discovery", "discovery", "ConfigMap default/a: is missing"),
+    ],
+)
+@pytest.mark.usefixtures("kites")
+def test_faults_without_a_restart(fault: str, bug: str, difference: str) -> None:
+    assert [found[0] for found in differences(explore_kites(f"faults:{fault}", bug))] == [difference]
+
+
+@pytest.mark.usefixtures("kites")
+def test_copies_of_a_command_can_use_the_same_port() -> None:
+    require_user_namespaces()
+    result = run_explore("scenario.yaml", "--only=reference", "--", *KITE_OPERATOR, "port")
+    assert result.returncode == 0, result.stderr
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("error", "status"), [("KeyError('x')", 2), ("ValueError('the simulation was still busy after 30 seconds')", 0)]
+)
+def test_an_error_in_one_run_keeps_the_other_results(error: str, status: int) -> None:
+    script = FAILING.format(error) + CRDKIT[2]
+    command = [
+        sys.executable,
+        "-c",
+        script,
+        *EXPLORE[3:],
+        "--only=faults:kill",
+        "--only=faults:lag",
+        "--",
+        *OPERATOR,
+        "none",
+    ]
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert result.returncode == status, result.stderr
+    assert "faults: 2 of 3 tried: 2 passed, 1 inconclusive" in result.stderr
 
 
 def test_an_operator_that_does_nothing_is_not_a_pass(scenario: Path) -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.explore.scenario import ExploreError, Scenario, load
+from crdkit.explore.scenario import ExploreError, Scenario, load, previous_setup
 from crdkit.meta.version import DEFAULT
 from crdkit.testing import Server
 from tests.testing.kites import CRD, KITE
@@ -26,6 +26,30 @@ def test_manifests_are_applied_and_deleted(tmp_path: Path, apiserver: Server) ->
         step.action(apiserver, print)
         counts.append(len(apiserver.list("Kite")))
     assert counts == [0, 1, 0]
+
+
+def test_the_paths_with_custom_resources_but_no_crd_have_the_samples(tmp_path: Path) -> None:
+    secret = "---\n{{apiVersion: v1, kind: Secret, metadata: {{name: {}}}}}\n".format
+    texts = {"new": f"{CRD}---{KITE}{secret('new')}", "old": CRD + secret("old"), "shared": secret("shared")}
+    for name, text in (texts | {"samples": KITE.replace("name: a", "name: b") + secret("sample")}).items():
+        (tmp_path / f"{name}.yaml").write_text(text)
+    scenario = load([str(tmp_path / f"{name}.yaml") for name in ("new", "shared", "samples")], DEFAULT)
+    previous = previous_setup(scenario, [str(tmp_path / "old.yaml")], DEFAULT)
+    assert [
+        [obj["metadata"]["name"] for obj in each] for each in (scenario.setup, scenario.steps[1].applied, previous)
+    ] == [
+        ["kites.example.com", "a", "new", "shared"],
+        ["b", "sample"],
+        ["shared", "kites.example.com", "old"],
+    ]
+
+
+def test_a_deletion_can_be_awaited(tmp_path: Path, apiserver: Server) -> None:
+    (condition,) = read(tmp_path, "steps: [{wait: kite/a, for: delete}]").steps[0].conditions
+    apiserver.apply([CRD, KITE])
+    assert not condition.is_met(apiserver)
+    apiserver.delete("Kite", "a")
+    assert condition.is_met(apiserver)
 
 
 def test_a_wait_belongs_to_the_step_before_it(tmp_path: Path, apiserver: Server) -> None:

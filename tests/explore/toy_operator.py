@@ -33,6 +33,14 @@ def reconcile(metadata):
     while BUG == "hot-loop":
         send("PATCH", path, {"data": {"done": "yes"}})
         time.sleep(0.1)
+    for _ in range(40 if BUG == "burst" else 0):
+        send("PATCH", path, {"data": {"done": "yes"}})
+        time.sleep(0.1)
+    while BUG == "rejected":
+        send("POST", "secrets", {"metadata": {"name": "Invalid"}}, allow=422)
+        time.sleep(0.3)
+    if BUG == "finalizer":
+        send("PATCH", path, {"metadata": {"finalizers": ["example.com/slow"]}})
     if BUG == "flag-first":
         send("PATCH", path, {"data": {"done": "yes"}})
     if BUG == "replace":
@@ -46,4 +54,9 @@ print("ERROR: no license")
 for line in send("GET", "configmaps?watch=1&labelSelector=copy"):
     event = json.loads(line)
     if BUG != "idle" and event["type"] == "ADDED" and "data" not in event["object"]:
+        reconcile(event["object"]["metadata"])
+    elif event["type"] != "DELETED" and "deletionTimestamp" in event["object"]["metadata"]:
+        time.sleep(float(sys.argv[2]))
+        send("PATCH", "configmaps/a", {"metadata": {"finalizers": None}}, allow=404)
+    elif BUG == "finalizer" and event["type"] == "ADDED":
         reconcile(event["object"]["metadata"])

@@ -19,7 +19,7 @@ SECTIONS: Final = {
         "ui": "Explore CRDs and objects in a web console.",
         "run": "Run any command against a temporary server.",
         "envtest": "Run a Go or Java operator's tests on crdkit.",
-        "explore": "Find an operator's crash and retry bugs.",
+        "explore": "Find an operator's edit, upgrade and crash bugs.",
     },
     "Check manifests and CRDs": {
         "validate": "Validate manifests as the API server would.",

@@ -139,6 +139,24 @@ simulation_rules: Final = click.option(
 )
 
 
+def programs(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add ``--exec`` and ``--exec-allow`` to a command, which receives them as ``commands`` and ``routes``."""
+    command = click.option(
+        "--exec-allow",
+        "routes",
+        multiple=True,
+        metavar="[NAME:PORT=]HOST:PORT",
+        help="Let those programs connect to an address other than the API server's, optionally under another name.",
+    )(command)
+    return click.option(
+        "--exec",
+        "commands",
+        multiple=True,
+        metavar="IMAGE=COMMAND",
+        help="Run a program in place of each container whose image matches a pattern. Repeatable. Implies --simulate.",
+    )(command)
+
+
 def gates(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add ``--feature-gates`` and ``--runtime-config``, which change the command's Kubernetes version or versions.
 

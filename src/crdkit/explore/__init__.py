@@ -1,1 +1,1 @@
-"""``crdkit explore``: runs an operator once per fault, and compares the results with those of undisturbed runs."""
+"""``crdkit explore``: takes an operator through many histories, and compares each result with a fresh install."""

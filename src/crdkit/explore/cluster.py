@@ -4,120 +4,77 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Sequence
-from typing import Final
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Final, NamedTuple
+from urllib.parse import urlsplit
 
-from crdkit.auth.service_accounts.key_source import STORAGE_PREFIX
 from crdkit.auth.user import MASTERS, User
-from crdkit.explore.operator import Operator, isolated_environment
-from crdkit.explore.scenario import ExploreError, Scenario
-from crdkit.explore.state import Snapshot, is_derived, label
-from crdkit.gocompat import json
-from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
+from crdkit.explore.journal import Journal
+from crdkit.explore.scenario import ExploreError, Release, Scenario
+from crdkit.explore.state import Masks
+from crdkit.meta.version import DEFAULT, KubeVersion
 from crdkit.server import kubeconfig
-from crdkit.server.test_hooks.faults import Fault
-from crdkit.server.test_hooks.recorder import RecordedRequest
-from crdkit.storage.types import Event, EventKind
+from crdkit.server.settings import LOOPBACK
+from crdkit.simulation.programs.options import Programs
+from crdkit.supervision.environment import isolated_environment
+from crdkit.supervision.restartable import RestartableCommand
 from crdkit.testing import Rejected, Server
 
-_OBJECTS: Final = "/registry/"
 _OPERATOR: Final = User("operator", (MASTERS,))
 
 
-class Cluster(Server):
-    """A test server with the scenario's setup, which follows the objects that a run writes."""
+class Settings(NamedTuple):
+    """The options of the clusters. ``programs``, ``routes`` and ``rules`` are those of ``crdkit run``."""
 
-    user: str
-    """The operator's user name."""
-    operator: Operator
-    environment: dict[str, str]
-    """The environment of a command that acts as the administrator."""
+    kube: KubeVersion = DEFAULT
+    programs: Sequence[str] = ()
+    routes: Sequence[str] = ()
+    rules: Path | None = None
+    is_isolated: bool = False
+    """Whether each operator gets a network of its own."""
 
-    def __init__(self, scenario: Scenario, kube: KubeVersion) -> None:
-        self._scenario, self._operator_token = scenario, secrets.token_hex()
-        super().__init__(
-            kube_version=kube, simulate=True, simulation_rules=scenario.rules, tokens={self._operator_token: _OPERATOR}
+
+class Cluster:
+    """A test server on which a release is ready to start. Raises `ExploreError`. Call `close` afterwards."""
+
+    def __init__(self, scenario: Scenario, release: Release, settings: Settings, masks: Masks) -> None:
+        self.release, self._token = release, secrets.token_hex()
+        self.server = server = Server(
+            kube_version=settings.kube,
+            simulate=True,
+            simulation_rules=settings.rules,
+            exec=settings.programs,
+            exec_allow=settings.routes,
+            tokens={self._token: _OPERATOR},
         )
-        self._written: dict[str, JsonObject | None] = {}
-        self._deleted: list[str] = []
-        self.names: set[str] = set()
-        """The names of all objects that have been written during the run."""
+        with ExitStack() as cleanup:
+            try:
+                cleanup.enter_context(server)
+                server.simulation.add_rules(
+                    [*([{"behavior": scenario.pods}] if scenario.pods else []), *scenario.rules]
+                )
+                if objects := release.phase(0, settings.kube):
+                    server.apply(objects)
+                self.command = self._command(scenario, settings, cleanup) if release.command else None
+            except (Rejected, ValueError, OSError) as error:
+                raise ExploreError(f"the setup failed: {error}") from error
+            server.checkpoint()
+            self.monitor = server.monitor()
+            self.journal = Journal(server, self.monitor, masks)
+            self.environment = isolated_environment(server.kubeconfig, Path(server.kubeconfig).with_name("home"))
+            """The environment of a command that acts as the administrator."""
+            self.close = cleanup.pop_all().close
 
-    def set_up(self, command: Sequence[str]) -> None:
-        """Apply the scenario's setup to the started server, as the state to reset to. Raises `ExploreError`."""
-        directory, scenario = self._backend.settings.directory, self._scenario
-        try:
-            if scenario.pods:
-                self.simulation.behave(scenario.pods)
-            if scenario.setup:
-                self.apply(scenario.setup)
-            self.operator = Operator(command, self._operator_kubeconfig(), in_cluster=scenario.in_cluster)
-        except (Rejected, ValueError) as error:
-            raise ExploreError(f"the setup failed: {error}") from error
-        self.environment = isolated_environment(self.kubeconfig, directory / "administrator")
-        self.checkpoint()
-        cache = self._backend.server.registry.cache
-        entries = self._backend.call(cache.list, _OBJECTS).entries
-        self._initial: dict[str, JsonObject] = {entry.key: json.decode(entry.value) for entry in entries}
-        self._backend.call(cache.subscribe, _OBJECTS, self._on_event)
-
-    def _operator_kubeconfig(self) -> str:
-        if self._scenario.service_account:
-            namespace, _, name = self._scenario.service_account.rpartition("/")
-            self.user = f"system:serviceaccount:{namespace or 'default'}:{name}"
-            return self.kubeconfig_for(name, namespace=namespace or "default")
-        self.user, path = _OPERATOR.name, self._backend.settings.directory / "kubeconfig.operator"
-        ca_bundle = self.certificate_authority.read_bytes()
-        kubeconfig.write(path, url=self.url, token=self._operator_token, ca_bundle=ca_bundle, namespace="default")
-        return str(path)
-
-    def _on_event(self, event: Event) -> None:
-        if event.key.startswith(STORAGE_PREFIX):  # The signing key is generated on first use.
-            return
-        if event.kind is EventKind.PUT:
-            obj = self._written[event.key] = json.decode(event.value)
-            if not is_derived(obj):
-                self.names.add(obj["metadata"]["name"])
+    def _command(self, scenario: Scenario, settings: Settings, cleanup: ExitStack) -> RestartableCommand:
+        server, port = self.server, urlsplit(self.server.url).port or 0
+        if scenario.service_account:
+            namespace, _, name = scenario.service_account.rpartition("/")
+            path = server.kubeconfig_for(name, namespace=namespace or "default")
         else:
-            if not is_derived(obj := self._written.get(event.key) or self._initial[event.key]):
-                self._deleted.append(label(obj))
-            self._written[event.key] = None
-
-    def begin_run(self) -> None:
-        """Return to the state after the setup."""
-        self.reset()
-        self._backend.run(self._backend.server.snapshot())
-        self._written, self._deleted, self.names = {}, [], set()
-
-    @property
-    def revision(self) -> int:
-        """The resourceVersion of the latest write."""
-        return self._backend.server.registry.cache.revision
-
-    @property
-    def is_busy(self) -> bool:
-        """Whether a request other than a watch is being handled."""
-        return bool(self._backend.in_flight)
-
-    def snapshot(self) -> Snapshot:
-        """Return the objects, once the built-in controllers have caught up."""
-        self._backend.run(self._backend.server.snapshot())
-        written, deleted = self._backend.call(lambda: (dict(self._written), list(self._deleted)))
-        untouched = {
-            label(obj): obj for key, obj in self._initial.items() if key not in written and not is_derived(obj)
-        }
-        return Snapshot([obj for obj in written.values() if obj], untouched, deleted)
-
-    def take_requests(self) -> list[RecordedRequest]:
-        """Return the operator's requests since the last call."""
-
-        def take() -> list[RecordedRequest]:
-            requests = list(self._backend.recorder.recent)
-            self._backend.recorder.clear()
-            return requests
-
-        return [each for each in self._backend.call(take) if each.user == self.user and each.info.is_resource]
-
-    def inject(self, fault: Fault) -> None:
-        """Add a fault."""
-        self._backend.call(self._backend.injector.add, fault)
+            path, ca_bundle = f"{server.kubeconfig}.operator", server.certificate_authority.read_bytes()
+            kubeconfig.write(Path(path), url=server.url, token=self._token, ca_bundle=ca_bundle)
+        command = RestartableCommand(path, in_cluster=scenario.in_cluster)
+        if settings.is_isolated:
+            command.isolate([(LOOPBACK, port, LOOPBACK, port), *Programs.parse((), settings.routes).routes], cleanup)
+        return command

@@ -1,185 +1,215 @@
-"""Schedules the runs of an exploration, and groups their results into findings."""
+"""Schedules the runs of an exploration, confirms what they find, and groups it by cause."""
 
 from __future__ import annotations
 
-import queue
+import logging
 import threading
 import time
-from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections import defaultdict, deque
+from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor, wait
-from contextlib import ExitStack, closing, contextmanager
-from dataclasses import dataclass, field
-from functools import partial
-from typing import Final
+from contextlib import ExitStack
+from dataclasses import replace
+from typing import Any, Final, NamedTuple
 
-from crdkit.explore import plan
-from crdkit.explore.cluster import Cluster
-from crdkit.explore.plan import Experiment
-from crdkit.explore.run import Context, Interrupted, Result, Run
+from crdkit.explore import drift, edits, faults, reference, upgrade
+from crdkit.explore.run import Context, History, Interrupted, Result, Split
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.state import Difference
-from crdkit.meta.version import KubeVersion
+from crdkit.explore.state import format_path
 from crdkit.report.progress import Progress
 
-REFERENCES: Final = 3
+logger = logging.getLogger(__name__)
+
+Job = Sequence[History]
+"""The histories that share a run."""
+
+
+class Kind(NamedTuple):
+    """A kind of history: those to try, the most promising first, and how to try up to ``batch`` of them at once."""
+
+    plan: Callable[[Context], Sequence[History]]
+    perform: Callable[[Context, Sequence[Any]], Iterable[Result]]
+    batch: Callable[[Context], int] = lambda _: 1
+
+
+KINDS: Final = {
+    "reference": Kind(reference.plan, reference.perform),
+    "upgrade": Kind(upgrade.plan, upgrade.perform),
+    "edits": Kind(edits.plan, edits.perform, edits.batch),
+    "drift": Kind(drift.plan, drift.perform),
+    "faults": Kind(faults.plan, faults.perform),
+}
 RERUNS: Final = 2
 NOT_RUN: Final = "the time budget ran out"
 _WAITING_PER_JOB: Final = 8
-_OUTPUT_LINES: Final = 30
+_MAX_SECOND_ROUND: Final = 13
 
 
-@dataclass
-class Finding:
-    """The runs that ended with the same differences, and the reruns of the first of them."""
+def kind_of(history: History) -> str:
+    """Return the name of a history's kind."""
+    return history.id.partition(":")[0]
+
+
+def recurrences(result: Result) -> int:
+    """Return the number of reruns that showed at least one of the same differences."""
+    keys = {each.key for each in result.differences}
+    return sum(any(each.key in keys for each in rerun.differences) for rerun in result.reruns)
+
+
+class Finding(NamedTuple):
+    """The results with the same cause. The first is one that has recurred, if there is any."""
 
     results: list[Result]
-    reruns: list[Result] = field(default_factory=list)
 
     @property
-    def recurred(self) -> int:
-        """The number of reruns that showed at least one of the same differences."""
-        return sum(not _signature(self.results[0]).isdisjoint(_signature(rerun)) for rerun in self.reruns)
+    def is_confirmed(self) -> bool:
+        """Whether the finding has recurred, in a rerun or, as a race often does, after another fault."""
+        first, *others = self.results
+        return recurrences(first) > 0 or (kind_of(first.history) == "faults" and bool(others))
 
 
-def _signature(result: Result) -> frozenset[tuple[str, ...]]:
-    return frozenset(difference[:3] for difference in result.differences)
+def group(results: Iterable[Result]) -> list[Finding]:
+    """Group the results that have differences by their cause."""
+    groups: defaultdict[object, list[Result]] = defaultdict(list)
+    for result in (each for each in results if each.differences):
+        cause = result.cause or frozenset(each.key for each in result.differences)
+        is_doubtful = kind_of(result.history) != "faults" and bool(result.reruns) and not recurrences(result)
+        groups[kind_of(result.history), cause, is_doubtful].append(result)
+    return [Finding(sorted(each, key=lambda result: -recurrences(result))) for each in groups.values()]
 
 
 class Explorer:
-    """Runs the operator on a pool of clusters, at most ``jobs`` runs at a time.
+    """Runs the operator on a pool of clusters, ``context.jobs`` jobs at a time. Call `close` afterwards.
 
-    Runs that only wait for the operator's back-off do not count, unless ``jobs`` is 1. Call `close` afterwards.
+    Jobs that only wait for the operator's back-off do not count, unless that number is 1.
     """
 
-    def __init__(self, context: Context, kube: KubeVersion, jobs: int, progress: Progress) -> None:
-        self._context, self._kube, self._progress = context, kube, progress
-        self._slots = threading.Semaphore(jobs)
-        self._threads = ThreadPoolExecutor(jobs * _WAITING_PER_JOB if jobs > 1 else 1)
-        self._idle: queue.SimpleQueue[Cluster] = queue.SimpleQueue()
-        self._cleanup = ExitStack()
-        self._lock = threading.Lock()
-        self._controls: dict[int, Future[Result]] = {}
-        self.references: list[Result] = []
+    def __init__(self, context: Context, progress: Progress) -> None:
+        self.context, self._progress = context, progress
+        context.slots = threading.Semaphore(context.jobs)
+        self._capacity = context.jobs * _WAITING_PER_JOB if context.jobs > 1 else 1
+        self._threads = ThreadPoolExecutor(self._capacity)
+        self.internal_errors: list[str] = []
 
     def close(self) -> None:
         """Stop all runs, their processes and the clusters."""
-        self._context.stopped.set()
+        self.context.stopped.set()
         self._threads.shutdown(cancel_futures=True)
-        self._cleanup.close()
+        with ExitStack() as cleanup:
+            for cluster in self.context.clusters:
+                cleanup.callback(cluster.close)
 
-    def learn(self) -> list[Experiment]:
-        """Make the reference runs, and return the experiments. Raises `ExploreError` if they cannot be trusted."""
-        context, steps = self._context, self._context.scenario.steps
-        self.references = self._all("Reference runs", [Run.reference] * REFERENCES)
-        context.masks.learn_names([result.names for result in self.references])
-        for index, snapshots in enumerate(zip(*(result.snapshots for result in self.references), strict=True)):
-            states = [context.masks.state(snapshot) for snapshot in snapshots]
-            names = {name for state in states for name in (*state.objects, *state.deletions)}
-            if disputed := sorted(name for name in names if len({state.get(name) is None for state in states}) > 1):
-                message = f"after step {index} ({steps[index].title}), only some undisturbed runs have "
-                raise _failure(f"{message}{', '.join(disputed)}. Add a wait, or ignore them.", self.references[0])
-            context.masks.learn_fields(states)
-            for state in states[1:]:
-                states[0].deletions.update(state.deletions - states[0].deletions)
-            context.expected.append(states[0])
-        experiments = plan.experiments([result.requests for result in self.references], context.masks, len(steps))
-        if not any(each.step for each in experiments):
-            raise _failure("the operator changed nothing in response to the steps", self.references[0])
-        return experiments
+    def learn(self) -> None:
+        """Make the reference runs. Raises `ExploreError` if they cannot be trusted."""
+        reference.learn(self.context, self._all("Reference runs", [[each] for each in reference.plan(self.context)]))
 
-    def explore(self, experiments: Sequence[Experiment], budget: float) -> list[Result]:
-        """Return the result of each experiment. None is started after ``budget`` seconds."""
-        results = self._all("Exploring", [_experiment(each) for each in experiments], time.monotonic() + budget)
-        for experiment, result in zip(experiments, results, strict=True):
-            result.experiment = experiment
-            if result.differences and result.step in self._controls:
-                self._discount(result, self._controls[result.step].result())
+    def plan(self) -> list[History]:
+        """Return the histories whose ID begins as the user has asked, or all."""
+        only, planned = self.context.only, list[History]()
+        for name, kind in KINDS.items():
+            if name != "reference" and (not only or any(each.startswith(name) for each in only)):
+                planned += kind.plan(self.context)
+        return [it for it in planned if not only or any(f"{it.id}:".startswith(f"{each}:") for each in only)]
+
+    def explore(self, histories: Sequence[History], budget: float) -> list[Result]:
+        """Return the result of each history. The kinds take turns, and none is started after ``budget`` seconds."""
+        results = self._all("Exploring", self._batches(histories), deadline=time.monotonic() + budget)
+        by_id = {each.history.id: each for each in results}
+        results = [by_id.get(each.id) or Result(each, inconclusive=NOT_RUN) for each in histories]
+        if looping := [each for each in self.context.references if each.differences]:
+            looping[0].reruns = [each for each in self.context.references if each is not looping[0]]
+            results.insert(0, looping[0])
         return results
 
-    def _discount(self, result: Result, control: Result) -> None:
-        """Remove the differences that the long wait causes even without a fault."""
-        drift = _signature(control)
-        result.differences = [each for each in result.differences if each[:3] not in drift]
-        if not result.differences:
-            result.inconclusive = f"without a fault too, after a long wait: {control.differences[0]}"
+    def confirm(self, results: Sequence[Result]) -> None:
+        """Rerun some results of each finding, and more of those that did not recur. Remove what is no difference."""
+        for size in (1, _MAX_SECOND_ROUND):
+            chosen: list[Result] = []
+            for finding in (each for each in group(results) if not each.results[0].reruns):
+                chosen += finding.results[: max(size, KINDS[kind_of(finding.results[0].history)].batch(self.context))]
+            # Edits that fail at the same step share a run, which then waits only once.
+            steps = {each.step for each in chosen}
+            jobs = [job for step in steps for job in self._batches([it.history for it in chosen if it.step == step])]
+            controls = [[reference.Control(step)] for step in {each.origin for each in chosen}]
+            reruns = self._all("Confirming", controls + jobs * RERUNS, is_rerun=True) if chosen else []
+            for result in chosen:
+                result.reruns = [each for each in reruns if each.history is result.history]
+                _discount_chance(result)
+            for result in results:
+                for control in (it for it in reruns if it.history == reference.Control(result.origin)):
+                    _discount_control(result, control)
 
-    def group(self, results: Iterable[Result]) -> list[Finding]:
-        """Group the runs that have differences, including a reference run with a hot loop."""
-        groups: defaultdict[object, list[Result]] = defaultdict(list)
-        for result in (*self.references, *results):
-            if result.differences:
-                groups[_signature(result)].append(result)
-        return [Finding(sorted(group, key=lambda result: not result.fired)) for group in groups.values()]
-
-    def rerun(self, findings: Sequence[Finding]) -> None:
-        """Repeat the first run of each finding, to check whether it recurs."""
-        pairs = [(each, each.results[0].experiment) for each in findings for _ in range(RERUNS)]
-        actions = [_experiment(experiment) if experiment else Run.reference for _, experiment in pairs]
-        for (finding, _), result in zip(pairs, self._all("Confirming", actions), strict=True):
-            finding.reruns.append(result)
+    def _batches(self, histories: Sequence[History]) -> list[Job]:
+        by_kind = {name: [each for each in histories if kind_of(each) == name] for name in KINDS}
+        return [job for name, own in by_kind.items() if own for job in _chunks(own, KINDS[name].batch(self.context))]
 
     def _all(
-        self, title: str, actions: Sequence[Callable[[Run], None]], deadline: float = float("inf")
+        self, title: str, jobs: Sequence[Job], *, deadline: float = float("inf"), is_rerun: bool = False
     ) -> list[Result]:
-        self._progress.begin(title, len(actions))
-        futures = [self._threads.submit(self._run, action, deadline) for action in actions]
-        pending = set(futures)
-        while pending:
-            done, pending = wait(pending, return_when="FIRST_COMPLETED")
-            for future in done:
-                future.result()
-                self._progress.advance()
-        return [future.result() for future in futures]
+        """Perform jobs, taking one of each kind in turn. Raises the `ExploreError` of a reference run."""
+        self._progress.begin(title, sum(map(len, jobs)))
+        queues = {name: deque(job for job in jobs if kind_of(job[0]) == name) for name in KINDS}
+        results: list[Result] = []
+        pending: set[Future[tuple[list[Result], list[Job]]]] = set()
+        while (names := [name for name in queues if queues[name] and time.monotonic() < deadline]) or pending:
+            can_start = bool(names) and len(pending) < self._capacity and self.context.slots.acquire(blocking=False)
+            if can_start:
+                queues[names[0]] = queues.pop(names[0])
+                pending.add(self._threads.submit(self._job, queues[names[0]].popleft(), is_rerun=is_rerun))
+            done, pending = wait(pending, 0 if can_start else 0.1, "FIRST_COMPLETED")
+            for finished, again in (future.result() for future in done):
+                results += finished
+                for job in reversed(again):
+                    queues[kind_of(job[0])].appendleft(job)
+                for _ in finished:
+                    self._progress.advance()
+        return results
 
-    def _run(self, action: Callable[[Run], None], deadline: float = float("inf")) -> Result:
-        with ExitStack() as slot:
-            slot.enter_context(self._slots)
-            if self._context.stopped.is_set():
-                raise Interrupted
-            if time.monotonic() > deadline:
-                return Result(inconclusive=NOT_RUN)
-            failure = None
-            with (
-                self._cluster() as cluster,
-                closing(Run(self._context, cluster, partial(self._on_wait, slot))) as run,
-            ):
-                try:
-                    action(run)
-                except ExploreError as error:
-                    failure = error
-        if failure and not self._context.expected:
-            raise _failure(str(failure), run.result)
-        if failure and run.result.fired:
-            run.result.differences = [Difference("crash-loop", "the operator", detail=str(failure))]
-        elif failure:
-            run.result.inconclusive = str(failure)
-        return run.result
-
-    def _on_wait(self, slot: ExitStack, step: int) -> None:
-        slot.close()
-        with self._lock:
-            if step not in self._controls and not self._context.stopped.is_set():
-                self._controls[step] = self._threads.submit(self._run, partial(Run.control, last=step))
-
-    @contextmanager
-    def _cluster(self) -> Iterator[Cluster]:
+    def _job(self, histories: Sequence[History], *, is_rerun: bool) -> tuple[list[Result], list[Job]]:
+        """Return the results of a job, and the jobs for its histories that must be tried again."""
+        results: list[Result] = []
+        size, reason = 0, ""
         try:
-            cluster = self._idle.get_nowait()
-        except queue.Empty:
-            cluster = Cluster(self._context.scenario, self._kube).start()
-            self._cleanup.callback(cluster.stop)
-            cluster.set_up(self._context.command)
-        yield cluster
-        self._idle.put(cluster)
+            results.extend(KINDS[kind_of(histories[0])].perform(replace(self.context, is_rerun=is_rerun), histories))
+        except Split as split:
+            size = split.size
+        except Interrupted:
+            raise
+        except Exception as error:
+            if not isinstance(error, ExploreError) and "was still busy" not in str(error):
+                logger.exception("crdkit: internal error in %s", histories[0].id)
+                self.internal_errors.append(f"{type(error).__name__}: {error}")
+            if not self.context.references:
+                raise ExploreError(str(error)) from error
+            reason = str(error) or type(error).__name__
+        finally:
+            self.context.slots.release()
+        rest = [each for each in histories if not any(each is result.history for result in results)]
+        if size:
+            return results, _chunks(rest, size)
+        return results + [Result(each, inconclusive=reason) for each in rest], []
 
 
-def _experiment(experiment: Experiment) -> Callable[[Run], None]:
-    return partial(Run.experiment, experiment=experiment)
+def _chunks(histories: Sequence[History], size: int) -> list[Job]:
+    return [histories[start : start + size] for start in range(0, len(histories), size)]
 
 
-def _failure(message: str, result: Result) -> ExploreError:
-    lines = result.output.splitlines()[-_OUTPUT_LINES:]
-    if "address already in use" in result.output.lower():
-        message += ". Several copies run at once: turn off its metrics and health ports, or pass --jobs 1."
-    return ExploreError("\n  ".join([f"{message}\nThe operator's output:", *(lines or ["(none)"])]))
+def _discount_chance(result: Result) -> None:
+    """Remove the differences that the reruns explain: the first run was too hurried, or an expected value is random."""
+    if kind_of(result.history) != "edits":
+        return
+    values = [{each.key: each.expected for each in rerun.differences} for rerun in result.reruns]
+    random = [it for it in result.differences if len({each[it.key] for each in values if it.key in each}) > 1]
+    result.notes += [f"{it.object}: {format_path(it.path)} varies between runs" for it in random]
+    result.differences = [each for each in result.differences if each not in random]
+    if not recurrences(result) and (slow := [it for it in result.reruns if it.was_slow and not it.inconclusive]):
+        vars(result).update(vars(slow[0]), reruns=[each for each in result.reruns if each is not slow[0]])
+
+
+def _discount_control(result: Result, control: Result) -> None:
+    """Remove the differences that a long wait causes even in an undisturbed run."""
+    keys = {each.key for each in control.differences}
+    if result.differences and kind_of(result.history) != "reference":
+        first, result.differences = result.differences[0], [it for it in result.differences if it.key not in keys]
+        if not result.differences:
+            result.inconclusive = f"a long undisturbed run has this too, so ignore it or wait for it: {first}"

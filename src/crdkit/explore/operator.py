@@ -1,95 +1,95 @@
-"""Starts and kills the operator's processes, and measures whether they are working."""
+"""Starts the operator, restarts it as a kubelet would, and knows whether it is still starting."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from contextlib import suppress
-from pathlib import Path
+import time
+from collections.abc import Callable, Iterable
 from typing import Final
 
-import psutil
+from crdkit.explore.cluster import Cluster
+from crdkit.explore.journal import Request, Target
+from crdkit.explore.scenario import ExploreError, Release, delete
+from crdkit.explore.state import label
+from crdkit.meta.version import KubeVersion
 
-from crdkit.supervision.command import Command
-from crdkit.supervision.environment import client_environment
-from crdkit.supervision.python_site.sitecustomize import write_service_account
-
-_MAX_OUTPUT_BYTES: Final = 64 * 1024
+START_SECONDS: Final = 120.0
+_LAUNCH_SECONDS: Final = 10.0
+_MAX_RESTARTS: Final = 8
 
 
-def isolated_environment(kubeconfig: str, home: Path, *, patch_python: bool = True) -> dict[str, str]:
-    """Return an environment in which every default way to find a cluster leads to ``kubeconfig``.
-
-    Some programs read ``~/.kube/config`` whatever ``KUBECONFIG`` says. So ``home`` is made a copy of the user's home
-    directory, by symbolic links, apart from that file.
-    """
-    (home / ".kube").mkdir(parents=True)
-    (home / ".kube" / "config").symlink_to(kubeconfig)
-    for entry in Path.home().glob("*"):
-        if entry.name != ".kube":
-            (home / entry.name).symlink_to(entry)
-    environment = client_environment(Path(kubeconfig), home / ".kube" / "cache", patch_python=patch_python)
-    return environment | {"HOME": str(home), "PYTHONUNBUFFERED": "1"}
+class Crashed(ExploreError):
+    """The operator has exited although no fault explains that, or exits after every restart."""
 
 
 class Operator:
-    """The operator of one cluster, which keeps its files beside its ``kubeconfig``.
+    """The operator during one run. After a restart, it has ``patience`` seconds to lead and watch again."""
 
-    With ``in_cluster``, it has a pod's variables and ServiceAccount files.
-    """
+    def __init__(self, cluster: Cluster, patience: float) -> None:
+        self._cluster, self._patience = cluster, patience
+        self.programs = cluster.command or cluster.monitor.supervise()
+        self.may_exit: Callable[[], bool] = bool
+        """Returns whether a fault explains an exit."""
+        self.may_restart: Callable[[], bool] = lambda: True
+        self.restarts, self.is_starting, self._is_watching, self._needs_lock = 0, False, False, False
+        self._watches, self._missing, self._predecessors = set[Target](), set[Target](), set[int]()
 
-    def __init__(self, arguments: Sequence[str], kubeconfig: str, *, in_cluster: bool) -> None:
-        self._arguments, self._directory = arguments, Path(kubeconfig).parent
-        self._files, variables = (in_cluster and write_service_account(kubeconfig)) or ("", {})
-        environment = isolated_environment(kubeconfig, self._directory / "operator", patch_python=not in_cluster)
-        self._environment, self._log = environment | variables, self._directory / "operator.log"
-        self._command: Command | None = None
+    def start(self, release: Release, kube: KubeVersion) -> None:
+        """Start a release, in place of any that is running. Raises `Rejected`."""
+        self._watches, self._predecessors = set(), set(self.programs.process_ids())
+        if self._cluster.command:
+            self._cluster.command.start(release.command)
+        elif objects := release.phase(1, kube):
+            self._cluster.server.apply(objects)
+        self._note_start()
 
-    def start(self) -> None:
-        """Start the operator, after killing what is left of its last start."""
-        note = b"--- restarted by crdkit ---\n" if self._command else b""
-        self._stop()
-        with self._log.open("ab", buffering=0) as log:
-            log.write(note)
-            self._command = Command(
-                self._arguments, self._environment, temporary=self._directory, service_account=self._files, output=log
-            )
+    def _note_start(self) -> None:
+        self.is_starting, self._is_watching, self._started = True, False, time.monotonic()
+        self._missing = set(self._watches)
 
-    def exit_status(self) -> int | None:
-        """Return the operator's exit status, or None if it is running or has not been started."""
-        return self._command.poll() if self._command else None
+    def update(self, requests: Iterable[Request], status: int | None) -> None:
+        """Take in the latest requests and exit status. Raises `ExploreError` if the operator crashes or is stuck."""
+        for request in requests:
+            self._is_watching |= request.target.verb in ("list", "watch")
+            if request.target.verb == "watch":
+                self._watches.add(request.target)
+                self._missing.discard(request.target)
+        if status is not None:
+            self._on_exit(status)
+        elif self.is_starting:
+            self._check_start()
 
-    def kill(self) -> None:
-        """Send SIGKILL to all of the operator's processes, without waiting."""
-        for process in self._processes():
-            with suppress(psutil.NoSuchProcess):
-                process.kill()
+    def _on_exit(self, status: int) -> None:
+        # Some operators exit on purpose while they set up their certificates.
+        if not (self.may_exit() or (status == 0 and not self._cluster.command)):
+            raise Crashed(f"the operator exited with status {status}")
+        if self.restarts == _MAX_RESTARTS:
+            raise Crashed("the operator exits after every restart")
+        self.is_starting = False
+        if self.may_restart():
+            self.restarts += 1
+            self._release_locks()
+            self.programs.restart()
+            self._note_start()
 
-    def activity(self) -> tuple[float, bool]:
-        """Return the CPU seconds that the operator's processes have used, and whether one has or waits for a CPU."""
-        total, is_runnable = 0.0, False
-        for process in self._processes():
-            with suppress(psutil.NoSuchProcess), process.oneshot():  # An exit changes the total, so it counts as work.
-                total += sum(process.cpu_times()[:4])
-                is_runnable |= process.status() in (psutil.STATUS_RUNNING, psutil.STATUS_DISK_SLEEP)
-        return total, is_runnable
+    def _check_start(self) -> None:
+        seconds, running = time.monotonic() - self._started, self.programs.process_ids()
+        is_late = bool(self._missing) or (self._needs_lock and not self._cluster.journal.locks)
+        if self._predecessors and self._predecessors.isdisjoint(running):
+            self._predecessors.clear()
+            self._release_locks()
+        elif self._is_watching and not self._predecessors and not (is_late and seconds < self._patience):
+            if (failures := self._cluster.monitor.wait_for_webhooks()) and self.programs.process_ids() == running:
+                raise ExploreError(failures[0])
+            self.is_starting = bool(failures)
+        elif seconds > (_LAUNCH_SECONDS if not running else max(START_SECONDS, self._patience)):
+            simulation = self._cluster.server.simulation
+            problem = "did not list or watch anything" if running and not self._predecessors else "did not start"
+            details = [] if running and not self._predecessors else simulation.last_output(running=False)
+            raise ExploreError("; ".join([f"the operator {problem}", *simulation.setup_warnings(), *details]))
 
-    def finish(self) -> str:
-        """Kill the operator, and return the last 64 KiB of its output since the previous call."""
-        self._stop()
-        with self._log.open("a+b") as log:
-            log.seek(max(0, log.tell() - _MAX_OUTPUT_BYTES))
-            output = log.read()
-            log.truncate(0)
-        return output.decode(errors="replace")
-
-    def _stop(self) -> None:
-        if self._command:
-            self.kill()
-            self._command.stop()
-            self._command = None
-
-    def _processes(self) -> list[psutil.Process]:
-        with suppress(psutil.NoSuchProcess):
-            if self._command and self._command.poll() is None:
-                return list(psutil.Process(self._command.pid).children(recursive=True))
-        return []
+    def _release_locks(self) -> None:
+        """Delete the Leases of a process that has exited, so that its successor need not wait until they expire."""
+        journal = self._cluster.journal
+        locks = [obj for obj in journal.objects.values() if label(obj) in journal.locks]
+        self._needs_lock, journal.locks = bool(locks), set()
+        delete([it for it in locks if it["kind"] != "Lease" or "renewTime" in it["spec"]], "", self._cluster.server)

@@ -1,39 +1,47 @@
-"""Takes the operator through the scenario once, with at most one fault."""
+"""Takes the operator through a history, and waits until the objects have come to rest."""
 
 from __future__ import annotations
 
 import threading
 import time
-from collections.abc import Callable, Sequence
+from collections import defaultdict, deque
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from tempfile import TemporaryFile
-from typing import Final
+from typing import Any, Final, Protocol
 
-from crdkit.explore.cluster import Cluster
-from crdkit.explore.plan import Experiment, Request, Target
-from crdkit.explore.scenario import ExploreError, Scenario
-from crdkit.explore.state import Difference, Masks, Snapshot, State
-from crdkit.server.test_hooks.faults import Fault
-from crdkit.server.test_hooks.matching import RequestMatcher
+from crdkit.explore import comparison
+from crdkit.explore.cluster import Cluster, Settings
+from crdkit.explore.comparison import Difference
+from crdkit.explore.journal import Request, rejections
+from crdkit.explore.operator import Crashed, Operator
+from crdkit.explore.scenario import Condition, ExploreError, Release, Scenario
+from crdkit.explore.state import Masks, State
 from crdkit.supervision.command import Command
 from crdkit.testing import Rejected
 
 QUIET_SECONDS: Final = 0.5
-REFERENCE_QUIET_SECONDS: Final = 2.0
-START_SECONDS: Final = 120.0
 STEP_SECONDS: Final = 60.0
 COMMAND_SECONDS: Final = 300.0
-WATCH_LAG_SECONDS: Final = 1.0
 BUSY_SECONDS: Final = 6.0
-"""How long the state must stay the same if the operator never rests."""
+"""How long the objects must stay the same if the operator never rests."""
+REPEATS: Final = 3
+"""How often a request must be rejected to be rejected again and again."""
 _IDLE_CPU_SHARE: Final = 0.04
-_ENDLESS_WRITES: Final = 6
-"""How many writes within `BUSY_SECONDS` make a hot loop."""
-_MAX_RESTARTS: Final = 5
+_HOT_LOOP_PAUSE: Final = 0.8
+"""An operator that never pauses for this long between its writes is in a loop. A timer would leave a second."""
 
 
 class Interrupted(Exception):
     """The exploration was stopped while a run was in progress."""
+
+
+class Split(Exception):
+    """The histories that have no result yet must be tried in runs of at most ``size``."""
+
+    def __init__(self, size: int) -> None:
+        self.size = max(1, size)
 
 
 @dataclass
@@ -41,267 +49,240 @@ class Context:
     """The inputs that all runs share. ``patience`` is how many seconds an operator may take to recover."""
 
     scenario: Scenario
-    command: Sequence[str]
+    release: Release
+    settings: Settings
     patience: float
     masks: Masks
+    previous: Release | None = None
+    jobs: int = 1
+    only: Sequence[str] = ()
+    """The beginnings of the IDs of the histories to try. By default, all are."""
+    references: list[Result] = field(default_factory=list)
     expected: list[State] = field(default_factory=list)
     """The state of an undisturbed run after each step."""
     restless: set[int] = field(default_factory=set)
     """The steps after which even the undisturbed operator keeps writing."""
+    is_rerun: bool = False
     stopped: threading.Event = field(default_factory=threading.Event)
+    slots: threading.Semaphore = field(default_factory=threading.Semaphore)
+    """A job holds one unless it only waits."""
+    clusters: list[Cluster] = field(default_factory=list)
+    idle: defaultdict[int, deque[Cluster]] = field(default_factory=lambda: defaultdict(deque))
+    """The clusters that no run is using, by the identity of their release."""
+
+    @contextmanager
+    def run(self, release: Release | None = None) -> Iterator[Run]:
+        """Return a run on a clean cluster, by default with the current release."""
+        idle = self.idle[id(release := release or self.release)]
+        try:
+            cluster = idle.pop()
+        except IndexError:
+            self.clusters.append(cluster := Cluster(self.scenario, release, self.settings, self.masks))
+        run = Run(self, cluster)
+        try:
+            yield run
+        finally:
+            run.operator.programs.stop()
+            idle.append(cluster)
+
+    def fullest_step(self) -> int:
+        """Return the first step after which the most objects exist."""
+        return max(range(len(self.expected)), key=lambda step: len(self.expected[step].names))
+
+
+class History(Protocol):
+    """Something that can happen to an operator. ``str()`` describes it in a sentence."""
+
+    @property
+    def id(self) -> str:
+        """The value of ``--only`` that selects this history. It begins with the name of its kind and a colon."""
 
 
 @dataclass
 class Result:
-    """The outcome of a run, which ends at the first ``step`` after which there are ``differences``."""
+    """The outcome of a history, which ends at the first ``step`` after which there are ``differences``."""
 
-    experiment: Experiment | None = None
+    history: History
     step: int = 0
-    fired: bool = False
+    after: str = ""
+    """The title of that step, which need not be one of the scenario."""
+    origin: int = 0
+    """The last step of the scenario that was performed."""
     differences: list[Difference] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
+    """What is worth knowing but is no finding."""
     inconclusive: str = ""
-    """Why the run is neither a pass nor a finding."""
+    """Why the result is neither a pass nor a finding."""
+    cause: Hashable = None
+    """Results with the same cause make one finding. By default, they need the same differences."""
+    was_slow: bool = False
+    """Whether the objects were still wrong when the operator first came to rest."""
     requests: list[Request] = field(default_factory=list)
     output: str = ""
-    snapshots: list[Snapshot] = field(default_factory=list)
-    """The objects after each step of an undisturbed run."""
-    initial: set[str] = field(default_factory=set)
-    """The objects before the first step of an undisturbed run."""
-    names: set[str] = field(default_factory=set)
-    gaps: list[str] = field(default_factory=list)
+    reruns: list[Result] = field(default_factory=list)
 
 
 class Run:
-    """One start of the operator on a clean cluster. Call one of the public methods, and then `close`.
+    """One start of the operator on a clean cluster."""
 
-    ``on_wait`` is called with the step when the run begins a long wait, in which it needs little CPU.
-    """
+    def __init__(self, context: Context, cluster: Cluster) -> None:
+        self.context, self.cluster, self.journal, self.server = context, cluster, cluster.journal, cluster.server
+        self.server.reset()
+        self.journal.begin()
+        self.operator = Operator(cluster, context.patience)
+        self.after, self._origin, self.is_idle = "", 0, True
+        self.excuses: Callable[[Difference], bool] = lambda _: False
+        """Returns whether a difference from the reference is to be expected."""
+        self._states: list[tuple[State, State]] = []
 
-    def __init__(self, context: Context, cluster: Cluster, on_wait: Callable[[int], object]) -> None:
-        self._context, self._cluster, self._on_wait = context, cluster, on_wait
-        cluster.begin_run()
-        self._operator = cluster.operator
-        self._began, self._starts, self._is_watching = time.monotonic(), 0, False
-        self._is_idle, self._kills = True, False
-        self._watches: set[Target] = set()
-        self._closed_watches: set[Target] = set()
-        self._history: list[tuple[State, State]] = []
-        self._state: tuple[int, State] | None = None
-        self.result = Result()
-
-    def close(self) -> None:
-        """Stop the operator, and complete the result."""
-        self.result.output, self.result.names = self._operator.finish(), set(self._cluster.names)
-
-    def reference(self) -> None:
-        """Run without a fault, and keep the objects after each step. Raises `ExploreError` if anything fails."""
-        self.result.initial = set(self._cluster.snapshot().untouched)
-        for index, step in enumerate(self._context.scenario.steps):
-            self._perform(index)
-            deadline = time.monotonic() + max(self._context.patience, STEP_SECONDS)
-            while (settled := self._settle(REFERENCE_QUIET_SECONDS, deadline)) and self._unmet():
-                pass
-            if unmet := self._unmet():
-                raise ExploreError(f"after step {index} ({step.title}), {unmet[0]}")
-            if not settled:
-                writes = ", ".join(map(str, self._endless_writes())) or "the objects keep changing"
-                raise ExploreError(f"after step {index} ({step.title}), {writes}")
-            if endless := self._endless_writes():
-                self._context.restless.add(index)
-                self.result.differences, self.result.step = self.result.differences or endless, index
-            self.result.snapshots.append(self._cluster.snapshot())
-        self.result.gaps = self._cluster.simulation.gaps()
-
-    def control(self, last: int) -> None:
-        """Run without a fault, and find what changes by itself in a long wait after step ``last``."""
-        for index in range(last + 1):
-            self._perform(index)
-            if self._compare(QUIET_SECONDS, linger=index == last):
-                return
-
-    def experiment(self, experiment: Experiment) -> None:
-        """Run with a fault, until a step ends differently than in the reference."""
-        result = self.result
-        result.experiment = experiment
-        for index in range(len(self._context.scenario.steps)):
-            is_faulty = index == experiment.step
-            if is_faulty:
-                self._arm(experiment)
-            if not self._try(index):
-                return
-            if is_faulty and experiment.fault == "down" and self._await_kill():
-                continue
-            # Repeating a create or a delete after a back-off can do harm, though all looks well until then.
-            may_repeat = experiment.fault == "lost" and experiment.target.verb in ("create", "delete")
-            lag = WATCH_LAG_SECONDS if is_faulty and experiment.fault == "stale" else 0
-            if self._compare(QUIET_SECONDS + lag, linger=is_faulty and may_repeat):
-                return
-            if is_faulty and not result.fired:
-                result.inconclusive = "the fault never fired"
-                return
-            self._cluster.faults.clear()
-
-    def _try(self, index: int) -> bool:
-        """Perform a step, and return whether that succeeded."""
-        is_down = self._operator.exit_status() is not None
-        try:
-            self._perform(index)
-        except ExploreError as error:
-            if is_down:
-                self.result.inconclusive = "the next step needs the operator"
+    def result(self, history: History, differences: Iterable[Difference] = (), **details: Any) -> Result:
+        """Return the result of a history at the current step. Minor differences become notes."""
+        result = Result(history, self.journal.step, self.after, self._origin, **details)
+        for each in differences:
+            if each.is_minor:
+                result.notes.append(str(each))
             else:
-                self.result.differences = [Difference("step-failed", "the scenario", detail=str(error))]
-            return False
-        return True
+                result.differences.append(each)
+        result.requests, result.output = list(self.journal.requests), self.operator.programs.output()
+        return result
 
-    def _perform(self, index: int) -> None:
-        step, self.result.step = self._context.scenario.steps[index], index
+    def begin_step(self, index: int) -> None:
+        """Attribute the requests from now on to a step of the scenario."""
+        self.poll(0)
+        self.journal.step = self._origin = index
+        self.after = f"step {index} ({self.context.scenario.steps[index].title})"
+
+    def begin_change(self, title: str) -> None:
+        """Attribute the requests from now on to a further step, which the scenario lacks."""
+        self.poll(0)
+        self.journal.step, self.after = self.journal.step + 1, title
+
+    def perform(self, index: int) -> None:
+        """Perform a step of the scenario, without waiting for its effects. Raises `ExploreError`."""
+        step, release = self.context.scenario.steps[index], self.cluster.release
+        self.begin_step(index)
         try:
-            step.action(self._cluster, self._shell)
+            step.action(self.server, self._shell)
+            if index == 0:
+                self.start(release)
+        except Crashed:
+            raise
         except (Rejected, ValueError, ExploreError) as error:
-            raise ExploreError(f"step {index} ({step.title}) failed: {error}") from error
-        if index == 0:
-            self._start()
+            raise ExploreError(f"{self.after} failed: {error}") from error
+
+    def start(self, release: Release) -> None:
+        """Start a release, and apply those of its manifests that need it. Raises `Rejected` or `ExploreError`."""
+        self.operator.start(release, self.context.settings.kube)
+        if objects := release.phase(2, self.context.settings.kube):
+            self.settle(QUIET_SECONDS)
+            self.server.apply(objects)
+
+    def follow(self, last: int) -> None:
+        """Perform the steps up to ``last`` undisturbed. Raises `ExploreError` if they end unlike the reference."""
+        for index in range(last + 1):
+            self.perform(index)
+            if found := self.compare():
+                raise ExploreError(f"an undisturbed run differs from the reference: {found[0]}")
 
     def _shell(self, script: str) -> None:
         deadline = time.monotonic() + COMMAND_SECONDS
         with TemporaryFile() as output:
-            with Command(["/bin/sh", "-c", script], self._cluster.environment, output=output) as command:
+            with Command(["/bin/sh", "-c", script], self.cluster.environment, output=output) as command:
                 while command.poll() is None and time.monotonic() < deadline:
-                    self._poll(QUIET_SECONDS / 4)
+                    self.poll(QUIET_SECONDS / 4)
             if status := command.wait():
                 output.seek(max(0, output.tell() - 1000))
                 raise ExploreError(f"exit status {status}: {output.read().decode(errors='replace').strip()}")
 
-    def _start(self) -> None:
-        self._operator.start()
-        self._starts, self._is_watching = self._starts + 1, False
-        self._started_at, self._closed_watches = time.monotonic(), set(self._watches)
-
-    def _arm(self, experiment: Experiment) -> None:
-        self._revision_before, self._kills = self._cluster.revision, experiment.fault not in ("error", "lost")
-        self._cluster.inject(
-            Fault(
-                experiment.target.matcher(self._cluster.user),
-                code=500 if experiment.fault == "error" else None,
-                drop=experiment.fault != "error",
-                on_drop=self._operator.kill if self._kills else None,
-                nth=experiment.nth,
-                changes_only=True,
-            )
-        )
-
-    def _restart(self, status: int) -> None:
-        """Start the operator again, as a kubelet would. Raises `ExploreError` if no fault explains its exit."""
-        experiment = self.result.experiment
-        if experiment is None or not self.result.fired:
-            raise ExploreError(f"the operator exited with status {status}")
-        if experiment.fault == "stale" and self._starts == 1:
-            resource = {"group": experiment.target.group, "resource": experiment.target.resource}
-            lists, watches = (RequestMatcher(verb=verb, **resource) for verb in ("list", "watch"))
-            self._cluster.inject(Fault(lists, stale=str(self._revision_before)))
-            self._cluster.inject(Fault(watches, None, lag=WATCH_LAG_SECONDS))
-        if self._starts <= _MAX_RESTARTS:
-            self._start()
-
-    def _poll(self, pause: float) -> bool:
-        """Sleep for ``pause`` seconds, collect the operator's requests, and return whether it has tried to write."""
-        if self._context.stopped.wait(pause):
+    def poll(self, pause: float) -> tuple[bool, bool]:
+        """Sleep, and restart the operator if need be. Return whether anything happened, and whether objects changed."""
+        if self.context.stopped.wait(pause):
             raise Interrupted
-        seconds, has_written = time.monotonic() - self._began, False
-        for each in self._cluster.take_requests():
-            info = each.target
-            self._is_watching |= info.verb in ("list", "watch")
-            if info.resource not in ("events", "leases"):
-                target = Target(info.verb, info.group, info.resource, info.subresource, info.namespace, info.name)
-                fault = "kill" if each.fault and self._kills and each.changed else each.fault
-                request = Request(self.result.step, seconds, target, each.code, each.changed, each.allows_stale, fault)
-                self.result.requests.append(request)
-                if info.verb == "watch":
-                    self._watches.add(target)
-                    self._closed_watches.discard(target)
-                self.result.fired |= bool(each.fault)
-                has_written |= request.is_write
-        return has_written
+        # The status is read first, so that the request which killed the operator is known.
+        status, known = self.operator.programs.exit_status(), len(self.journal.requests)
+        is_active, has_changed = self.journal.update()
+        was_starting = self.operator.is_starting
+        self.operator.update(self.journal.requests[known:], status)
+        return (True, True) if was_starting or self.operator.is_starting else (is_active, has_changed)
 
-    def _await_kill(self) -> bool:
-        """Wait until the fault has killed the operator, and return whether it has before the step was over."""
-        deadline = time.monotonic() + self._context.patience
-        while self._settle(QUIET_SECONDS, deadline, restart=False) and not self.result.fired and self._differences():
-            self._on_wait(self.result.step)
-        return self.result.fired
-
-    def _settle(self, quiet: float, deadline: float, *, restart: bool = True) -> bool:
-        """Wait until the operator has been idle for ``quiet`` seconds, and return False if the deadline comes first."""
-        active = changed = time.monotonic()
-        cpu, state = self._operator.activity()[0], self._current().objects
+    def settle(self, quiet: float, seconds: float = STEP_SECONDS) -> bool:
+        """Wait until the operator has been idle for ``quiet`` seconds. Return False if objects change for too long."""
+        active = changed = began = time.monotonic()
+        cpu = self.operator.programs.usage()[0]
         while True:
-            has_written, now = self._poll(quiet / 4), time.monotonic()
-            if (status := self._operator.exit_status()) is not None:
-                self._poll(0)  # The request that killed the operator may have been recorded since.
-                if not restart and self.result.fired:
-                    return True
-                self._restart(status)
-            if self._is_starting():
-                active = changed = now
-                deadline = max(deadline, now + BUSY_SECONDS)
-            if state != (state := self._current().objects):
-                active = changed = now
-            used, is_runnable = self._operator.activity()
-            if has_written or is_runnable or self._cluster.is_busy or abs(used - cpu) > _IDLE_CPU_SHARE * quiet:
+            (is_active, has_changed), now = self.poll(min(quiet / 4, QUIET_SECONDS / 2)), time.monotonic()
+            used, is_runnable = self.operator.programs.usage()
+            if is_active or is_runnable or abs(used - cpu) > _IDLE_CPU_SHARE * quiet:
                 active, cpu = now, used
-            self._is_idle = now - active >= quiet
-            if self._is_idle or now - changed >= BUSY_SECONDS:
-                return now <= deadline
-            if now > deadline + BUSY_SECONDS:
+            changed, began = now if has_changed else changed, now if self.operator.is_starting else began
+            self.is_idle = now - active >= quiet
+            if self.is_idle or now - changed >= BUSY_SECONDS:
+                return True
+            if now - began > seconds + BUSY_SECONDS:
                 return False
 
-    def _is_starting(self) -> bool:
-        """Return whether the operator has yet to open its watches. Raises `ExploreError` if it never does."""
-        seconds = time.monotonic() - self._started_at
-        if self._starts > _MAX_RESTARTS:
-            return False
-        if not self._is_watching and seconds > START_SECONDS:
-            raise ExploreError(f"the operator did not list or watch anything in {START_SECONDS:g} seconds")
-        return not self._is_watching or (bool(self._closed_watches) and seconds < self._context.patience)
+    def converge(self, is_done: Callable[[], bool], seconds: float, quiet: float, others: Collection[Run] = ()) -> None:
+        """Wait until this run and any ``others`` have come to rest and ``is_done``, or for ``seconds`` more."""
+        self.settle(quiet)
+        for run in others:
+            run.poll(0)
+        deadline = time.monotonic() + seconds
+        if is_done():
+            return
+        self.context.slots.release()
+        try:
+            while (left := deadline - time.monotonic()) > 0:
+                pause = min(QUIET_SECONDS, left) / (1 + len(others))
+                active = [run for run in (self, *others) if run.poll(pause)[0] or not run.is_idle]
+                for run in active:
+                    run.settle(quiet, left)
+                if active and is_done():
+                    return
+        finally:
+            self.context.slots.acquire()
 
-    def _compare(self, quiet: float, *, linger: bool) -> list[Difference]:
-        """Wait until the state equals the reference or patience runs out, and keep and return the differences."""
-        self._settle(quiet, time.monotonic() + STEP_SECONDS)
-        deadline, revision = time.monotonic() + self._context.patience, self._cluster.revision
-        if (found := self._differences()) or linger:
-            self._on_wait(self.result.step)
-        while (found or linger) and time.monotonic() < deadline:
-            is_active = self._poll(QUIET_SECONDS) or not self._is_idle or self._operator.exit_status() is not None
-            if is_active or revision != self._cluster.revision:
-                self._settle(quiet, deadline)
-                revision, found = self._cluster.revision, self._differences()
-        self.result.differences = found
-        self._history.append((self._context.expected[self.result.step], self._current()))
+    def compare(self, quiet: float = 0, *, linger: bool = False) -> list[Difference]:
+        """Wait until the objects equal those of the reference or patience runs out, and return the differences.
+
+        With ``linger``, wait that long in any case.
+        """
+        self.converge(lambda: not (linger or self.differences()), self.context.patience, QUIET_SECONDS + quiet)
+        found = self.differences()
+        self._states.append((self.context.expected[self.journal.step], self.journal.state()))
         return found
 
-    def _current(self) -> State:
-        if self._state is None or self._state[0] != self._cluster.revision:
-            self._state = self._cluster.revision, self._context.masks.state(self._cluster.snapshot())
-        return self._state[1]
+    def differences(self) -> list[Difference]:
+        """Return the differences from the reference after the same step."""
+        context, step = self.context, self.journal.step
+        states = context.expected[step], self.journal.state()
+        found = comparison.differences(*states) + comparison.inconsistencies([*self._states, states])
+        found = [each for each in found if not self.excuses(each)]
+        return found + ([] if step in context.restless else self.hot_loop()) or self.unmet()
 
-    def _differences(self) -> list[Difference]:
-        context, step = self._context, self.result.step
-        states = context.expected[step], self._current()
-        found = context.masks.differences(*states) + context.masks.inconsistencies([*self._history, states])
-        if self._starts > _MAX_RESTARTS and self._operator.exit_status() is not None:
-            found.append(Difference("crash-loop", "the operator", detail="exits after every restart"))
-        return found + ([] if step in context.restless else self._endless_writes()) or self._unmet()
-
-    def _unmet(self) -> list[Difference]:
-        conditions = self._context.scenario.steps[self.result.step].conditions
-        unmet = [each for each in conditions if not each.is_met(self._cluster)]
+    def unmet(self, conditions: Iterable[Condition] | None = None) -> list[Difference]:
+        """Report the conditions that do not hold. By default, they are those that the current step waits for."""
+        conditions = self.context.scenario.steps[self.journal.step].conditions if conditions is None else conditions
+        unmet = [each for each in conditions if not each.is_met(self.server)]
         return [Difference("wait", f"wait for {each}", detail="timed out") for each in unmet]
 
-    def _endless_writes(self) -> list[Difference]:
-        """Report the operator's latest write if it has not come to rest, and has been writing steadily."""
-        now = time.monotonic() - self._began
-        writes = [each for each in self.result.requests if each.is_write and now - each.seconds <= BUSY_SECONDS]
-        if self._is_idle or len(writes) < _ENDLESS_WRITES:
-            return []
-        return [Difference("endless-writes", "the operator", detail=f"never stops writing: {writes[-1].target}")]
+    def rejected_writes(self, found: Sequence[Difference], namespace: str = "") -> list[Difference]:
+        """Report the requests of this step that are rejected again and again, or while the objects are wrong."""
+        requests = [it for it in self.journal.requests if it.step == self.journal.step]
+        repeats = REPEATS if all(each.is_minor for each in found) else 1
+        return [
+            Difference("rejected", it.object, detail=f'the server rejects "{it.target}": {it.message}')
+            for it, count in rejections(requests).items()
+            if count >= repeats
+            and namespace in ("", it.target.namespace)
+            and not self.context.masks.is_ignored(it.object)
+        ]
+
+    def hot_loop(self) -> list[Difference]:
+        """Report the operator's latest write if it has not come to rest, and has been writing without a pause."""
+        later, writes = self.journal.seconds, (each for each in reversed(self.journal.requests) if each.is_write)
+        for write in () if self.is_idle else writes:
+            if later - write.seconds > _HOT_LOOP_PAUSE:
+                break
+            if self.journal.seconds - (later := write.seconds) >= BUSY_SECONDS - _HOT_LOOP_PAUSE:
+                return [Difference("endless-writes", "the operator", detail=f"never stops writing: {write.target}")]
+        return []

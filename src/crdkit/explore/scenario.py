@@ -5,18 +5,22 @@ from __future__ import annotations
 import shlex
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from functools import partial
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from crdkit.gocompat import duration, json, yaml
 from crdkit.manifests import documents, lines
+from crdkit.manifests.identity import defined_kind, group_kind, needs_operator, object_key
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
 from crdkit.meta.version import KubeVersion
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
 
-_KEYS: Final = {"setup": list, "steps": list, "serviceAccount": str, "inCluster": bool, "pods": str, "ignore": list}
+_KEYS: Final = dict.fromkeys(("setup", "steps", "rules", "ignore"), list) | {
+    "serviceAccount": str,
+    "inCluster": bool,
+    "pods": str,
+}
 _STEP_OPTIONS: Final = {
     "apply": {"namespace"},
     "delete": {"namespace"},
@@ -25,7 +29,9 @@ _STEP_OPTIONS: Final = {
     "advance": set(),
     "run": set(),
 }
-_SETUP_KINDS: Final = ("CustomResourceDefinition", "Namespace")
+_CRD: Final = "CustomResourceDefinition"
+_WORKLOADS: Final = ("Deployment", "StatefulSet", "DaemonSet", "Job", "Pod")
+_STARTING: Final = (*_WORKLOADS, "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration")
 
 
 class ExploreError(Exception):
@@ -39,7 +45,7 @@ Action = Callable[[Server, Shell], object]
 
 
 class Condition(NamedTuple):
-    """The state of an object that a ``wait`` asks for: a status condition, ``field.path=value``, or mere existence."""
+    """The state of an object that a ``wait`` asks for: a condition, ``field.path=value``, ``delete`` or existence."""
 
     kind: str
     name: str
@@ -47,10 +53,12 @@ class Condition(NamedTuple):
     expression: str
 
     def is_met(self, server: Server) -> bool:
-        """Return whether the object exists and is in that state."""
+        """Return whether the object is in that state."""
         try:
             value: Any = server.get(self.kind, self.name, namespace=self.namespace)
-        except Rejected:
+        except Rejected as error:
+            return self.expression == "delete" and error.code == 404
+        if self.expression == "delete":
             return False
         path, _, expected = self.expression.partition("=")
         if not path.startswith(("metadata.", "spec.", "status.", "data.")):
@@ -71,6 +79,21 @@ class Step:
     action: Action = lambda _server, _shell: None
     line: int = 1
     conditions: list[Condition] = field(default_factory=list)
+    applied: Sequence[JsonObject] = ()
+    """The objects of an ``apply``, each with a namespace."""
+
+
+class Release(NamedTuple):
+    """The manifests that install an operator, and its ``command``. Without one, programs run in its pods."""
+
+    manifests: Sequence[JsonObject]
+    command: Sequence[str] = ()
+
+    def phase(self, number: int, kube: KubeVersion) -> list[JsonObject]:
+        """Return the objects to apply before the operator starts (0), those that start it (1), or that need it (2)."""
+        if self.command:
+            return [] if number else list(self.manifests)
+        return [it for it in self.manifests if number == (2 if needs_operator(it, kube) else it["kind"] in _STARTING)]
 
 
 @dataclass
@@ -78,17 +101,23 @@ class Scenario:
     """The input of an exploration. The first of the ``steps`` is the start of the operator."""
 
     file: str
-    setup: list[JsonObject]
+    sources: list[list[JsonObject]]
+    """The objects of the setup, by the path that they come from."""
     steps: list[Step] = field(default_factory=lambda: [Step("start the operator")])
     service_account: str = ""
     """``NAME`` or ``NAMESPACE/NAME``, or empty to run the operator as an administrator."""
     in_cluster: bool = False
     pods: str = ""
     """How pods behave, as a value of the ``crdkit/simulate`` annotation."""
-    rules: Path | None = None
-    """A file with more rules for the simulation."""
+    rules: Sequence[JsonObject] = ()
+    """Rules for the simulation, as in a ``--simulation-rules`` file."""
     ignore: Sequence[str] = ()
     """Patterns of the form ``OBJECT`` or ``OBJECT: FIELD``."""
+
+    @property
+    def setup(self) -> list[JsonObject]:
+        """The objects that install the operator."""
+        return [obj for source in self.sources for obj in source]
 
 
 def load(paths: Sequence[str], kube: KubeVersion) -> Scenario:
@@ -98,15 +127,48 @@ def load(paths: Sequence[str], kube: KubeVersion) -> Scenario:
         content = yaml.read(data).value if data else None
         if isinstance(content, dict) and "kind" not in content:
             return _parse(paths[0], content, documents.Source(data, 1), kube)
-        objects = _read(list(paths), Path(), kube)
+        return _from_manifests(paths[0], [read(path, Path(), kube) for path in paths], kube)
     except (OSError, ValueError, ManifestError) as error:
         raise ExploreError(f"{' '.join(paths)}: {error}") from error
-    scenario = Scenario(paths[0], [obj for obj in objects if obj["kind"] in _SETUP_KINDS])
-    if not (objects := objects[len(scenario.setup) :]):
+
+
+def previous_setup(scenario: Scenario, paths: Sequence[str], kube: KubeVersion) -> list[JsonObject]:
+    """Return the setup with the manifests of an earlier release in ``paths``. Raises `ExploreError`.
+
+    These replace the sources that have CRDs or workloads. The rest, such as a StorageClass, serves both releases.
+    """
+    try:
+        old = read(list(paths), Path(), kube)
+    except ManifestError as error:
+        raise ExploreError(str(error)) from error
+    shared = [obj for it in scenario.sources if not _has(it, _CRD, *_WORKLOADS) for obj in it]
+    return list({object_key(obj): obj for obj in (*shared, *old)}.values())
+
+
+def _from_manifests(file: str, sources: Sequence[list[JsonObject]], kube: KubeVersion) -> Scenario:
+    """Return a scenario that applies and deletes the samples among the objects of some paths.
+
+    A path with custom resources but no CRD has the samples. If there is none, all custom resources are samples.
+    """
+    defined = {defined_kind(obj) for source in sources for obj in source if obj["kind"] == _CRD}
+    own = [it for it in sources if not _has(it, _CRD) and not defined.isdisjoint(map(group_kind, it))]
+    samples = [obj for source in own for obj in source if obj["kind"] != "Namespace"]
+    if not (samples := samples or [obj for source in sources for obj in source if needs_operator(obj, kube)]):
         raise ExploreError("the manifests contain no custom resource to apply")
-    scenario.steps.append(Step("apply the manifests", partial(_apply, objects, "default")))
-    scenario.steps.append(Step("delete the manifests", partial(_delete, objects, "default")))
+    scenario = Scenario(file, [[obj for obj in source if obj not in samples] for source in sources])
+    scenario.steps.append(apply_step("apply the samples", samples, "default"))
+    scenario.steps.append(Step("delete the samples", lambda server, _: delete(samples, "default", server)))
     return scenario
+
+
+def _has(objects: Sequence[JsonObject], *kinds: str) -> bool:
+    return any(obj["kind"] in kinds for obj in objects)
+
+
+def apply_step(title: str, objects: Sequence[JsonObject], namespace: str) -> Step:
+    """Return a step that applies objects, in ``namespace`` unless they have their own."""
+    applied = [obj | {"metadata": {"namespace": namespace} | obj["metadata"]} for obj in objects]
+    return Step(title, lambda server, _: server.apply(objects, namespace=namespace), applied=applied)
 
 
 def _parse(file: str, content: JsonObject, source: documents.Source, kube: KubeVersion) -> Scenario:
@@ -120,10 +182,11 @@ def _parse(file: str, content: JsonObject, source: documents.Source, kube: KubeV
     directory = Path(file).parent
     scenario = Scenario(
         file,
-        _read(content["setup"], directory, kube) if content.get("setup") else [],
+        [read(entry, directory, kube) for entry in content.get("setup", ())],
         service_account=content.get("serviceAccount", ""),
         in_cluster=content.get("inCluster", False),
         pods=content.get("pods", ""),
+        rules=content.get("rules", ()),
         ignore=[_pattern(entry) for entry in content.get("ignore", ())],
     )
     for index, entry in enumerate(content["steps"]):
@@ -134,7 +197,8 @@ def _parse(file: str, content: JsonObject, source: documents.Source, kube: KubeV
         if isinstance(parsed, Condition):
             scenario.steps[-1].conditions.append(parsed)
         else:
-            scenario.steps.append(Step(*parsed, line=1 + lines.find(source.node, f"steps[{index}]")))
+            parsed.line = 1 + lines.find(source.node, f"steps[{index}]")
+            scenario.steps.append(parsed)
     return scenario
 
 
@@ -147,7 +211,7 @@ def _pattern(entry: object) -> str:
     return entry
 
 
-def _parse_step(entry: Any, directory: Path, kube: KubeVersion) -> tuple[str, Action] | Condition:
+def _parse_step(entry: Any, directory: Path, kube: KubeVersion) -> Step | Condition:
     verbs = [key for key in entry if key in _STEP_OPTIONS] if isinstance(entry, dict) else []
     if len(verbs) != 1:
         raise ValueError(f"expected exactly one of {', '.join(_STEP_OPTIONS)}")
@@ -157,23 +221,28 @@ def _parse_step(entry: Any, directory: Path, kube: KubeVersion) -> tuple[str, Ac
     title = f"{verb} {_describe(value)}"
     match verb:
         case "apply":
-            return title, partial(_apply, _read(value, directory, kube), namespace)
+            return apply_step(title, read(value, directory, kube), namespace)
         case "delete" if isinstance(value, str) and value.count("/") == 1 and not (directory / value).exists():
-            return title, lambda server, _: server.delete(*_reference(value), namespace=namespace)
+            return Step(title, lambda server, _: server.delete(*_reference(value), namespace=namespace))
         case "delete":
-            return title, partial(_delete, _read(value, directory, kube), namespace)
+            objects = read(value, directory, kube)
+            return Step(title, lambda server, _: delete(objects, namespace, server))
         case "patch":
             if not isinstance(entry.get("with"), dict | list):
                 raise ValueError("patch needs a merge patch or a JSON Patch in 'with'")  # noqa: TRY004 (bad input)
-            (kind, name), target = _reference(value), {"subresource": str(entry.get("subresource", ""))}
-            return title, lambda server, _: server.patch(kind, name, entry["with"], namespace=namespace, **target)
+            (kind, name), target = _reference(value), str(entry.get("subresource", ""))
+            return Step(
+                title,
+                lambda server, _: server.patch(kind, name, entry["with"], namespace=namespace, subresource=target),
+            )
         case "wait":
             return Condition(*_reference(value), namespace, str(entry.get("for", "")))
         case "advance":
             seconds = duration.parse(str(value)) / duration.SECOND
-            return title, lambda server, _: server.simulation.advance(seconds)
+            return Step(title, lambda server, _: server.simulation.advance(seconds))
     command = shlex.join(map(str, value)) if isinstance(value, list) else str(value)
-    return f"run {command}", lambda _, shell: shell(f"cd {shlex.quote(str(directory.absolute()))} || exit\n{command}")
+    script = f"cd {shlex.quote(str(directory.absolute()))} || exit\n{command}"
+    return Step(f"run {command}", lambda _, shell: shell(script))
 
 
 def _describe(value: object) -> str:
@@ -189,22 +258,18 @@ def _reference(value: object) -> tuple[str, str]:
     return kind, name
 
 
-def _read(value: Any, directory: Path, kube: KubeVersion) -> list[JsonObject]:
-    """Return the objects in a path, an inline object, or a list of those."""
+def read(value: Any, directory: Path, kube: KubeVersion) -> list[JsonObject]:
+    """Return the objects in a path, an inline object, or a list of those. Raises `ManifestError`."""
     entries = value if isinstance(value, list) else [value]
     sources = [entry if isinstance(entry, dict) else directory / str(entry) for entry in entries]
     return [obj.value for obj in manifests.read(sources, kube, {}, strict=True)]
 
 
-def _apply(objects: list[JsonObject], namespace: str, server: Server, _shell: Shell) -> None:
-    server.apply(objects, namespace=namespace)
-
-
-def _delete(objects: list[JsonObject], namespace: str, server: Server, _shell: Shell) -> None:
+def delete(objects: Sequence[JsonObject], namespace: str, server: Server) -> None:
+    """Delete the objects that still exist, last first. ``namespace`` is the default. Raises `Rejected`."""
     for obj in reversed(objects):
-        group, metadata = obj["apiVersion"].rpartition("/")[0], obj["metadata"]
+        kind, metadata = str(group_kind(obj)), obj["metadata"]
         try:
-            kind = f"{obj['kind']}.{group}".rstrip(".")
             server.delete(kind, metadata.get("name", ""), namespace=metadata.get("namespace") or namespace)
         except Rejected as error:
             if error.code != 404:  # The operator or the garbage collector may have been faster.

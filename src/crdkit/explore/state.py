@@ -1,12 +1,14 @@
-"""Compares the objects of two runs, disregarding what differs even between undisturbed runs."""
+"""Reduces the objects of a run to their fields, without what differs even between undisturbed runs."""
 
 from __future__ import annotations
 
 import re
+import time
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
+from itertools import zip_longest
 from typing import Any, Final, NamedTuple
 
 from crdkit.gocompat import json
@@ -16,74 +18,58 @@ Path = tuple[str, ...]
 Fields = dict[Path, str]
 """The scalars of an object, as JSON."""
 
+_KOPF_PROGRESS: Final = r"\"success\":false,\"failure\":false"
 _WORKLOAD_GROUPS: Final = ("apps/", "batch/")
-_UNSTABLE_KINDS: Final = frozenset({"Event", "Lease", "IPAddress"})
 _DERIVED_MARKERS: Final = ("endpoints.kubernetes.io/managed-by", "pv.kubernetes.io/provisioned-by")
-_UNSTABLE_FIELDS: Final = re.compile(
-    r"managedFields|resourceVersion|generation|observedGeneration|deployment\.kubernetes\.io/revision|.*/touch-dummy"
-)
-_UID: Final = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
-_PLACEHOLDERS: Final = {
-    re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)?"): "<time>",
-    re.compile(r"\b(?:10\.(?:0|96|244)|240\.\d+)\.\d+\.\d+\b(?!/)"): "<ip>",
-    re.compile(r"kube-api-access-\w{5}"): "kube-api-access-*",
-    re.compile(r'(?<="nodePort":)\d+'): '"<port>"',
+_LEADER: Final = "control-plane.alpha.kubernetes.io/leader"
+_BOOKKEEPING: Final = {
+    *(("metadata", name) for name in ("managedFields", "resourceVersion", "generation", "creationTimestamp", "uid")),
+    ("metadata", "annotations", "deployment.kubernetes.io/revision"),
+    ("status", "kopf", "dummy"),
 }
-_KOPF_ANNOTATIONS: Final = "metadata.annotations.kopf.zalando.org/"
-_MAX_VALUE_LENGTH: Final = 120
-_MIN_RANDOM_LENGTH: Final = 8
-"""Shorter values may be equal by chance."""
+_ORDERED_LISTS: Final = ("args", "command", "initContainers")
+_IDENTIFIER: Final = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b\d{1,3}(?:\.\d{1,3}){3}\b")
+_DATE: Final = re.compile(
+    r"\b(\d{4})-?(\d\d)-?(\d\d)[T _-]?\d\d[:-]?\d\d(?:[:-]?\d\d)?(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)?(?!\d)"
+)
+_UNIX_TIME: Final = re.compile(r"(?<![\d.])(\d{10})(?:\d{3}){0,3}(?:\.\d+)?(?!\d)")
+_TOKEN_VOLUME: Final = re.compile(r"kube-api-access-\w{5}")
+_PRESENCE_ONLY: Final = re.compile(r"<(time|port|version)>")
+_DAY: Final = 86400
 
 
 class Snapshot(NamedTuple):
     """The objects of a run at one moment."""
 
-    touched: Sequence[JsonObject]
-    """Those that have been written since the setup."""
-    untouched: Mapping[str, JsonObject]
-    """The others, by their `label`."""
-    deleted: Sequence[str]
-    """The label of an object for each time that it has been deleted."""
+    objects: Sequence[JsonObject]
+    compared: Collection[str]
+    """The `label` of each object that the operator has written, or that has changed and `is_derived` from no other."""
+    deleted: Sequence[JsonObject] = ()
+    """Such an object for each time that it has been deleted."""
+    identifiers: Mapping[str, str] = {}
+    """A placeholder for each UID and IP address that the cluster has assigned."""
+    with_status: Collection[str] = ()
+    """The labels of the objects whose status the operator has written."""
 
 
-class State(NamedTuple):
-    """A `Snapshot` without timestamps, UIDs, random names and the objects that only follow from others."""
-
-    objects: dict[str, Fields]
-    untouched: Mapping[str, JsonObject]
-    deletions: Counter[str]
-
-    def get(self, name: str) -> Fields | None:
-        """Return the fields of the object with a `label`, or None if it does not exist."""
-        if name in self.objects or name not in self.untouched:
-            return self.objects.get(name)
-        return _normalize(self.untouched[name], {}, None)
-
-
-class Difference(NamedTuple):
-    """One way in which a run departs from the reference. ``detail`` may vary between runs with the same bug."""
-
-    rule: str
-    object: str
-    field: str = ""
-    detail: str = ""
-
-    def __str__(self) -> str:
-        return ": ".join(filter(None, (self.object, self.field, self.detail)))
-
-
-def label(obj: JsonObject, name: str = "") -> str:
-    """Return ``Kind namespace/name`` for an object, optionally with another name."""
+def label(obj: JsonObject, name: str = "", namespace: str = "") -> str:
+    """Return ``Kind namespace/name`` for an object, optionally with another name or namespace."""
     metadata = obj["metadata"]
-    return f"{obj['kind']} " + f"{metadata.get('namespace', '')}/{name or metadata['name']}".lstrip("/")
+    return f"{obj['kind']} " + f"{namespace or metadata.get('namespace', '')}/{name or metadata['name']}".lstrip("/")
+
+
+def is_event_or_lock(obj: JsonObject) -> bool:
+    """Return whether an object is an Event, a Lease, or the ConfigMap or Endpoints of an older leader election."""
+    is_built_in = "." not in obj["apiVersion"] or ".k8s.io/" in obj["apiVersion"]
+    return (is_built_in and obj["kind"] in ("Event", "Lease")) or _LEADER in obj["metadata"].get("annotations", ())
 
 
 def is_derived(obj: JsonObject) -> bool:
-    """Return whether an object is not compared, because it varies or a built-in controller makes it from another."""
+    """Return whether a built-in controller makes an object from another."""
     metadata = obj["metadata"]
     owners = [owner for owner in metadata.get("ownerReferences", ()) if owner.get("controller")]
     return (
-        (obj["kind"] in _UNSTABLE_KINDS and ("." not in obj["apiVersion"] or ".k8s.io/" in obj["apiVersion"]))
+        (obj["kind"], obj["apiVersion"].partition("/")[0]) == ("IPAddress", "networking.k8s.io")
         or any(key in metadata.get(part, ()) for key in _DERIVED_MARKERS for part in ("labels", "annotations"))
         or (obj["kind"], metadata["name"]) == ("ConfigMap", "kube-root-ca.crt")
         or (obj["kind"] == "EndpointSlice" and any(owner["apiVersion"] == "v1" for owner in owners))
@@ -112,6 +98,12 @@ class Masks:
         prefixes = [] if name in self.fixed_names else [each for each in self.prefixes if name.startswith(each)]
         return f"{max(prefixes, key=len)}*" if prefixes else name
 
+    def name_of(self, obj: JsonObject) -> str:
+        """Return the `stable_name` of an object, which may also have a generateName."""
+        name, prefix = obj["metadata"]["name"], obj["metadata"].get("generateName")
+        is_generated = prefix and len(name) == len(prefix[:58]) + 5 and name not in self.fixed_names
+        return f"{prefix}*" if is_generated else self.stable_name(name)
+
     def learn_names(self, runs: Sequence[set[str]]) -> None:
         """Find the random names, given the names of all objects that each undisturbed run has written."""
         self.fixed_names = set.intersection(*runs)
@@ -120,82 +112,13 @@ class Masks:
 
     def learn_fields(self, states: Sequence[State]) -> None:
         """Find the fields that vary, given the state of each undisturbed run after the same step."""
-        for name in {name for state in states for name in state.objects}:
-            versions = [state.get(name) or {} for state in states]
-            paths = Counter(path for fields in versions for path in fields)
-            for path, count in paths.items():
-                if count < len(versions):
-                    self.subtrees.add((name, _varying_ancestor(path, versions)))
-                elif len({fields[path] for fields in versions}) > 1:
-                    self.values.add((name, path))
-
-    def state(self, snapshot: Snapshot) -> State:
-        """Normalize the objects of a run. Objects with the same random name are numbered."""
-        names = {obj["metadata"]["name"]: self._name_of(obj) for obj in snapshot.touched}
-        renames = {name: names[name] for name in sorted(names, key=len, reverse=True) if names[name] != name}
-        uids = {obj["metadata"].get("uid", "") for obj in (*snapshot.touched, *snapshot.untouched.values())}
-        alike: defaultdict[str, list[Fields]] = defaultdict(list)
-        for obj in snapshot.touched:
-            if not is_derived(obj) and not self.is_ignored(name := label(obj, self._name_of(obj))):
-                fields = _normalize(obj, renames, uids)
-                alike[name].append({path: fields[path] for path in fields if not self.is_ignored(name, path)})
-        objects = {
-            f"{name} ({index})" if index > 1 else name: fields
-            for name, group in alike.items()
-            for index, fields in enumerate(sorted(group, key=lambda fields: sorted(fields.items())), 1)
-        }
-        return State(objects, snapshot.untouched, Counter(snapshot.deleted))
-
-    def differences(self, expected: State, actual: State) -> list[Difference]:
-        """Return the missing, extra, different and recreated objects of a run."""
-        found = []
-        for name in sorted({*expected.objects, *actual.objects, *expected.deletions, *actual.deletions}):
-            wanted, got = expected.get(name), actual.get(name)
-            if self.is_ignored(name) or (wanted is None and got is None):
-                continue
-            if got is None:
-                found.append(Difference("missing", name, detail="is missing"))
-            elif wanted is None and ("metadata", "deletionTimestamp") in got:
-                finalizers = got.get(("metadata", "finalizers"), "")
-                found.append(Difference("stuck-finalizer", name, detail=f"is stuck on the finalizers {finalizers}"))
-            elif wanted is None:
-                found.append(Difference("extra", name, detail="should not exist"))
-            else:
-                found += self._field_differences(name, wanted, got)
-                if actual.deletions[name] > expected.deletions[name]:
-                    found.append(Difference("recreated", name, detail="was deleted and created again"))
-        # kopf's annotations show that a handler has not finished. Any other difference says more.
-        return [each for each in found if not each.field.startswith(_KOPF_ANNOTATIONS)] or found
-
-    def inconsistencies(self, history: Sequence[tuple[State, State]]) -> list[Difference]:
-        """Return the random values that should be equal but are not, given the expected and actual state per step.
-
-        A password may be anything, but its copies must agree, and a Secret must keep it from step to step.
-        """
-        found, first = [], dict[str, tuple[str, str]]()
-        for index, (expected, actual) in enumerate(history, 1):
-            for name, path in sorted(self.values):
-                wanted, got = ((state.get(name) or {}).get(path, "") for state in (expected, actual))
-                is_current = index == len(history)
-                if got and len(wanted) >= _MIN_RANDOM_LENGTH and (is_current or name.startswith("Secret ")):
-                    place = f"{name}: {format_path(path)}" + ("" if is_current else " in an earlier step")
-                    value, other = first.setdefault(wanted, (got, place))
-                    if is_current and got != value:
-                        found.append(Difference("inconsistent", name, format_path(path), f"differs from {other}"))
-        return found
-
-    def _field_differences(self, name: str, wanted: Fields, got: Fields) -> Iterator[Difference]:
-        for path in sorted(wanted.keys() | got.keys()):
-            old, new = wanted.get(path), got.get(path)
-            if old == new or (old and new and (name, path) in self.values) or self.is_ignored(name, path):
-                continue
-            if not any((name, path[: length + 1]) in self.subtrees for length in range(len(path))):
-                yield Difference("different", name, format_path(path), f"{_shorten(new)}, expected {_shorten(old)}")
-
-    def _name_of(self, obj: JsonObject) -> str:
-        name, prefix = obj["metadata"]["name"], obj["metadata"].get("generateName")
-        is_generated = prefix and len(name) == len(prefix[:58]) + 5 and name not in self.fixed_names
-        return f"{prefix}*" if is_generated else self.stable_name(name)
+        for name in {name for state in states for name in state.names}:
+            for versions in zip_longest(*(state.group(name) for state in states), fillvalue=Fields()):
+                for path, count in Counter(path for fields in versions for path in fields).items():
+                    if count < len(versions):
+                        self.subtrees.add((name, _varying_ancestor(path, versions)))
+                    elif len({fields[path] for fields in versions}) > 1:
+                        self.values.add((name, path))
 
     def is_ignored(self, name: str, path: Path = ()) -> bool:
         """Return whether the user ignores the object with a `label`, or one of its fields."""
@@ -208,9 +131,102 @@ class Masks:
         return False
 
 
+class State:
+    """A `Snapshot` with placeholders for times, UIDs, addresses and random names.
+
+    Objects with the same random name form a group. ``namespace`` replaces that of the objects in their labels.
+    """
+
+    def __init__(self, snapshot: Snapshot, masks: Masks, namespace: str = "") -> None:
+        self.masks, self._snapshot = masks, snapshot
+        self.objects: defaultdict[str, list[JsonObject]] = defaultdict(list)
+        self.names: set[str] = set()
+        """The labels of the groups that the run has made worth comparing."""
+        self.deletions = Counter(label(obj, "", namespace) for obj in snapshot.deleted)
+        self._groups: dict[str, list[Fields]] = {}
+        renames = {}
+        for obj in snapshot.objects:
+            name, is_compared = obj["metadata"]["name"], label(obj) in snapshot.compared
+            stable = masks.name_of(obj) if is_compared or is_derived(obj) else name
+            if not masks.is_ignored(key := label(obj, stable, namespace)):
+                self.objects[key].append(obj)
+                self.names.update([key] if is_compared else ())
+            if stable != name:
+                renames[name] = stable
+        self._renames = sorted(renames.items(), key=lambda pair: -len(pair[0]))
+
+    def group(self, name: str) -> list[Fields]:
+        """Return the fields of each object with a label. There is at most one unless the name is random."""
+        if name not in self._groups:
+            group = [self._fields(name, obj) for obj in self.objects.get(name, ())]
+            self._groups[name] = sorted(group, key=lambda fields: self._order(name, fields))
+        return self._groups[name]
+
+    def get(self, name: str) -> Fields:
+        """Return the fields of the first object with a label, or nothing if there is none."""
+        return next(iter(self.group(name)), {})
+
+    def presence_only(self) -> Iterator[str]:
+        """Yield the fields in which a time, a node port or a resourceVersion has been replaced by a placeholder."""
+        for name in self.names:
+            yield from (
+                f"{name}: {format_path(path)}" for path, it in self.get(name).items() if _PRESENCE_ONLY.search(it)
+            )
+
+    def unfinished(self) -> list[str]:
+        """Return a line for each object that is being deleted, or for which a kopf handler has yet to succeed."""
+        lines = []
+        for name in sorted(self.names):
+            for fields in self.group(name):
+                if ("metadata", "deletionTimestamp") in fields:
+                    lines.append(f"{name} is still terminating, with the finalizers {finalizers(fields)}")
+                handlers = [path[-1] for path, value in fields.items() if _KOPF_PROGRESS in value]
+                lines += [f"the kopf handler {each} has not finished for {name}" for each in handlers]
+        return lines
+
+    def _order(self, name: str, fields: Fields) -> list[tuple[Path, str]]:
+        return sorted(item for item in fields.items() if (name, item[0]) not in self.masks.values)
+
+    def _fields(self, name: str, obj: JsonObject) -> Fields:
+        if label(obj) not in self._snapshot.with_status:  # Otherwise only built-in controllers have written it.
+            if obj["apiVersion"].startswith(_WORKLOAD_GROUPS) or obj["kind"] in ("Node", "CustomResourceDefinition"):
+                obj = obj | {"status": None}
+            elif obj["kind"] == "Pod":
+                obj = obj | {"status": {"phase": obj.get("status", {}).get("phase")}}
+        text, identifiers = json.encode(obj).decode(), self._snapshot.identifiers
+        for old, new in self._renames:
+            text = text.replace(old, new)
+        text = _IDENTIFIER.sub(lambda match: identifiers.get(match[0], match[0]), text)
+        text = _TOKEN_VOLUME.sub("kube-api-access-*", text)
+        generation, is_ignored = obj["metadata"].get("generation"), self.masks.is_ignored
+        fields = _flatten(json.decode(text.encode()), ())
+        return {path: _masked(path, value, generation) for path, value in fields if not is_ignored(name, path)}
+
+
 def format_path(path: Path) -> str:
     """Return the path of a field in the form ``status.conditions[Ready].reason``."""
     return ".".join(path).replace(".[", "[")
+
+
+def finalizers(fields: Fields) -> str:
+    """Return the finalizers of an object, as JSON."""
+    return fields.get(("metadata", "finalizers"), "[]")
+
+
+def _masked(path: Path, value: str, generation: int | None) -> str:
+    """Return a field's value, with a placeholder for whatever depends on when and how often the object was written."""
+    key = path[-1].lower()
+    is_own = path[:-1] == ("status",) or path[:2] == ("status", "conditions")
+    if key == "observedgeneration" and is_own and value.isdecimal() and generation:
+        return '"<current generation>"' if int(value) >= generation else '"<old generation>"'
+    if key in ("nodeport", "healthchecknodeport"):
+        return '"<port>"'
+    if key.endswith("resourceversion"):
+        return '"<version>"'
+    now = time.time()
+    yesterday = time.strftime("%Y%m%d", time.gmtime(now - _DAY))
+    value = _DATE.sub(lambda it: "<time>" if yesterday <= "".join(it.groups()) < "22" else it[0], value)
+    return _UNIX_TIME.sub(lambda it: "<time>" if abs(int(it[1]) - now) < _DAY else it[0], value)
 
 
 def _prefix(name: str, others: Iterable[str]) -> str:
@@ -231,30 +247,21 @@ def _varying_ancestor(path: Path, versions: Sequence[Fields]) -> Path:
     return path
 
 
-def _normalize(obj: JsonObject, renames: Mapping[str, str], uids: set[str] | None) -> Fields:
-    if obj["apiVersion"].startswith(_WORKLOAD_GROUPS) or obj["kind"] in ("Node", "CustomResourceDefinition"):
-        obj = obj | {"status": None}
-    elif obj["kind"] == "Pod":
-        obj = obj | {"status": {"phase": obj.get("status", {}).get("phase")}}
-    text = json.encode(obj).decode()
-    for name, pattern in renames.items():
-        text = text.replace(name, pattern)
-    text = _UID.sub(lambda match: "<uid>" if uids is None or match[0] in uids else "<unknown uid>", text)
-    for expression, placeholder in _PLACEHOLDERS.items():
-        text = expression.sub(placeholder, text)
-    return dict(_flatten(json.decode(text.encode()), ()))
-
-
 def _flatten(value: Any, path: Path) -> Iterator[tuple[Path, str]]:
-    if isinstance(value, dict):
+    if path in _BOOKKEEPING or value is None or value == [] or (path and path[-1].endswith("/touch-dummy")):
+        return
+    if value == {} and path[-1].endswith(("]", "elector")):  # These mean "everything", unlike an absent one.
+        yield path, "{}"
+    elif isinstance(value, dict):
         for key, item in value.items():
-            if not _UNSTABLE_FIELDS.fullmatch(key) and (*path, key) != ("status", "kopf"):
-                yield from _flatten(item, (*path, key))
+            yield from _flatten(item, (*path, key))
     elif isinstance(value, list) and not all(isinstance(item, str) for item in value):
-        for key, item in zip(_list_keys(value), value, strict=True):
+        keys = range(len(value)) if path[-1] in _ORDERED_LISTS else _list_keys(value)
+        for key, item in zip(keys, value, strict=True):
             yield from _flatten(item, (*path, f"[{key}]"))
-    elif value is not None and value != []:
-        yield path, json.encode(sorted(value) if isinstance(value, list) else value).decode()
+    else:
+        is_set = isinstance(value, list) and path[-1] not in _ORDERED_LISTS
+        yield path, json.encode(sorted(value) if is_set else value).decode()
 
 
 def _list_keys(items: list[Any]) -> Sequence[object]:
@@ -264,7 +271,3 @@ def _list_keys(items: list[Any]) -> Sequence[object]:
         if all(isinstance(each, str) for each in keys) and len(set(keys)) == len(keys):
             return keys
     return range(len(items))
-
-
-def _shorten(value: str | None) -> str:
-    return "unset" if value is None else value if len(value) <= _MAX_VALUE_LENGTH else f"{value[:_MAX_VALUE_LENGTH]}…"

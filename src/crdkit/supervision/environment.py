@@ -41,3 +41,18 @@ def client_environment(kubeconfig: Path, cache: Path, *, patch_python: bool = Tr
     if patch_python and _PYTHON_SITE not in "".join(search_path):
         variables["PYTHONPATH"] = os.pathsep.join([_PYTHON_SITE, *search_path])
     return variables | {"KUBECONFIG": str(kubeconfig), "KUBECACHEDIR": str(cache)}
+
+
+def isolated_environment(kubeconfig: str, home: Path, *, patch_python: bool = True) -> dict[str, str]:
+    """Return an environment in which every default way to find a cluster leads to ``kubeconfig``.
+
+    Some programs read ``~/.kube/config`` whatever ``KUBECONFIG`` says. So ``home`` is made a copy of the user's home
+    directory, by symbolic links, apart from that file.
+    """
+    (home / ".kube").mkdir(parents=True)
+    (home / ".kube" / "config").symlink_to(kubeconfig)
+    for entry in Path.home().glob("*"):
+        if entry.name != ".kube":
+            (home / entry.name).symlink_to(entry)
+    environment = client_environment(Path(kubeconfig), home / ".kube" / "cache", patch_python=patch_python)
+    return environment | {"HOME": str(home), "PYTHONUNBUFFERED": "1"}

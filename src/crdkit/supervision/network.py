@@ -5,10 +5,11 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import fcntl
+import re
 import socket
 import struct
 import subprocess
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from typing import Final, TypeAlias
 
 from crdkit.supervision.isolation import SCRIPT
@@ -48,6 +49,19 @@ class Network:
             for number, address in enumerate(addresses):
                 request = struct.pack("16sH2x4s16x", b"lo:%d" % number, socket.AF_INET, socket.inet_aton(address))
                 fcntl.ioctl(control, _SIOCSIFADDR, request)
+
+    async def route(self, hostname: str, address: str, routes: Mapping[tuple[str, int], Dial]) -> str:
+        """Create the private network of a host, in which some names or IPv4 addresses and ports lead elsewhere.
+
+        Returns the content of its /etc/hosts. Raises `OSError`.
+        """
+        addresses = {"localhost": LOOPBACK}
+        for name, _ in routes:
+            addresses.setdefault(name, name if re.fullmatch(r"[0-9.]+", name) else f"127.0.1.{len(addresses)}")
+        await self.isolate(hostname, [it for it in (address, *addresses.values()) if it[:4] != "127."])
+        for (name, port), dial in routes.items():
+            await self.relay(addresses[name], port, dial)
+        return "".join(f"{it} {name}\n" for name, it in (addresses | {hostname: address}).items())
 
     async def _new_socket(self) -> socket.socket:
         def request() -> socket.socket:
@@ -104,6 +118,18 @@ class Network:
             self.holder.wait()
             self._channel.close()
             self.holder = None
+
+
+async def isolation_error() -> str:
+    """Return why this machine cannot give programs a network of their own, or an empty string if it can."""
+    network = Network()
+    try:
+        await network.isolate("crdkit", [])
+    except OSError as error:
+        return str(error) or type(error).__name__
+    finally:
+        await network.close()
+    return ""
 
 
 async def _join(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, dial: Dial) -> None:

@@ -35,6 +35,7 @@ from crdkit.testing.webhooks import Webhooks
 from crdkit.webhooks.services import ServiceResolver
 
 if TYPE_CHECKING:
+    from crdkit.testing.monitor import Monitor
     from crdkit.testing.simulation import Simulation
 
 P = ParamSpec("P")
@@ -163,6 +164,12 @@ class Server(RecordingClient):
         from crdkit.testing.simulation import Simulation  # noqa: PLC0415 (off by default)
 
         return Simulation(self._backend)
+
+    def monitor(self) -> Monitor:
+        """Start following the objects and requests of a simulated cluster, for a tool that drives an operator."""
+        from crdkit.testing.monitor import Monitor  # noqa: PLC0415 (rarely used)
+
+        return Monitor(self._backend)
 
     def stop(self) -> None:
         """Stop the server, discarding its objects, and remove its temporary files. Calling this again does nothing."""

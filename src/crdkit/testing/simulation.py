@@ -13,6 +13,7 @@ from typing import Any, TypedDict, TypeVar, Unpack
 
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import deep_copy
+from crdkit.server.test_hooks.simulation import add_rules
 from crdkit.simulation.kubelet.script import ExecSession, PodMatcher, Stream
 from crdkit.testing.backend import Backend
 
@@ -134,6 +135,10 @@ class Simulation:
     def last_output(self, *, running: bool = True) -> list[str]:
         """Return the last lines of each program that has crashed since the reset or, with ``running``, is running."""
         return self._backend.call(self._simulation.last_output, running=running)
+
+    def add_rules(self, rules: Sequence[JsonObject]) -> None:
+        """Add rules in the form of the entries of a ``--simulation-rules`` file. Raises `ValueError`."""
+        self._backend.call(add_rules, self._simulation, list(rules))
 
     def behave(self, behavior: str, **match: Unpack[PodMatch]) -> None:
         """Make the matching pods behave as if ``behavior`` were their ``crdkit/simulate`` annotation.

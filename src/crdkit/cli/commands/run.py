@@ -37,20 +37,7 @@ from crdkit.supervision.python_site.sitecustomize import write_service_account
     ),
 )
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[MANIFESTS]...")
-@click.option(
-    "--exec",
-    "commands",
-    multiple=True,
-    metavar="IMAGE=COMMAND",
-    help="Run a program in place of each container whose image matches a pattern. Repeatable. Implies --simulate.",
-)
-@click.option(
-    "--exec-allow",
-    "routes",
-    multiple=True,
-    metavar="[NAME:PORT=]HOST:PORT",
-    help="Let those programs connect to an address other than the API server's, under another name if one is given.",
-)
+@options.programs
 @click.option(
     "--in-cluster/--no-in-cluster",
     default=None,

@@ -43,7 +43,8 @@ class RequestMatcher:
 
     A field that is None matches any value. ``resource`` is a plural name, and the verb ``write`` stands for all
     verbs that modify objects. ``name`` may be a shell-style pattern. That of a create is the name or generateName
-    in its body. An unknown verb raises `ValueError`.
+    in its body. ``path`` selects the requests for a URL such as ``/apis``, which are about no resource and otherwise
+    never match. An unknown verb raises `ValueError`.
     """
 
     verb: str | None = None
@@ -53,6 +54,7 @@ class RequestMatcher:
     namespace: str | None = None
     name: str | None = None
     user: str | None = None
+    path: str | None = None
 
     def __post_init__(self) -> None:
         if self.verb not in (None, *_VERBS):
@@ -61,7 +63,7 @@ class RequestMatcher:
     def matches(self, info: RequestInfo, user: str) -> bool:
         """Return whether a request by the named user matches."""
         return (
-            info.is_resource
+            (info.is_resource if self.path is None else info.path == self.path)
             and (info.verb in WRITE_VERBS if self.verb == "write" else self.verb in (None, info.verb))
             and self.group in (None, info.group)
             and self.resource in (None, info.resource)

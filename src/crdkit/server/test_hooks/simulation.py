@@ -57,16 +57,23 @@ class SimulationHandler(ControlHandler):
 
 def load_rules(simulation: Simulation, path: Path) -> None:
     """Add the rules in a YAML file, which lists bodies of the HTTP API. Raises `OSError` or `ValueError`."""
-    rules = yaml.read(path.read_bytes()).value or []
+    try:
+        add_rules(simulation, yaml.read(path.read_bytes()).value or [])
+    except ValueError as error:
+        raise ValueError(f"{path}: {error}") from error
+
+
+def add_rules(simulation: Simulation, rules: Json) -> None:
+    """Add a list of rules, each a body of the HTTP API. Raises `ValueError`."""
     if not isinstance(rules, list) or not all(isinstance(rule, dict) for rule in rules):
-        raise ValueError(f"{path}: expected a list of rules")
+        raise ValueError("expected a list of rules")
     for number, rule in enumerate(rules, 1):
         try:
             if not (key := next((key for key in _FILE_KEYS if key in rule), "")):
                 raise ValueError(f"expected one of {', '.join(_FILE_KEYS)}")  # noqa: TRY301
             _add_rule(simulation, _FILE_KEYS[key], rule)
         except ValueError as error:
-            raise ValueError(f"{path}: rule {number}: {error}") from error
+            raise ValueError(f"rule {number}: {error}") from error
 
 
 def _add_rule(simulation: Simulation, sort: str, parameters: JsonObject) -> None:

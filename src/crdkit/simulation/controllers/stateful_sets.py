@@ -124,7 +124,8 @@ def build_claims(stateful_set: JsonObject, ordinal: int) -> Iterator[JsonObject]
             "labels": labels_of(template) | stateful_set["spec"]["selector"].get("matchLabels", {}),
             "annotations": annotations_of(template),
         }
-        yield {"metadata": metadata, "spec": template["spec"]}
+        inherited = {key: it for key, it in template["metadata"].items() if key in ("ownerReferences", "finalizers")}
+        yield {"metadata": metadata | inherited, "spec": template["spec"]}
 
 
 def claim_owners(stateful_set: JsonObject, pod: JsonObject, claim: JsonObject) -> list[JsonObject]:

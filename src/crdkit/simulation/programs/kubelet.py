@@ -46,7 +46,7 @@ from crdkit.simulation.programs.variables import Sources
 from crdkit.simulation.reconciler import Environment
 from crdkit.simulation.recorder import NOT_SIMULATED
 from crdkit.storage.types import Event
-from crdkit.supervision.network import LOOPBACK, Network, Streams
+from crdkit.supervision.network import LOOPBACK, Streams, isolation_error
 
 logger = logging.getLogger(__name__)
 
@@ -76,18 +76,20 @@ class ProgramKubelet(PodKubelet):
         self._crowded: set[str] = set()
         """The keys of the pods that wait for another program to exit."""
         self._crashes: dict[str, Process] = {}
+        self.supervised: list[Process] | None = None
+        """If it is a list, it collects the processes of containers that always restart. Those wait for `restart`."""
+        self.exited: dict[Process, str] = {}
+        """The processes that wait, with the key of their pod."""
+        self._restarting: set[Process] = set()
         self.services = Services(self.informers, self._sandboxes, self._has_program)
 
     @override
     async def start(self) -> None:
         if self._programs.limitation is None:
-            self._programs.limitation, network = "", Network()
-            try:
-                await network.isolate("crdkit", [])
-            except OSError as error:
+            self._programs.limitation = ""
+            if error := await isolation_error():
                 self._programs.limitation = f"{_LIMITATION} (the error was: {error})"
                 logger.warning("crdkit: %s", self._programs.limitation)
-            await network.close()
         await super().start()
 
     @override
@@ -120,6 +122,7 @@ class ProgramKubelet(PodKubelet):
 
     async def _release(self, key: str, *, keep_logs: bool) -> None:
         self._crowded.discard(key)
+        self.exited = {process: pod for process, pod in self.exited.items() if pod != key}
         if sandbox := self._sandboxes.get(key):
             await sandbox.close()
             if not keep_logs:
@@ -244,16 +247,28 @@ class ProgramKubelet(PodKubelet):
         if state.name == "terminated" and container.restarts_after(state.details["exitCode"] or runs[-1].is_stopping):
             state = state.backing_off()
         if state.name == "waiting" and program:
-            # Some operators exit on purpose while they set up their certificates.
-            is_hurried = (
-                is_same and self._hurry.is_set() and not runs[-1].exit_code and state.restarts < _HURRIED_RESTARTS
-            )
-            if is_same and not is_hurried and (due := runs[-1].exit_time + back_off(state.restarts)) > self.clock.now():
+            if is_same and (due := self._restart_time(key, runs[-1], state)) > self.clock.now():
                 state = state._replace(until=due)
             else:
                 state = self._launch(pod, container, program, state)
         sandbox.states[container.name] = state._replace(until=float("inf"))
         return state
+
+    def _restart_time(self, key: str, process: Process, state: State) -> float:
+        if process in self._restarting:
+            return 0
+        if process in (self.supervised or ()):
+            self.exited[process] = key
+            return float("inf")
+        # Some operators exit on purpose while they set up their certificates.
+        is_hurried = self._hurry.is_set() and not process.exit_code and state.restarts < _HURRIED_RESTARTS
+        return 0 if is_hurried else process.exit_time + back_off(state.restarts)
+
+    def restart(self) -> None:
+        """Restart the supervised containers that have exited, without a back-off."""
+        self._restarting.update(self.exited)
+        self.queue.add(*self.exited.values())
+        self.exited = {}
 
     @override
     def stop_container(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
@@ -293,6 +308,8 @@ class ProgramKubelet(PodKubelet):
             self.warn(pod, NOT_SIMULATED, f"{', '.join(ignored)} could load code, so the program does not get that")
         if gaps.PROGRAM_HOOKS.applies(container.spec):
             gaps.PROGRAM_HOOKS.report(self, pod)
+        if self.supervised is not None and container.restarts_after(0):
+            self.supervised.append(process)
         sandbox.listening.clear()
         sandbox.processes[container.name] = [*self._runs(pod, container)[-1:], process]
         state = state._replace(restarts=state.restarts + (state.last is not None))

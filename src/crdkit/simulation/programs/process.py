@@ -65,6 +65,11 @@ class Process:
         self._helpers = [asyncio.create_task(self._probe_for_life())]
         self.finished = asyncio.create_task(self._collect(reader))
 
+    @property
+    def pid(self) -> int:
+        """The ID of the process from which all of the program's processes descend."""
+        return self._command.pid
+
     def stop(self, grace: float) -> None:
         """Send SIGTERM to the program, and SIGKILL after ``grace`` seconds."""
         if self.exit_code is None:

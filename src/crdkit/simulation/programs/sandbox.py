@@ -57,19 +57,11 @@ class Sandbox:
 
         A route takes its port on every address, so those on the ports that the pod has ``served`` are left out.
         """
-        routes, addresses = {key: dial for key, dial in routes.items() if key[1] not in served}, {"localhost": LOOPBACK}
-        for name, _ in routes:
-            addresses.setdefault(name, name if re.fullmatch(r"[0-9.]+", name) else f"127.0.1.{len(addresses)}")
-        await self.network.isolate(
-            self._hostname, [self.address, *(it for it in addresses.values() if it[:4] != "127.")]
-        )
-        for (name, port), dial in routes.items():
-            await self.network.relay(addresses[name], port, dial)
+        routes = {key: dial for key, dial in routes.items() if key[1] not in served}
+        hosts = await self.network.route(self._hostname, self.address, routes)
         port = 0 if 443 in served or (LOOPBACK, 443) in routes else 443
         self._api = LOOPBACK, await self.network.relay(LOOPBACK, port, partial(asyncio.open_connection, *self._api))
-        addresses |= {_API_NAMES: LOOPBACK, self._hostname: self.address}
-        lines = (f"{address} {names}\n" for names, address in addresses.items())
-        (self.directory / "hosts").write_text("".join(lines), encoding="utf-8")
+        (self.directory / "hosts").write_text(f"{hosts}{LOOPBACK} {_API_NAMES}\n", encoding="utf-8")
 
     def update_volume(self, name: str, files: volumes.Files | None, directory: Path | None = None) -> None:
         """Create a volume, in ``directory`` if it outlives the pod. With ``files``, it has those and is read-only."""

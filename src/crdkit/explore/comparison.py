@@ -1,0 +1,167 @@
+"""The comparison that every kind of history ends with: the objects must be as a fresh install leaves them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from itertools import zip_longest
+from typing import Final, NamedTuple
+
+from crdkit.explore.state import Fields, Path, State, finalizers, format_path
+from crdkit.meta.values import string_at
+
+_KEPT_KINDS: Final = ("Secret ", "PersistentVolumeClaim ", "PersistentVolume ", "Job ")
+"""Operators often keep these on purpose, since they hold data or record work that has been done."""
+_SUMMARY_CONDITIONS: Final = ("[Ready]", "[Available]")
+_COMPLAINT: Final = re.compile("(?i)error|fail|invalid|reject|immutable|unsupported|not (allow|support)|cannot|forbid")
+_MAX_VALUE_LENGTH: Final = 120
+_MIN_RANDOM_LENGTH: Final = 8
+"""Shorter values may be equal by chance."""
+
+
+class Difference(NamedTuple):
+    """One way in which a run departs from a fresh install. ``detail`` may vary between runs with the same bug."""
+
+    rule: str
+    object: str
+    path: Path = ()
+    detail: str = ""
+    expected: str | None = None
+    actual: str | None = None
+    """The values of a field."""
+    is_minor: bool = False
+    """Whether the difference is listed, but is no finding."""
+
+    @property
+    def key(self) -> tuple[str, str, Path]:
+        """The parts that are the same in each run with the bug."""
+        return self.rule, self.object, self.path
+
+    def __str__(self) -> str:
+        return ": ".join(filter(None, (self.object, format_path(self.path), self.detail)))
+
+
+def differences(expected: State, actual: State) -> list[Difference]:
+    """Return the missing, extra, different and recreated objects of a run."""
+    found: list[Difference] = []
+    for name in sorted({*expected.names, *actual.names, *expected.deletions, *actual.deletions}):
+        for number, (wanted, got) in enumerate(zip_longest(expected.group(name), actual.group(name)), 1):
+            shown = f"{name} ({number})" if number > 1 else name
+            if got is None:
+                found.append(Difference("missing", shown, detail="is missing"))
+            elif wanted is None and ("metadata", "deletionTimestamp") in got:
+                found.append(
+                    Difference("stuck-finalizer", shown, detail=f"is stuck on the finalizers {finalizers(got)}")
+                )
+            elif wanted is None:
+                found.append(Difference("extra", shown, detail="should not exist"))
+            else:
+                found += (each._replace(object=shown) for each in _field_differences(name, wanted, got, expected))
+                if actual.deletions[name] > expected.deletions[name]:
+                    found.append(Difference("recreated", name, detail="was deleted and created again"))
+    # kopf's records show that a handler has not finished. Any other difference says more.
+    return [each for each in found if not any(part.startswith("kopf") for part in each.path)] or found
+
+
+def differences_after_change(expected: State, actual: State, before: State) -> list[Difference]:
+    """Return the differences after an edit, an upgrade or a deletion. ``before`` is a fresh install of what preceded.
+
+    Such a history may leave traces, which are minor: a status, label or annotation with a value that no fresh install
+    has, and leftovers with data.
+    """
+    found = differences(expected, actual) + inconsistencies([(expected, actual)])
+    rollouts = list(_rollouts(expected, actual))
+    # A rollout that Kubernetes itself cannot finish shows in the status of the custom resource too.
+    excused = {"status"} if any(each.is_minor for each in rollouts) else set()
+    # The claim templates of a StatefulSet are immutable, so an operator may update only the claims.
+    if not any(it.object.startswith("PersistentVolumeClaim ") and it.rule != "extra" for it in found):
+        excused.add("volumeClaimTemplates")
+    return rollouts + [
+        each._replace(is_minor=_is_trace(each, before) or not excused.isdisjoint(each.path[:2]))
+        for each in found
+        if each.rule != "recreated"
+    ]
+
+
+def _is_trace(difference: Difference, before: State) -> bool:
+    name, path, actual = difference.object.partition(" (")[0], difference.path, difference.actual
+    if difference.rule != "different":
+        return difference.rule == "extra" and name.startswith(_KEPT_KINDS)
+    if "<old " in (actual or "") and difference.expected:
+        return "conditions" in path and not set(path) & set(_SUMMARY_CONDITIONS)
+    is_new = actual != before.get(name).get(path)
+    if path[0] == "status":
+        return is_new or difference.expected is None
+    return is_new and actual is not None and path[-3:-1] in (("metadata", "annotations"), ("metadata", "labels"))
+
+
+def complaint(before: Fields, after: Fields, *, any_condition: bool) -> str:
+    """Return a field of a status that has begun to report a problem, or with ``any_condition`` has become False."""
+    for path, value in after.items():
+        if path[0] == "status" and path[-1] != "type" and value not in (before.get(path), '""', "0", "false"):
+            is_named = _COMPLAINT.search(format_path(path)) and (value == '"True"' or "conditions" not in path)
+            is_off = any_condition and (before.get(path), value) == ('"True"', '"False"')
+            if is_named or is_off or _COMPLAINT.search(value):
+                return f"{format_path(path)}: {value[:200]}"
+    return ""
+
+
+def ready_pods(state: State) -> dict[str, tuple[int, int]]:
+    """Return the number of ready and of desired pods for each Deployment and StatefulSet."""
+    return {
+        name: (sum(it["status"].get("readyReplicas", 0) for it in group), sum(it["spec"]["replicas"] for it in group))
+        for name, group in state.objects.items()
+        if name in state.names and group[0]["apiVersion"] == "apps/v1" and "replicas" in group[0]["spec"]
+    }
+
+
+def _rollouts(expected: State, actual: State) -> Iterator[Difference]:
+    """Yield the workloads that lack ready pods. With the strategy OnDelete, the operator must replace the pods."""
+    wanted = ready_pods(expected)
+    for name, (ready, desired) in ready_pods(actual).items():
+        if name in wanted and ready < wanted[name][0] and desired == wanted[name][1]:
+            is_minor = string_at(actual.objects[name][0], "spec", "updateStrategy", "type") != "OnDelete"
+            yield Difference(
+                "not-ready", name, (), f"ready pods: {ready}, expected {wanted[name][0]}", is_minor=is_minor
+            )
+
+
+def inconsistencies(steps: Sequence[tuple[State, State]]) -> list[Difference]:
+    """Return the random values that should be equal but are not, given the expected and actual state per step.
+
+    A password may be anything, but its copies must agree, and a Secret must keep it from step to step.
+    """
+    found, first = [], dict[str, tuple[str, str]]()
+    for index, (expected, actual) in enumerate(steps, 1):
+        for name, path in sorted(expected.masks.values):
+            wanted, got = (state.get(name).get(path, "") for state in (expected, actual))
+            is_current, is_single = index == len(steps), len(actual.group(name)) == 1
+            if got and is_single and len(wanted) >= _MIN_RANDOM_LENGTH and (is_current or name.startswith("Secret ")):
+                place = f"{name}: {format_path(path)}" + ("" if is_current else " in an earlier step")
+                value, other = first.setdefault(wanted, (got, place))
+                if is_current and got != value:
+                    found.append(Difference("inconsistent", name, path, f"differs from {other}"))
+    return found
+
+
+def _field_differences(name: str, wanted: Fields, got: Fields, state: State) -> Iterator[Difference]:
+    masks = state.masks
+    for path in sorted(wanted.keys() | got.keys()):
+        old, new = wanted.get(path), got.get(path)
+        if old == new or (old and new and (name, path) in masks.values):
+            continue
+        if not any((name, path[: length + 1]) in masks.subtrees for length in range(len(path))):
+            yield Difference("different", name, path, _contrast(new, old), old, new)
+
+
+def _contrast(actual: str | None, expected: str | None) -> str:
+    """Return both values of a field. Of long ones, it shows the part in which they first differ."""
+    same = next(
+        (index for index, pair in enumerate(zip(actual or "", expected or "", strict=False)) if len({*pair}) > 1), 0
+    )
+    start = same - _MAX_VALUE_LENGTH // 4 if same > _MAX_VALUE_LENGTH // 2 else 0
+    end = start + _MAX_VALUE_LENGTH
+    texts = [
+        "unset" if it is None else "…" * bool(start) + it[start:end] + "…" * bool(it[end:]) for it in (actual, expected)
+    ]
+    return ", expected ".join(texts)

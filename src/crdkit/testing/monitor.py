@@ -1,0 +1,109 @@
+"""`Monitor`, through which a tool follows a test server and controls the programs in its pods."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from typing_extensions import override
+
+from crdkit.auth.service_accounts.key_source import STORAGE_PREFIX
+from crdkit.gocompat import json
+from crdkit.meta.types import JsonObject
+from crdkit.server.test_hooks.faults import Fault
+from crdkit.server.test_hooks.recorder import RecordedRequest
+from crdkit.supervision.restartable import MAX_OUTPUT_BYTES, RESTARTED, Restartable
+from crdkit.testing.backend import Backend
+
+if TYPE_CHECKING:
+    from crdkit.simulation.programs.kubelet import ProgramKubelet
+
+_OBJECTS: Final = "/registry/"
+
+
+class Observation(NamedTuple):
+    """The events on a server since the last observation."""
+
+    changes: list[tuple[str, JsonObject | None]]
+    """The storage key and the new content of each object that was written, or None if it was deleted."""
+    requests: list[RecordedRequest]
+    """The requests that clients have completed over the network."""
+    is_busy: bool
+    """Whether a request other than a watch is being handled, or a built-in controller has work."""
+
+
+class Monitor:
+    """Follows a server that simulates a cluster. Create it with ``server.monitor()``, and call `poll` regularly."""
+
+    def __init__(self, backend: Backend) -> None:
+        assert backend.server.simulation is not None
+        self._backend, self._simulation = backend, backend.server.simulation
+        self._cache = backend.server.registry.cache
+        self._changes: list[tuple[str, bytes]] = []
+        backend.call(self._subscribe)
+
+    def _subscribe(self) -> None:
+        self._changes = [(entry.key, entry.value) for entry in self._cache.list(_OBJECTS).entries]
+        self._cache.subscribe(_OBJECTS, lambda event: self._changes.append((event.key, event.value)))
+
+    def poll(self) -> Observation:
+        """Return what has happened since the last call, and clear the recorded requests.
+
+        The changes of the first call include every object that exists.
+        """
+
+        def take() -> tuple[list[tuple[str, bytes]], list[RecordedRequest], bool]:
+            changes, self._changes = self._changes, []
+            requests = [each for each in self._backend.recorder.recent if not each.in_process]
+            self._backend.recorder.clear()
+            has_work = any(controller.queue.is_busy for controller in self._simulation.cluster().controllers)
+            return changes, requests, has_work or bool(self._backend.in_flight)
+
+        changes, requests, is_busy = self._backend.call(take)
+        objects = [(key, data) for key, data in changes if not key.startswith(STORAGE_PREFIX)]
+        return Observation([(key, json.decode(data) if data else None) for key, data in objects], requests, is_busy)
+
+    @property
+    def revision(self) -> int:
+        """The resourceVersion of the latest write."""
+        return self._cache.revision
+
+    def inject(self, fault: Fault) -> Fault:
+        """Add a fault, and return it."""
+        return self._backend.call(self._backend.injector.add, fault)
+
+    def wait_for_webhooks(self) -> list[str]:
+        """Wait while programs that serve webhooks are starting. Return a line for each Service that did not start."""
+        return self._backend.run(self._simulation.wait_for_webhooks())
+
+    def supervise(self) -> Restartable:
+        """Return the programs of the containers that always restart and are started from now until the next reset.
+
+        The server must have ``exec``. Its kubelet leaves their restarts to the caller.
+        """
+        kubelet = self._simulation.cluster().programs
+        assert kubelet is not None
+        return _PodPrograms(self._backend, kubelet)
+
+
+class _PodPrograms(Restartable):
+    def __init__(self, backend: Backend, kubelet: ProgramKubelet) -> None:
+        self._call, self._kubelet = backend.call, kubelet
+        self._processes_seen = kubelet.supervised = []
+
+    @override
+    def restart(self) -> None:
+        self._call(self._kubelet.restart)
+
+    @override
+    def exit_status(self) -> int | None:
+        return self._call(lambda: max((process.exit_code or 0 for process in self._kubelet.exited), default=None))
+
+    @override
+    def output(self) -> str:
+        logs = self._call(lambda: [next(process.follow_log()) for process in self._processes_seen])
+        text = RESTARTED.join(b"".join(entry.text for entry in log) for log in logs)
+        return text[-MAX_OUTPUT_BYTES:].decode(errors="replace")
+
+    @override
+    def process_ids(self) -> list[int]:
+        return [process.pid for process in self._processes_seen if process.exit_code is None]

@@ -1,0 +1,121 @@
+"""An operator with selectable bugs, which gives each Kite a ConfigMap and a StatefulSet. It starts quickly."""
+
+import base64
+import json
+import os
+import queue
+import socket
+import ssl
+import sys
+import threading
+import time
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+BUGS = sys.argv[1:]
+if "KUBERNETES_SERVICE_HOST" in os.environ:
+    ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
+    URL = "https://{KUBERNETES_SERVICE_HOST}:{KUBERNETES_SERVICE_PORT}".format_map(os.environ)
+    TOKEN, CA = (ACCOUNT / "token").read_text(), (ACCOUNT / "ca.crt").read_text()
+else:
+    CONFIG = json.loads(Path(os.environ["KUBECONFIG"]).read_text())
+    URL, TOKEN = CONFIG["clusters"][0]["cluster"]["server"], CONFIG["users"][0]["user"]["token"]
+    CA = base64.b64decode(CONFIG["clusters"][0]["cluster"]["certificate-authority-data"]).decode()
+TLS = ssl.create_default_context(cadata=CA)
+ROOTS = {"kites": "apis/example.com/v1", "statefulsets": "apis/apps/v1", "leases": "apis/coordination.k8s.io/v1"}
+WORK, CACHE = queue.Queue(), {"kites": {}, "configmaps": {}, "statefulsets": {}}
+
+
+def send(method, resource, namespace="", suffix="", body=None, kind="json"):
+    scope = f"/namespaces/{namespace}" if namespace else ""
+    url = f"{URL}/{ROOTS.get(resource, 'api/v1')}{scope}/{resource}{suffix}"
+    headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": f"application/{kind}"}
+    request = urllib.request.Request(url, body and json.dumps(body).encode(), headers, method=method)
+    return urllib.request.urlopen(request, context=TLS)
+
+
+def watch(resource):
+    for line in send("GET", resource, "default" if "one-namespace" in BUGS else "", "?watch=1"):
+        event = json.loads(line)
+        metadata = event["object"]["metadata"]
+        key = metadata["namespace"], metadata.get("labels", {}).get("kite", metadata["name"])
+        CACHE[resource][key] = None if event["type"] == "DELETED" else event["object"]
+        if resource == "kites" or "no-drift" not in BUGS:
+            WORK.put(key)
+
+
+def write(kite, resource, obj):
+    namespace, name, uid = (kite["metadata"][key] for key in ("namespace", "name", "uid"))
+    owner = {"apiVersion": "example.com/v1", "kind": "Kite", "name": name, "uid": uid, "controller": True}
+    annotations = kite["spec"].get("annotations", {})
+    if current := CACHE[resource].get((namespace, name)):
+        if "ignores" in BUGS or "cache" in BUGS:
+            return
+        if "merges" in BUGS:
+            annotations = current["metadata"].get("annotations", {}) | annotations
+    obj["metadata"] = {"labels": {"kite": name}, "annotations": annotations, "ownerReferences": [owner]}
+    if "cache" in BUGS and resource == "configmaps":
+        obj["metadata"]["generateName"] = f"{name}-"
+        send("POST", resource, namespace, body=obj)
+        time.sleep(0.3)
+    else:
+        obj["metadata"]["name"] = name
+        send("PATCH", resource, namespace, f"/{name}?fieldManager=kites&force=true", obj, "apply-patch+yaml")
+
+
+def reconcile(kite):
+    namespace, name, spec = kite["metadata"]["namespace"], kite["metadata"]["name"], kite["spec"]
+    current = CACHE["statefulsets"].get((namespace, name))
+    status = {"observedGeneration": kite["metadata"]["generation"], "error": None}
+    if "crashes" in BUGS and spec["lines"] == 2:
+        os._exit(3)
+    if "refuses" in BUGS and current and current["spec"]["replicas"] != spec["lines"]:
+        status["error"] = "the number of lines cannot be changed"
+    elif "waits" in BUGS and current and current["status"].get("readyReplicas", 0) < current["spec"]["replicas"]:
+        return
+    else:
+        labels = {"kite": name} | ({"lines": str(spec["lines"])} if "selector" in BUGS else {})
+        pod = {"containers": [{"name": "main", "image": "kite"}], "nodeSelector": spec.get("nodeSelector", {})}
+        template = {
+            "metadata": {"labels": labels, "annotations": {"v": "2"} if "restarts" in BUGS else {}},
+            "spec": pod,
+        }
+        workload = {"replicas": spec["lines"], "selector": {"matchLabels": labels}, "template": template}
+        write(kite, "configmaps", {"apiVersion": "v1", "kind": "ConfigMap", "data": {"lines": str(spec["lines"])}})
+        write(kite, "statefulsets", {"apiVersion": "apps/v1", "kind": "StatefulSet", "spec": workload})
+    if "no-status" not in BUGS and not ("old-generation" in BUGS and "status" in kite):
+        send("PATCH", "kites", namespace, f"/{name}/status", {"status": status}, "merge-patch+json")
+
+
+def lead():
+    lease = {"metadata": {"name": "kites"}, "spec": {"renewTime": "2026-01-01T00:00:00.000000Z"}}
+    while True:
+        try:
+            return send("POST", "leases", "default", body=lease)
+        except urllib.error.HTTPError:  # This Lease never expires.
+            time.sleep(0.1)
+
+
+def main():
+    if "lease" in BUGS:
+        lead()
+    if "discovery" in BUGS:
+        try:
+            request = urllib.request.Request(f"{URL}/apis/apps/v1", headers={"Authorization": f"Bearer {TOKEN}"})
+            urllib.request.urlopen(request, context=TLS)
+        except urllib.error.HTTPError:
+            BUGS.append("idle")
+    for resource in CACHE:
+        threading.Thread(target=watch, args=[resource], daemon=True).start()
+    while True:
+        if (kite := CACHE["kites"].get(key := WORK.get())) and "idle" not in BUGS:
+            try:
+                reconcile(kite)
+            except OSError as error:
+                print("ERROR", key, error)
+                threading.Timer(0.3, WORK.put, [key]).start()
+
+
+with socket.create_server(("127.0.0.1", 18080 if "port" in BUGS else 0)):
+    main()

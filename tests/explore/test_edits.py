@@ -1,0 +1,77 @@
+"""Edits of a sample, compared with fresh creates."""
+
+from __future__ import annotations
+
+import sys
+
+import pytest
+
+from tests.explore.conftest import differences, explore_kites
+
+pytestmark = [
+    pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans"),
+    pytest.mark.timeout(300),
+    pytest.mark.usefixtures("kites"),
+]
+LINES = "edits:Kite/a:set:spec.lines"
+
+
+def test_a_correct_operator_passes_and_an_edit_without_effect_is_listed() -> None:
+    report = explore_kites("edits")
+    assert report["summary"].endswith("edits: 5 of 5 tried: 5 passed\n0 findings\n")
+    notes = {each["id"]: each["notes"] for each in report["histories"]}
+    assert notes["edits:Kite/a:remove:spec.color"] == ["has no effect on other objects"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("scope", ["all-namespaces", "one-namespace"])
+def test_a_removed_annotation_that_stays_is_found(scope: str) -> None:
+    (group,) = explore_kites("edits", "merges", scope)["groups"]
+    assert (group["step"], group["recurred"]) == ("undoing the edit", 2)
+    assert (
+        group["differences"][0] == 'ConfigMap default/a: metadata.annotations.example.com/edited: "yes", expected unset'
+    )
+    assert "--only edits:Kite/a:set:spec.annotations -- " in group["replay"]
+
+
+@pytest.mark.slow
+def test_ignored_edits_make_one_finding() -> None:
+    (group,) = explore_kites("edits", "ignores")["groups"]
+    assert len(group["sameCause"]) == 2
+    assert group["decisiveWrite"].startswith("The operator did not change ")
+
+
+@pytest.mark.slow
+def test_an_immutable_field_of_a_child_is_found() -> None:
+    (group,) = explore_kites(LINES, "selector")["groups"]
+    assert group["differences"][0].startswith(
+        'StatefulSet default/a: the server rejects "patch statefulsets default/a"'
+    )
+    assert "422 patch statefulsets" in group["decisiveWrite"]
+
+
+@pytest.mark.slow
+def test_a_crash_is_traced_to_its_edit() -> None:
+    report = explore_kites("edits", "crashes")
+    assert differences(report) == [["the run: the operator exited with status 3"]]
+    assert [each["id"] for each in report["histories"] if each["status"] != "passed"] == [LINES]
+
+
+@pytest.mark.slow
+def test_an_edit_that_the_status_refuses_is_no_finding() -> None:
+    (history,) = explore_kites(LINES, "refuses")["histories"]
+    assert history["status"] == "passed"
+    assert history["notes"] == ['the status refuses the edit: status.error: "the number of lines cannot be changed"']
+
+
+@pytest.mark.slow
+def test_an_operator_that_waits_for_unschedulable_pods_does_not_recover() -> None:
+    (group,) = explore_kites("edits:Kite/a:set:spec.nodeSelector", "waits")["groups"]
+    assert group["step"] == "undoing the edit"
+    assert "spec.template.spec.nodeSelector" in group["differences"][0]
+
+
+@pytest.mark.slow
+def test_an_old_observed_generation_is_found() -> None:
+    expected = 'Kite default/a: status.observedGeneration: "<old generation>", expected "<current generation>"'
+    assert differences(explore_kites(LINES, "old-generation")) == [[expected]]
