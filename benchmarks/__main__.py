@@ -9,7 +9,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Final
 
-from benchmarks import gateway, programs, simulation, startup, tools
+from benchmarks import exploration, gateway, programs, simulation, startup, tools
 from benchmarks.results import Row, Skipped
 
 BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
@@ -21,6 +21,7 @@ BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
     "reset": tools.measure_reset,
     "simulation": simulation.measure,
     "exec": programs.measure,
+    "explore": exploration.measure,
 }
 
 
