@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from itertools import zip_longest
+from itertools import groupby, zip_longest
 from typing import Final, NamedTuple
 
 from crdkit.explore.state import Fields, Path, State, finalizers, format_path
 from crdkit.meta.values import string_at
 
-_KEPT_KINDS: Final = ("Secret ", "PersistentVolumeClaim ", "PersistentVolume ", "Job ")
+_KEPT_KINDS: Final = ("Secret ", "PersistentVolumeClaim ", "PersistentVolume ", "Job ", "Certificate ", "Issuer ")
 """Operators often keep these on purpose, since they hold data or record work that has been done."""
 _SUMMARY_CONDITIONS: Final = ("[Ready]", "[Available]")
 _COMPLAINT: Final = re.compile("(?i)error|fail|invalid|reject|immutable|unsupported|not (allow|support)|cannot|forbid")
@@ -90,9 +90,15 @@ def _is_trace(difference: Difference, before: State) -> bool:
     if "<old " in (actual or "") and difference.expected:
         return "conditions" in path and not set(path) & set(_SUMMARY_CONDITIONS)
     is_new = actual != before.get(name).get(path)
-    if path[0] == "status":
-        return is_new or difference.expected is None
+    if path[0] == "status":  # Some operators keep their conditions as a log.
+        return is_new or difference.expected is None or (actual is None and "conditions" in path)
     return is_new and actual is not None and path[-3:-1] in (("metadata", "annotations"), ("metadata", "labels"))
+
+
+def notes(found: Sequence[Difference]) -> list[str]:
+    """Return a line for each object with minor differences."""
+    groups = [list(own) for _, own in groupby((it for it in found if it.is_minor), lambda it: it.object)]
+    return [f"{first}, and {len(more)} more" if more else str(first) for first, *more in groups]
 
 
 def complaint(before: Fields, after: Fields, *, any_condition: bool) -> str:

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from itertools import zip_longest
 from typing import Any, Final, NamedTuple
 
-from crdkit.explore.comparison import Difference, complaint, differences, differences_after_change, ready_pods
+from crdkit.explore.comparison import Difference, complaint, differences, differences_after_change, notes, ready_pods
 from crdkit.explore.journal import rejections
 from crdkit.explore.operator import Crashed
 from crdkit.explore.reference import logged_errors
@@ -20,6 +20,7 @@ from crdkit.explore.scenario import ExploreError, Step
 from crdkit.explore.state import State, format_path, label
 from crdkit.manifests.identity import defined_kind, group_kind, needs_operator
 from crdkit.meta.types import JsonObject
+from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.crd import CRD
 from crdkit.offline.samples.sampler import Sampler
 from crdkit.offline.samples.variations import Variation, variations
@@ -30,6 +31,7 @@ QUIET_SECONDS: Final = 1.0
 HURRIED_SECONDS: Final = 3.0
 """How much longer than a create an edit may take at first. A rerun has the whole patience."""
 _COPIED_KINDS: Final = ("Secret", "ConfigMap", "ServiceAccount")
+_UNREACHABLE: Final = re.compile(r"dial tcp|failure in name resolution|Name or service not known|Cannot connect to")
 _PANIC: Final = re.compile(r"(?i)observed a panic|panic: ")
 
 
@@ -69,11 +71,17 @@ def plan(context: Context) -> list[Edit]:
     crds = {defined_kind(obj): obj for obj in stored if obj["kind"] == "CustomResourceDefinition"}
     for sample in (obj for step in base for obj in step.applied if "name" in obj["metadata"]):
         if needs_operator(sample, context.settings.kube) and (crd := crds.get(group_kind(sample))):
-            manifest = crd | {"metadata": {key: crd["metadata"].get(key) for key in ("name", "annotations")}}
-            manifest["spec"] = crd["spec"] | {"conversion": {"strategy": "None"}}  # No webhook can be called offline.
-            sampler = Sampler(CRD.from_manifest(manifest, context.settings.kube), sample["apiVersion"])
+            sampler = Sampler(_in_one_version(crd, sample["apiVersion"], context.settings.kube), sample["apiVersion"])
             groups.append([Edit(sample, *each) for each in variations(sample, sampler)])
     return [edit for row in zip_longest(*groups) for edit in row if edit]
+
+
+def _in_one_version(crd: JsonObject, api_version: str, kube: KubeVersion) -> CRD:
+    """Return a CRD with only one of its versions, since no conversion webhook can be called offline."""
+    versions = [it | {"storage": True} for it in crd["spec"]["versions"] if api_version.endswith(f"/{it['name']}")]
+    metadata = {key: crd["metadata"].get(key) for key in ("name", "annotations")}
+    spec = crd["spec"] | {"versions": versions, "conversion": None}
+    return CRD.from_manifest(crd | {"metadata": metadata, "spec": spec, "status": None}, kube)
 
 
 def batch(context: Context) -> int:
@@ -201,10 +209,12 @@ class _Trial:
     def conclude(self) -> None:
         """Add the notes, and finish the trial if it has gone wrong or the edit has been undone."""
         (found, excuse), run, is_undo = self._compare(), self.updated, len(self.before) > 1
-        self._notes += [excuse] if excuse else [str(it) for it in found if it.is_minor]
+        self._notes += [excuse] if excuse else notes(found)
         major = sorted((it for it in found if not (excuse or it.is_minor)), key=lambda it: it.object == self._sample)
         if panics := [it for each in (self.fresh, run) for it in self._output(each).splitlines() if _PANIC.search(it)]:
             self.finish(run, [Difference("crash", "the run", detail=f"the operator panics: {panics[0][:400]}")])
+        elif major and (obstacle := self._needs_application()):
+            self.finish(run, inconclusive=f"{run.after} needs a running application: {obstacle[:200]}")
         elif major and major[0].rule == "rejected":
             self.finish(run, major, cause=("rejected", major[0].object.split()[0]))
         elif spec := [it.path for it in major if it.object == self._sample and it.path[:1] == ("spec",)]:
@@ -213,7 +223,9 @@ class _Trial:
             is_ignored = not (
                 is_undo or major[0].object == self._sample or self._differ(self.before[0], self.state(run))
             )
-            self.finish(run, major, cause=self._sample if is_ignored else (major[0].object, major[0].path[:4]))
+            self.finish(
+                run, major, cause=self._sample if is_ignored else (major[0].object.split()[0], major[0].path[:4])
+            )
         elif is_undo:
             self.finish(run)
         elif not (excuse or self._differ(self.before[0], self.state(self.fresh))):
@@ -247,6 +259,16 @@ class _Trial:
             reasons.append(complaint(original.get(self._sample), fresh.get(self._sample), any_condition=True))
             reasons += [] if any(it.step and it.code == 201 for it in requests) else ["it creates nothing"]
         return next(filter(None, reasons), "")
+
+    def _needs_application(self) -> str:
+        """Return a failure to reach a pod, of a sort that the undisturbed runs did not have."""
+        reference, run = self.updated.context.references[0], self.updated
+        requests = (it for it in run.journal.requests if self._namespace in ("", it.target.namespace))
+        failures = [
+            it.message for it in requests if it.is_rejected and it.target.subresource in ("exec", "portforward")
+        ]
+        match = not _UNREACHABLE.search(reference.output) and _UNREACHABLE.search(self._output(run))
+        return next(iter(failures), match[0] if match else "")
 
     def _differ(self, before: State, after: State) -> bool:
         return any(each.object != self._sample for each in differences(before, after))

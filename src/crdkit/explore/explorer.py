@@ -202,7 +202,7 @@ def _discount_chance(result: Result) -> None:
     random = [it for it in result.differences if len({each[it.key] for each in values if it.key in each}) > 1]
     result.notes += [f"{it.object}: {format_path(it.path)} varies between runs" for it in random]
     result.differences = [each for each in result.differences if each not in random]
-    if not recurrences(result) and (slow := [it for it in result.reruns if it.was_slow and not it.inconclusive]):
+    if not recurrences(result) and (slow := [it for it in result.reruns if it.was_slow]):
         vars(result).update(vars(slow[0]), reruns=[each for each in result.reruns if each is not slow[0]])
 
 

@@ -135,14 +135,11 @@ class Run:
         """Returns whether a difference from the reference is to be expected."""
         self._states: list[tuple[State, State]] = []
 
-    def result(self, history: History, differences: Iterable[Difference] = (), **details: Any) -> Result:
+    def result(self, history: History, differences: Sequence[Difference] = (), **details: Any) -> Result:
         """Return the result of a history at the current step. Minor differences become notes."""
         result = Result(history, self.journal.step, self.after, self._origin, **details)
-        for each in differences:
-            if each.is_minor:
-                result.notes.append(str(each))
-            else:
-                result.differences.append(each)
+        result.differences = [each for each in differences if not each.is_minor]
+        result.notes += comparison.notes(differences)
         result.requests, result.output = list(self.journal.requests), self.operator.programs.output()
         return result
 

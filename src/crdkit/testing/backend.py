@@ -103,8 +103,7 @@ class Backend:
 
     async def checkpoint(self) -> None:
         """Make the current state the one that `reset` returns to, after programs have set up their webhooks."""
-        if self.server.simulation:
-            await self.server.simulation.wait_for_webhooks()
+        self._absent_webhooks = await self.server.simulation.wait_for_webhooks() if self.server.simulation else []
         self._checkpoint = _Checkpoint(await self.server.snapshot(), dict(self.webhook_routes), dict(self.last_applied))
 
     async def reset(self) -> None:
@@ -124,7 +123,8 @@ class Backend:
         self.last_applied = dict(self._checkpoint.last_applied)
         self.recorder.clear()
         for line in await self.server.simulation.wait_for_webhooks() if self.server.simulation else ():
-            logger.warning("%s", line)
+            if line not in self._absent_webhooks:
+                logger.warning("%s", line)
 
     async def _track(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
         """Handle a request in such a way that a reset of the server cancels it with a 503.

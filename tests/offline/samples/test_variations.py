@@ -66,6 +66,11 @@ def test_what_the_crd_rejects_or_defaults_back_is_left_out() -> None:
     assert vary(schema, {"fixed": 1, "protocol": "TCP"}) == ["set spec.size to 2"]
 
 
+def test_a_sample_that_only_a_webhook_completes_is_varied_too() -> None:
+    schema = fields(size=INTEGER, zone=STRING) | {"required": ["size", "zone"]}
+    assert vary(schema, {"size": 1}) == ["set spec.size to 2"]
+
+
 def test_the_number_is_limited() -> None:
     names = [f"field{number}" for number in range(200)]
     assert len(vary(fields(**dict.fromkeys(names, BOOLEAN)), {})) == variations.MAX_VARIATIONS

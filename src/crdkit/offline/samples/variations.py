@@ -85,8 +85,8 @@ def variations(sample: JsonObject, sampler: Sampler) -> list[tuple[Variation, Js
 
     Each comes with the edited sample, which has the CRD's defaults, as the stored object does.
     """
-    original = sampler.write(sample).object or {}
-    content = {key: value for key, value in original.items() if key not in _FIXED}
+    original = sampler.write(sample)
+    content = {key: value for key, value in (original.object or sample).items() if key not in _FIXED}
     candidates = sorted(_vary(sampler, sampler.root, content, ()), key=lambda it: (it.rank, len(it.path)))
     seen, ranked = Counter[object](), []
     for each in candidates:
@@ -96,6 +96,8 @@ def variations(sample: JsonObject, sampler: Sampler) -> list[tuple[Variation, Js
 
     def is_valid(edited: JsonObject) -> bool:
         created = sampler.write(edited)
+        if not original.accepted:  # A mutating webhook may complete the sample.
+            return len(created.errors) <= len(original.errors)
         if created.object is None or any("unknown field" in it for it in created.warnings):
             return False
         is_same = content == {key: value for key, value in created.object.items() if key not in _FIXED}
