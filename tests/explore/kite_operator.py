@@ -70,6 +70,11 @@ def reconcile(kite):
     status = {"observedGeneration": kite["metadata"]["generation"], "error": None}
     if "crashes" in BUGS and spec["lines"] == 2:
         os._exit(3)
+    if "leaks" in BUGS and spec["lines"] == 2:
+        leak = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "leak"}}
+        send("PATCH", "namespaces", "", "/leak?fieldManager=kites", leak, "apply-patch+yaml")
+    if "loops" in BUGS and spec["lines"] == 2:
+        threading.Timer(0.2, WORK.put, [(namespace, name)]).start()
     if "refuses" in BUGS and current and current["spec"]["replicas"] != spec["lines"]:
         status["error"] = "the number of lines cannot be changed"
     elif "waits" in BUGS and current and current["status"].get("readyReplicas", 0) < current["spec"]["replicas"]:

@@ -134,18 +134,43 @@ def test_masks_hide_no_meaning(expected: dict, actual: dict) -> None:
         (kite("a", {"labels": {"x": "y"}}), kite("a", {"labels": {"x": "y"}}), kite(), False),
         (kite(), kite() | {"spec": {"size": 2}}, kite() | {"spec": {"size": 3}}, False),
         (kite(child=UID(1)), kite(child=UID(1)), kite(child=UID(2)), False),
+        (kite(phase="Running"), kite(phase="Running"), kite(phase="Updating"), False),
+        (kite(create_fn="1"), kite(create_fn="2"), kite(create_fn="1"), True),
+        (kite(conditions=[]), kite(conditions=[{"type": "Created"}]), kite(conditions=[]), True),
+        (*[kite() | {"kind": "Job", "spec": {"args": [each]}} for each in "aba"], True),
     ],
 )
 def test_a_change_may_leave_traces(before: dict, expected: dict, actual: dict, is_minor: bool) -> None:
-    (found,) = differences_after_change(*(state_of([each], Masks()) for each in (expected, actual, before)))
+    (found,) = differences_after_change(*(state_of([each], Masks()) for each in (expected, actual, before, before)))
     assert found.is_minor == is_minor
 
 
 @pytest.mark.parametrize(("kind", "is_minor"), [("Secret", True), ("ConfigMap", False), ("Service", False)])
 def test_a_leftover_with_data_is_minor(kind: str, is_minor: bool) -> None:
     leftover = state_of([kite() | {"kind": kind}], Masks())
-    (found,) = differences_after_change(state_of([], Masks()), leftover, leftover)
+    (found,) = differences_after_change(state_of([], Masks()), leftover, leftover, leftover)
     assert (found.rule, found.is_minor) == ("extra", is_minor)
+
+
+@pytest.mark.parametrize(("kind", "is_minor"), [("PersistentVolumeClaim", False), ("Service", True)])
+def test_only_data_must_survive_a_change(kind: str, is_minor: bool) -> None:
+    objects, masks = [kite() | {"kind": kind}], Masks()
+    before = state_of(objects, masks)
+    (found,) = differences_after_change(before, state_of(objects, masks, objects), before, before)
+    assert (found.detail, found.is_minor) == ("was deleted and created again", is_minor)
+
+
+@pytest.mark.parametrize(("key", "is_minor"), [("password", False), ("tls.crt", True)])
+def test_a_password_must_survive_a_change(key: str, is_minor: bool) -> None:
+    masks = Masks()
+    fresh, before, after = (state_of([kite() | {"kind": "Secret", "data": {key: each}}], masks) for each in "xyz")
+    masks.learn_fields([fresh, before])
+    (found,) = differences_after_change(fresh, after, before, before)
+    assert (found.detail, found.is_minor) == ("was generated again", is_minor)
+
+
+def test_ignore_applies_to_a_copy_of_the_namespace() -> None:
+    assert Masks(["Kite default/a"], copies={"edit-1": "default"}).is_ignored("Kite edit-1/a")
 
 
 @pytest.mark.parametrize(

@@ -58,6 +58,19 @@ def test_a_crash_is_traced_to_its_edit() -> None:
 
 
 @pytest.mark.slow
+def test_a_leftover_outside_the_namespace_is_traced_to_its_edit() -> None:
+    (group,) = explore_kites("edits", "leaks")["groups"]
+    assert "Namespace leak: should not exist" in group["differences"]
+    assert (group["history"], group["sameCause"]) == ("An edit of Kite a: set spec.lines to 2.", [])
+
+
+@pytest.mark.slow
+def test_a_hot_loop_after_an_edit_is_found() -> None:
+    (found,) = differences(explore_kites(LINES, "loops", "hot-loop"))
+    assert found[0].startswith("the operator: never stops writing")
+
+
+@pytest.mark.slow
 def test_an_edit_that_the_status_refuses_is_no_finding() -> None:
     (history,) = explore_kites(LINES, "refuses")["histories"]
     assert history["status"] == "passed"

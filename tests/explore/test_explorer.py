@@ -130,6 +130,12 @@ def test_the_reference_waits_for_a_slow_finalizer(scenario: Path) -> None:
     assert 'ConfigMap default/a is still terminating, with the finalizers ["example.com/slow"]' in result.stderr
 
 
+def test_an_error_that_is_logged_again_and_again_stops_the_reference() -> None:
+    result = explore("failing", "--patience=20")
+    assert result.returncode == 2
+    assert "the operator keeps failing: ERROR: no database" in result.stderr
+
+
 def test_a_request_that_is_rejected_again_and_again_stops_the_reference() -> None:
     result = explore("rejected", "--patience=20")
     assert result.returncode == 2

@@ -87,9 +87,9 @@ def test_a_derived_object_is_compared_once_the_operator_writes_it(server: Server
 
 def test_a_new_timestamp_is_no_change(server: Server, journal: Journal) -> None:
     record(server, "2099-01-01T00:00:00Z")
-    assert journal.update().has_changed
+    assert journal.update()[1]
     record(server, "2099-01-01T00:00:01Z")
-    assert not journal.update().has_changed
+    assert not journal.update()[1]
 
 
 @pytest.mark.parametrize(

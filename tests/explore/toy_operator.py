@@ -39,6 +39,9 @@ def reconcile(metadata):
     while BUG == "rejected":
         send("POST", "secrets", {"metadata": {"name": "Invalid"}}, allow=422)
         time.sleep(0.3)
+    while BUG == "failing":
+        print("ERROR: no database")
+        time.sleep(0.1)
     if BUG == "finalizer":
         send("PATCH", path, {"metadata": {"finalizers": ["example.com/slow"]}})
     if BUG == "flag-first":

@@ -10,9 +10,21 @@ from typing import Final, NamedTuple
 from crdkit.explore.state import Fields, Path, State, finalizers, format_path
 from crdkit.meta.values import string_at
 
-_KEPT_KINDS: Final = ("Secret ", "PersistentVolumeClaim ", "PersistentVolume ", "Job ", "Certificate ", "Issuer ")
+_KEPT_KINDS: Final = (
+    "Secret ",
+    "PersistentVolumeClaim ",
+    "PersistentVolume ",
+    "Job ",
+    "Certificate ",
+    "Issuer ",
+    "ControllerRevision ",
+)
 """Operators often keep these on purpose, since they hold data or record work that has been done."""
-_SUMMARY_CONDITIONS: Final = ("[Ready]", "[Available]")
+_SUMMARY: Final = re.compile(r"status\.(phase|state|conditions\[(Ready|Available)\]\.\w+)")
+_HEALTHY: Final = re.compile('(?i)"(true|ready|running|healthy|available|active|succe)')
+_OUTCOME: Final = re.compile("(?i)ready|available|reconcil|sync|accept|valid")
+_FROM_THE_START: Final = re.compile("(?i)creat|initial|original")
+_PASSWORD: Final = re.compile("(?i)pass(word|wd)?$")
 _COMPLAINT: Final = re.compile("(?i)error|fail|invalid|reject|immutable|unsupported|not (allow|support)|cannot|forbid")
 _MAX_VALUE_LENGTH: Final = 120
 _MIN_RANDOM_LENGTH: Final = 8
@@ -63,36 +75,56 @@ def differences(expected: State, actual: State) -> list[Difference]:
     return [each for each in found if not any(part.startswith("kopf") for part in each.path)] or found
 
 
-def differences_after_change(expected: State, actual: State, before: State) -> list[Difference]:
-    """Return the differences after an edit, an upgrade or a deletion. ``before`` is a fresh install of what preceded.
+def differences_after_change(expected: State, actual: State, before: State, previous: State) -> list[Difference]:
+    """Return the differences after an edit, an upgrade or a deletion.
 
+    ``before`` is a fresh install of what preceded the change, and ``previous`` the state of the same run before it.
     Such a history may leave traces, which are minor: a status, label or annotation with a value that no fresh install
-    has, and leftovers with data.
+    has, leftovers with data, and objects without data that were created again.
     """
-    found = differences(expected, actual) + inconsistencies([(expected, actual)])
+    found = [each for each in differences(expected, actual) if each.rule != "recreated"]
+    found += [*inconsistencies([(expected, actual)]), *_replacements(previous, actual)]
     rollouts = list(_rollouts(expected, actual))
     # A rollout that Kubernetes itself cannot finish shows in the status of the custom resource too.
-    excused = {"status"} if any(each.is_minor for each in rollouts) else set()
-    # The claim templates of a StatefulSet are immutable, so an operator may update only the claims.
-    if not any(it.object.startswith("PersistentVolumeClaim ") and it.rule != "extra" for it in found):
-        excused.add("volumeClaimTemplates")
-    return rollouts + [
-        each._replace(is_minor=_is_trace(each, before) or not excused.isdisjoint(each.path[:2]))
-        for each in found
-        if each.rule != "recreated"
-    ]
+    is_stalled = any(each.is_minor for each in rollouts)
+    # The claim templates of a StatefulSet are immutable, so an operator may resize only the claims.
+    are_claims_right = not any(it.object.startswith("PersistentVolumeClaim ") and it.path for it in found)
+
+    def is_minor(it: Difference) -> bool:
+        is_size = "volumeClaimTemplates" in it.path and it.path[-1] == "storage" and bool(it.actual and it.expected)
+        return _is_trace(it, before) or (is_stalled and it.path[:1] == ("status",)) or (are_claims_right and is_size)
+
+    return rollouts + [each._replace(is_minor=is_minor(each)) for each in found]
 
 
 def _is_trace(difference: Difference, before: State) -> bool:
     name, path, actual = difference.object.partition(" (")[0], difference.path, difference.actual
+    if difference.rule == "replaced":
+        return not (name.startswith("PersistentVolumeClaim ") or _PASSWORD.search("".join(path)))
     if difference.rule != "different":
         return difference.rule == "extra" and name.startswith(_KEPT_KINDS)
+    is_summary = _SUMMARY.fullmatch(format_path(path))
     if "<old " in (actual or "") and difference.expected:
-        return "conditions" in path and not set(path) & set(_SUMMARY_CONDITIONS)
+        return "conditions" in path and not is_summary
+    if is_summary and _HEALTHY.match(difference.expected or "") and not _HEALTHY.match(actual or ""):
+        return False
+    if name.startswith("Job ") or (path[0] == "status" and _FROM_THE_START.search(format_path(path))):
+        return True
     is_new = actual != before.get(name).get(path)
     if path[0] == "status":  # Some operators keep their conditions as a log.
         return is_new or difference.expected is None or (actual is None and "conditions" in path)
     return is_new and actual is not None and path[-3:-1] in (("metadata", "annotations"), ("metadata", "labels"))
+
+
+def _replacements(previous: State, actual: State) -> Iterator[Difference]:
+    """Yield the objects that were deleted and created again, and the random values of Secrets that have changed."""
+    for name in sorted(actual.deletions - previous.deletions):
+        if previous.group(name) and actual.group(name) and not name.startswith("Pod "):
+            yield Difference("replaced", name, detail="was deleted and created again")
+    for name, path in sorted(actual.masks.values):
+        old, new = previous.get(name).get(path), actual.get(name).get(path)
+        if name.startswith("Secret ") and old and new and old != new:
+            yield Difference("replaced", name, path, "was generated again")
 
 
 def notes(found: Sequence[Difference]) -> list[str]:
@@ -102,11 +134,15 @@ def notes(found: Sequence[Difference]) -> list[str]:
 
 
 def complaint(before: Fields, after: Fields, *, any_condition: bool) -> str:
-    """Return a field of a status that has begun to report a problem, or with ``any_condition`` has become False."""
+    """Return a field of a status that has begun to report a problem, or optionally an outcome that is now False."""
     for path, value in after.items():
         if path[0] == "status" and path[-1] != "type" and value not in (before.get(path), '""', "0", "false"):
             is_named = _COMPLAINT.search(format_path(path)) and (value == '"True"' or "conditions" not in path)
-            is_off = any_condition and (before.get(path), value) == ('"True"', '"False"')
+            is_off = (
+                any_condition
+                and _OUTCOME.search(format_path(path))
+                and (before.get(path), value) == ('"True"', '"False"')
+            )
             if is_named or is_off or _COMPLAINT.search(value):
                 return f"{format_path(path)}: {value[:200]}"
     return ""
@@ -117,7 +153,7 @@ def ready_pods(state: State) -> dict[str, tuple[int, int]]:
     return {
         name: (sum(it["status"].get("readyReplicas", 0) for it in group), sum(it["spec"]["replicas"] for it in group))
         for name, group in state.objects.items()
-        if name in state.names and group[0]["apiVersion"] == "apps/v1" and "replicas" in group[0]["spec"]
+        if name in state.names and group[0]["apiVersion"] == "apps/v1" and "replicas" in group[0].get("spec", ())
     }
 
 

@@ -54,15 +54,17 @@ def perform(context: Context, histories: Sequence[Deletion]) -> Iterator[Result]
     is_generated = name.startswith("Secret ") and any(each == name for each, _ in context.masks.values)
 
     def differences() -> list[Difference]:
-        found = differences_after_change(expected, run.journal.state(), expected)
+        found = differences_after_change(expected, run.journal.state(), expected, previous)
+        found = [each for each in found if each.key != ("replaced", name, ())] + run.failing_writes(found)
         # The copies of a password cannot agree with a new one, and it may be safer to make none.
         return [it._replace(is_minor=True) for it in found] if is_generated else found
 
     with context.run() as run:
         run.follow(deletion.step)
         run.begin_change("the deletion")
+        previous = run.journal.state()
         try:
-            delete(run.journal.state().objects[name][:1], "", run.server)
+            delete(previous.objects[name][:1], "", run.server)
             run.converge(lambda: all(it.is_minor for it in differences()), context.patience, QUIET_SECONDS)
         except Rejected as error:
             yield run.result(deletion, notes=[f"the deletion is rejected: {error}"])

@@ -11,10 +11,10 @@ from collections.abc import Iterator, Sequence
 from itertools import zip_longest
 from typing import Any, Final, NamedTuple
 
+from crdkit.explore import reference
 from crdkit.explore.comparison import Difference, complaint, differences, differences_after_change, notes, ready_pods
 from crdkit.explore.journal import rejections
 from crdkit.explore.operator import Crashed
-from crdkit.explore.reference import logged_errors
 from crdkit.explore.run import Context, Result, Run, Split
 from crdkit.explore.scenario import ExploreError, Step
 from crdkit.explore.state import State, format_path, label
@@ -45,9 +45,8 @@ class Edit(NamedTuple):
     @property
     def id(self) -> str:
         """The value of ``--only`` that selects this edit."""
-        return (
-            f"edits:{self.sample['kind']}/{self.sample['metadata']['name']}:{':'.join(str(self.variation).split()[:2])}"
-        )
+        name = label(self.sample).replace(" default/", " ").replace(" ", "/")
+        return ":".join(["edits", name, *str(self.variation).split()[:2]])
 
     def __str__(self) -> str:
         return f"An edit of {self.sample['kind']} {self.sample['metadata']['name']}: {self.variation}."
@@ -105,6 +104,7 @@ def perform(context: Context, edits: Sequence[Edit]) -> Iterator[Result]:
         try:
             _create(fresh, trials, seconds)
             if context.jobs == 1:  # Two operators might need the same ports.
+                fresh.settle(reference.QUIET_SECONDS)
                 fresh.operator.programs.kill()
             _create(updated, trials, context.patience)
             if lacking := [name for trial in _open(trials) for name in trial.lacking()]:
@@ -112,6 +112,8 @@ def perform(context: Context, edits: Sequence[Edit]) -> Iterator[Result]:
             for is_undo in (False, True):
                 _change(updated, trials, seconds, is_undo=is_undo, others=[fresh] if context.jobs > 1 else [])
         except Crashed as error:
+            if not fresh.journal.step or (updated.after and not updated.journal.step):  # No sample existed yet.
+                raise
             if not trials[1:]:
                 crashed = updated if updated.operator.programs.exit_status() is not None else fresh
                 trials[0].finish(crashed, [Difference("crash", "the run", detail=str(error))])
@@ -140,6 +142,12 @@ def _change(run: Run, trials: Sequence[_Trial], seconds: float, *, is_undo: bool
             trial.before.append(trial.state(run))
             trial.apply(run, [trial.edit.sample], is_edited=not is_undo)
         run.converge(lambda: not [it for it in _open(trials) if it.needs_time()], seconds, QUIET_SECONDS, others)
+        # A write outside the copies of the namespace cannot be attributed to an edit.
+        written = {
+            it.target.namespace for each in (run, trials[0].fresh) for it in each.requests() if it.step and it.changed
+        }
+        if trials[1:] and written - {each.namespace for each in trials}:
+            raise Split((len(trials) + 1) // 2)
         for trial in _open(trials):
             trial.conclude()
 
@@ -150,8 +158,9 @@ class _Trial:
     def __init__(self, edit: Edit, fresh: Run, updated: Run, *, is_alone: bool) -> None:
         self.edit, self.fresh, self.updated = edit, fresh, updated
         self._home = edit.sample["metadata"]["namespace"]
-        self._namespace = "" if is_alone else f"edit-{zlib.crc32(edit.id.encode()):08x}"
+        self.namespace = "" if is_alone else f"edit-{zlib.crc32(edit.id.encode()):08x}"
         """Where the samples are copied to, if other edits share the run."""
+        fresh.context.masks.copies |= {self.namespace: self._home} if self.namespace else {}
         self._steps, self._notes, self._was_slow = _base(fresh.context), list[str](), False
         self._created = fresh.context.expected[len(self._steps) - 1]
         name = label(edit.sample)
@@ -162,32 +171,31 @@ class _Trial:
 
     def state(self, run: Run) -> State:
         """Return the objects of this edit in one of the runs."""
-        return run.journal.state(self._namespace, self._namespace and self._home)
+        return run.journal.state(self.namespace)
 
     def apply(self, run: Run, objects: Sequence[JsonObject], *, is_edited: bool) -> None:
         """Apply objects of the scenario. The trial ends if the CRD or a webhook rejects them."""
         objects = [self.edit.edited if is_edited and it is self.edit.sample else it for it in objects]
-        if self._namespace and run.journal.step == 1:
-            metadata = {
-                "name": self._namespace,
-                "labels": run.server.get("Namespace", self._home)["metadata"]["labels"],
-            }
+        if self.namespace and run.journal.step == 1:
+            labels = run.server.get("Namespace", self._home)["metadata"]["labels"]
             setup = [it for it in run.context.release.manifests if it["kind"] in _COPIED_KINDS]
             objects += [it for it in setup if it["metadata"].get("namespace", "default") == self._home]
-            objects.append({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata})
-        place = {"namespace": self._namespace} if self._namespace else {}
+            objects.append(
+                {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": self.namespace, "labels": labels}}
+            )
+        place = {"namespace": self.namespace} if self.namespace else {}
         try:
             run.server.apply([obj | {"metadata": obj["metadata"] | place} for obj in objects])
         except Rejected as error:
             if not (is_edited or self.before):
-                raise Split(1) if self._namespace else ExploreError(f"{run.after} failed: {error}") from error
+                raise Split(1) if self.namespace else ExploreError(f"{run.after} failed: {error}") from error
             self._notes.append(f"{'the edit' if is_edited else run.after} is rejected: {error}")
             self.finish(run, inconclusive=f"a webhook failed: {error}" if error.code >= 500 else "")
 
     def is_created(self, run: Run) -> bool:
         """Return whether the current step of the scenario is complete."""
         step = self._steps[run.journal.step]
-        conditions = [it._replace(namespace=self._namespace or it.namespace) for it in step.conditions]
+        conditions = [it._replace(namespace=self.namespace or it.namespace) for it in step.conditions]
         is_last = run is self.updated and step is self._steps[-1]
         return not (run.unmet(conditions) or self.state(run).unfinished() or (is_last and self.lacking()))
 
@@ -196,7 +204,7 @@ class _Trial:
         expected, actual = self._created, self.state(self.updated)
         names = expected.names - self.updated.context.expected[0].names
         wanted, got = ready_pods(expected), ready_pods(actual)
-        own = sorted(it for it in names if not self._namespace or f" {self._home}/" in it)
+        own = sorted(it for it in names if not self.namespace or f" {self._home}/" in it)
         return [it for it in own if len(actual.group(it)) < len(expected.group(it)) or wanted.get(it) != got.get(it)]
 
     def needs_time(self) -> bool:
@@ -209,23 +217,22 @@ class _Trial:
     def conclude(self) -> None:
         """Add the notes, and finish the trial if it has gone wrong or the edit has been undone."""
         (found, excuse), run, is_undo = self._compare(), self.updated, len(self.before) > 1
-        self._notes += [excuse] if excuse else notes(found)
-        major = sorted((it for it in found if not (excuse or it.is_minor)), key=lambda it: it.object == self._sample)
+        self._notes += [excuse] if excuse else notes([it for it in found if not self._is_spec(it)])
+        # A program that writes the spec back may drop zero values, or keep defaults that depend on the first version.
+        spec = [it.path for it in found if self._is_spec(it) and {it.actual, it.expected} - {None, "false", "0", '""'}]
+        major = sorted((it for it in found if not (excuse or it.is_minor)), key=self._is_consequence)
         if panics := [it for each in (self.fresh, run) for it in self._output(each).splitlines() if _PANIC.search(it)]:
             self.finish(run, [Difference("crash", "the run", detail=f"the operator panics: {panics[0][:400]}")])
         elif major and (obstacle := self._needs_application()):
             self.finish(run, inconclusive=f"{run.after} needs a running application: {obstacle[:200]}")
         elif major and major[0].rule == "rejected":
             self.finish(run, major, cause=("rejected", major[0].object.split()[0]))
-        elif spec := [it.path for it in major if it.object == self._sample and it.path[:1] == ("spec",)]:
+        elif major and spec:
             self.finish(run, inconclusive=f"the operator or a webhook keeps its own {format_path(spec[0])}")
         elif major:
-            is_ignored = not (
-                is_undo or major[0].object == self._sample or self._differ(self.before[0], self.state(run))
-            )
-            self.finish(
-                run, major, cause=self._sample if is_ignored else (major[0].object.split()[0], major[0].path[:4])
-            )
+            name, path = major[0].object, major[0].path
+            is_ignored = not (is_undo or name == self._sample or self._differ(self.before[0], self.state(run)))
+            self.finish(run, major, cause=self._sample if is_ignored else (name.split()[0], path[:4]))
         elif is_undo:
             self.finish(run)
         elif not (excuse or self._differ(self.before[0], self.state(self.fresh))):
@@ -235,15 +242,20 @@ class _Trial:
         """Return the differences from the fresh create, or after the undo from the original, and any excuse."""
         original, fresh, actual = self.before[0], self.state(self.fresh), self.state(self.updated)
         if len(self.before) > 1:
-            found = differences_after_change(original, actual, fresh)
+            found = differences_after_change(original, actual, fresh, self.before[1])
         elif reason := self._why_unusable(fresh):
             return [], f"the CRD accepts an object that the operator cannot create either: {reason[:300]}"
         else:
-            found = differences_after_change(fresh, actual, original)
+            found = differences_after_change(fresh, actual, original, original)
             if _unready(fresh) - _unready(original):  # The create may be waiting for pods that never start.
                 found = [it for it in found if it.rule != "extra" and it.path[:1] != ("status",)]
-        if (rejected := self.updated.rejected_writes(found, self._namespace)) or all(it.is_minor for it in found):
-            return rejected + found, ""
+        found = [it._replace(is_minor=True) if self._is_spec(it) else it for it in found]
+        found = self.updated.failing_writes(found, self.namespace) + found
+        children = {each.object for each in found if not each.is_minor} - {self._sample}
+        writes = (it for it in self.updated.requests(self.namespace) if it.step == self.updated.journal.step)
+        failed = {actual.masks.original(it.object) for it in writes if it.is_write and it.code >= 400}
+        if not children or children & failed:  # An error in the status is then no refusal.
+            return found, ""
         statuses = self.before[-1].get(self._sample), actual.get(self._sample)
         refusal = complaint(*statuses, any_condition=not self._differ(self.before[-1], actual))
         return found, refusal and f"the status refuses {self.updated.after}: {refusal}"
@@ -251,37 +263,39 @@ class _Trial:
     def _why_unusable(self, fresh: State) -> str:
         """Return why the operator cannot even create the edited object, if that is so."""
         original, context = self.before[0], self.fresh.context
-        requests = [it for it in self.fresh.journal.requests if self._namespace in ("", it.target.namespace)]
+        requests = self.fresh.requests(self.namespace)
         usual = {it.target[:4] for it in rejections(context.references[0].requests)}
         reasons = [it.message for it in rejections(requests) if it.target[:4] not in usual] + fresh.unfinished()
         if original.names - fresh.names:
-            reasons += [line for line, _ in logged_errors(self._output(self.fresh))]
+            known = context.references[0].output.replace(self._home, self.namespace or self._home)
+            reasons += [line for line, _ in reference.logged_errors(self._output(self.fresh), known)]
             reasons.append(complaint(original.get(self._sample), fresh.get(self._sample), any_condition=True))
             reasons += [] if any(it.step and it.code == 201 for it in requests) else ["it creates nothing"]
         return next(filter(None, reasons), "")
 
     def _needs_application(self) -> str:
         """Return a failure to reach a pod, of a sort that the undisturbed runs did not have."""
-        reference, run = self.updated.context.references[0], self.updated
-        requests = (it for it in run.journal.requests if self._namespace in ("", it.target.namespace))
-        failures = [
-            it.message for it in requests if it.is_rejected and it.target.subresource in ("exec", "portforward")
-        ]
-        match = not _UNREACHABLE.search(reference.output) and _UNREACHABLE.search(self._output(run))
-        return next(iter(failures), match[0] if match else "")
+        run = self.updated
+        streams = (it for it in run.requests(self.namespace) if it.target.subresource in ("exec", "portforward"))
+        match = not _UNREACHABLE.search(run.context.references[0].output) and _UNREACHABLE.search(self._output(run))
+        return next((it.message for it in streams if it.is_rejected), match[0] if match else "")
+
+    def _is_consequence(self, difference: Difference) -> bool:
+        return difference.object == self._sample or difference.object.startswith("PersistentVolumeClaim ")
+
+    def _is_spec(self, difference: Difference) -> bool:
+        return difference.object == self._sample and difference.path[:1] == ("spec",)
 
     def _differ(self, before: State, after: State) -> bool:
         return any(each.object != self._sample for each in differences(before, after))
 
     def _output(self, run: Run) -> str:
-        return "\n".join(line for line in run.operator.programs.output().splitlines() if self._namespace in line)
+        return "\n".join(line for line in run.operator.programs.output().splitlines() if self.namespace in line)
 
     def finish(self, run: Run, found: Sequence[Difference] = (), **details: Any) -> None:
         """Set the result, with only the requests and the output that concern this edit."""
-        found = [it._replace(object=it.object.replace(f" {self._namespace}/", f" {self._home}/")) for it in found]
         self.result = run.result(self.edit, found, notes=self._notes, was_slow=self._was_slow, **details)
-        self.result.requests = [it for it in self.result.requests if self._namespace in ("", it.target.namespace)]
-        self.result.output = self._output(run)
+        self.result.requests, self.result.output = run.requests(self.namespace), self._output(run)
 
 
 def _unready(state: State) -> set[str]:

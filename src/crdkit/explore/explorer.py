@@ -109,7 +109,10 @@ class Explorer:
         for name, kind in KINDS.items():
             if name != "reference" and (not only or any(each.startswith(name) for each in only)):
                 planned += kind.plan(self.context)
-        return [it for it in planned if not only or any(f"{it.id}:".startswith(f"{each}:") for each in only)]
+        chosen = {each: [it.id for it in planned if f"{it.id}:".startswith(f"{each}:")] for each in only}
+        if unknown := [each for each, ids in chosen.items() if ":" in each and not ids]:
+            raise ExploreError(f"no history matches --only {unknown[0]}")
+        return [each for each in planned if not only or any(each.id in ids for ids in chosen.values())]
 
     def explore(self, histories: Sequence[History], budget: float) -> list[Result]:
         """Return the result of each history. The kinds take turns, and none is started after ``budget`` seconds."""
@@ -212,4 +215,4 @@ def _discount_control(result: Result, control: Result) -> None:
     if result.differences and kind_of(result.history) != "reference":
         first, result.differences = result.differences[0], [it for it in result.differences if it.key not in keys]
         if not result.differences:
-            result.inconclusive = f"a long undisturbed run has this too, so ignore it or wait for it: {first}"
+            result.inconclusive = f"a long undisturbed run differs too; ignore {first._replace(detail='')}"

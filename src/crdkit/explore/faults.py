@@ -111,8 +111,9 @@ def perform(context: Context, histories: Sequence[Experiment]) -> Iterator[Resul
             found = [Difference(rule, "the run", detail=str(error))]
         if not trial.fault.hits:
             raise ExploreError("the fault never fired")
-        is_recreation = all(each.rule == "recreated" for each in found)  # A race decides which objects it hits.
-        yield run.result(experiment, found, cause="recreated" if is_recreation else None)
+        # The point of the fault, or a race, decides which objects have the same field wrong or are recreated.
+        cause = frozenset(it.path or it.rule == "recreated" or it.key for it in found)
+        yield run.result(experiment, found, cause=cause)
 
 
 class _Trial:

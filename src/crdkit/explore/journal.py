@@ -86,13 +86,6 @@ def rejections(requests: Iterable[Request]) -> dict[Request, int]:
     return dict(streaks.values())
 
 
-class Activity(NamedTuple):
-    """Whether anything was written or in progress between two updates, and whether that changed the objects."""
-
-    is_active: bool
-    has_changed: bool
-
-
 class Journal:
     """Follows a server. Call `begin` after each reset, and `update` regularly."""
 
@@ -118,7 +111,7 @@ class Journal:
         self._touched: set[str] = set()
         self._deleted: list[JsonObject] = []
         self._identifiers: dict[str, str] = {}
-        self._states: dict[tuple[str, str], State] = {}
+        self._states: dict[str, State] = {}
 
     def begin(self) -> None:
         """Forget the previous run."""
@@ -130,14 +123,14 @@ class Journal:
         """The time since the start of the run."""
         return time.monotonic() - self._began
 
-    def update(self) -> Activity:
-        """Take in the latest requests and changes."""
+    def update(self) -> tuple[bool, bool]:
+        """Take in the latest requests and changes. Return whether anything happened, and whether objects changed."""
         changes, recorded, is_busy = self._monitor.poll()
         locks = {label(obj) for _, obj in changes if obj and is_event_or_lock(obj)}
         requests = [it for each in recorded if each.user != ADMIN.name and (it := self._on_request(each, locks))]
         self.requests += requests
         has_changed = sum(self._on_change(key, obj) for key, obj in changes) > 0
-        return Activity(is_busy or has_changed or any(each.is_write for each in requests), has_changed)
+        return is_busy or has_changed or any(each.is_write for each in requests), has_changed
 
     def _on_request(self, recorded: RecordedRequest, locks: set[str]) -> Request | None:
         info = recorded.target
@@ -153,7 +146,7 @@ class Journal:
         if recorded.changed:
             self._written.add(subject)
             self._with_status.update([subject] if info.subresource == "status" else ())
-        details = recorded.user, recorded.message, recorded.allows_stale, recorded.fault
+        details = recorded.user, recorded.message or f"status {recorded.code}", recorded.allows_stale, recorded.fault
         return Request(self.step, self.seconds, target, recorded.code, recorded.changed, subject, *details)
 
     def _look_up_kind(self, resource: str, group: str) -> str:
@@ -172,7 +165,7 @@ class Journal:
         if is_event_or_lock(obj):
             return False
         name, namespace = label(obj), obj["metadata"].get("namespace", "")
-        self._states = {scope: state for scope, state in self._states.items() if scope[0] not in ("", namespace)}
+        self._states = {scope: state for scope, state in self._states.items() if scope not in ("", namespace)}
         self._touched.add(name)
         self._identifiers |= dict.fromkeys(_identifiers(obj), str(obj["kind"]))
         if not self._is_compared(obj):
@@ -203,11 +196,11 @@ class Journal:
         compared = {label(obj) for obj in objects if self._is_compared(obj)}
         return Snapshot(objects, compared, deleted, identifiers, set(self._with_status))
 
-    def state(self, namespace: str = "", shown_as: str = "") -> State:
-        """Return the state of a namespace, or of the whole cluster. ``shown_as`` is the namespace in its labels."""
-        if (namespace, shown_as) not in self._states:
-            self._states[namespace, shown_as] = State(self.snapshot(namespace), self._masks, shown_as)
-        return self._states[namespace, shown_as]
+    def state(self, namespace: str = "") -> State:
+        """Return the state of a namespace, or by default of the whole cluster."""
+        if namespace not in self._states:
+            self._states[namespace] = State(self.snapshot(namespace), self._masks)
+        return self._states[namespace]
 
 
 def _identifiers(obj: JsonObject) -> Iterator[str]:

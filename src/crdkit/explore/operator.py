@@ -61,7 +61,8 @@ class Operator:
     def _on_exit(self, status: int) -> None:
         # Some operators exit on purpose while they set up their certificates.
         if not (self.may_exit() or (status == 0 and not self._cluster.command)):
-            raise Crashed(f"the operator exited with status {status}")
+            last = "".join(self.programs.output().strip().splitlines()[-1:])[:300]
+            raise Crashed(f"the operator exited with status {status}" + (f": {last}" if last else ""))
         if self.restarts == _MAX_RESTARTS:
             raise Crashed("the operator exits after every restart")
         self.is_starting = False

@@ -22,6 +22,7 @@ STAGGER_SECONDS: Final = 0.6
 """The delay of each run after the previous one, so that they do not agree on a timestamp by chance."""
 _REPEAT_SECONDS: Final = 15.0
 """How long to wait for the operator to repeat a rejected request. It may only have been checking what it can do."""
+_FREQUENT: Final = 5
 _OUTPUT_LINES: Final = 30
 _ERROR_LINE: Final = re.compile(r'\bERROR\b|^E\d{4} |level"?[=:] ?"?error')
 _CONFLICT: Final = re.compile(r"has been modified|already exists|AlreadyExists|Conflict")
@@ -84,6 +85,10 @@ def perform(context: Context, histories: Sequence[Reference | Control]) -> Itera
 
 def _record(run: Run, reference: Reference) -> Result:
     looping = None
+    for number in range(reference.number):  # The runs would otherwise agree on every resourceVersion.
+        run.server.apply(
+            {"apiVersion": "v1", "kind": "Event", "metadata": {"name": f"run-{number}"}, "involvedObject": {}}
+        )
     reference.snapshots.append(run.journal.snapshot())
     for index in range(len(run.context.scenario.steps)):
         run.poll(reference.number * STAGGER_SECONDS * (index == 1))
@@ -106,11 +111,13 @@ def finish_step(run: Run, *, watch_loop: bool = False) -> list[Difference]:
 
     With ``watch_loop``, a loop counts only if it outlasts the patience.
     """
-    began, patience = time.monotonic(), run.context.patience
+    began, patience, errors = time.monotonic(), run.context.patience, dict[str, int]()
+    known = run.operator.programs.output()
     while True:
         is_settled, seconds = run.settle(QUIET_SECONDS, max(patience, STEP_SECONDS)), time.monotonic() - began
         unfinished = run.journal.state().unfinished()
         is_rejected = _check_requests(run, repeats=1 if any("kopf" in line for line in unfinished) else REPEATS)
+        is_rejected |= _check_output(run, known, errors)
         if not is_settled:
             (_, name), _ = run.journal.changes.most_common(1)[0]
             raise ExploreError(f"after {run.after}, {name} keeps changing. Ignore the field that changes.")
@@ -145,6 +152,18 @@ def _check_requests(run: Run, repeats: int) -> bool:
     return any(request.step == run.journal.step for request in rejected)
 
 
+def _check_output(run: Run, known: str, counts: dict[str, int]) -> bool:
+    """Return whether the operator has often logged a new error. Raises `ExploreError` if it is still doing so later."""
+    for line, count in logged_errors(run.operator.programs.output(), known):
+        is_frequent = count >= _FREQUENT and not run.context.masks.is_ignored("Log", (line,))
+        if is_frequent and count > counts.setdefault(_VARYING.sub("", line), count) + 1:
+            raise ExploreError(
+                f"in {run.after}, the operator keeps failing: {line[:600]}\nIf it connects to pods that are ready, "
+                'add the rule {behavior: unready, container: NAME}. If it is harmless, add "Log: *TEXT*" to ignore.'
+            )
+    return bool(counts)
+
+
 def learn(context: Context, results: list[Result]) -> None:
     """Find what varies between the undisturbed runs, and keep their states. Raises `ExploreError` if they disagree."""
     masks, references = context.masks, [it for each in results if isinstance(it := each.history, Reference)]
@@ -164,9 +183,11 @@ def learn(context: Context, results: list[Result]) -> None:
     context.references = results
 
 
-def logged_errors(output: str) -> list[tuple[str, int]]:
-    """Return each error in an operator's output and how often it occurs, the most frequent first, without conflicts."""
+def logged_errors(output: str, known: str = "") -> list[tuple[str, int]]:
+    """Return each error in an output with its count, the most frequent first, without conflicts and ``known`` ones."""
+    usual = {_VARYING.sub("", line) for line in known.splitlines()}
     lines = [line for line in output.splitlines() if _ERROR_LINE.search(line) and not _CONFLICT.search(line)]
+    lines = [line for line in lines if _VARYING.sub("", line) not in usual]
     latest = {_VARYING.sub("", line): line for line in lines}
     return [(latest[key], count) for key, count in Counter(_VARYING.sub("", line) for line in lines).most_common()]
 

@@ -26,6 +26,10 @@ from crdkit.report.formats import abbreviate, counted
 _SHOWN_LINES: Final = 8
 _MAX_TIMELINE: Final = 200
 _MAX_OUTPUT: Final = 64 * 1024
+_NOTHING_TO_TRY: Final = {
+    "edits": "no step applies a custom resource that can be varied",
+    "drift": "the operator creates no object with an owner",
+}
 _STYLE: Final = """
 :root { color-scheme: light dark; font: 15px/1.5 system-ui, sans-serif }
 body { max-width: 80rem; margin: 2rem auto; padding: 0 1rem }
@@ -119,8 +123,8 @@ class Report:
                 reasons = Counter(it.inconclusive for it in own if self._status(it) == "inconclusive")
                 lines += [f"  {n} inconclusive: {why}" for why, n in reasons.most_common(_SHOWN_LINES)]
                 lacking += [kind] if 2 * tried < len(own) else []
-            elif kind == "edits" and not self.context.only:
-                lines.append("edits: none, since no step applies a custom resource that can be varied")
+            elif kind in _NOTHING_TO_TRY and (kind in self.context.only or not self.context.only):
+                lines.append(f"{kind}: none, since {_NOTHING_TO_TRY[kind]}")
         verdict = counted(len(self.findings), "finding") if self.results else "Only the undisturbed runs were made"
         verdict += f", and {len(self.unconfirmed)} that did not recur" if self.unconfirmed else ""
         if lacking:

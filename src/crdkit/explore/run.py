@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 import time
-from collections import defaultdict, deque
+from collections import Counter, defaultdict, deque
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
@@ -29,8 +29,8 @@ BUSY_SECONDS: Final = 6.0
 REPEATS: Final = 3
 """How often a request must be rejected to be rejected again and again."""
 _IDLE_CPU_SHARE: Final = 0.04
-_HOT_LOOP_PAUSE: Final = 0.8
-"""An operator that never pauses for this long between its writes is in a loop. A timer would leave a second."""
+_HOT_LOOP_RATE: Final = 1.5
+"""Writes of one object per second. A timer rarely fires more than once."""
 
 
 class Interrupted(Exception):
@@ -179,7 +179,7 @@ class Run:
         for index in range(last + 1):
             self.perform(index)
             if found := self.compare():
-                raise ExploreError(f"an undisturbed run differs from the reference: {found[0]}")
+                raise ExploreError(f"an undisturbed run differs from the reference in {found[0]._replace(detail='')}")
 
     def _shell(self, script: str) -> None:
         deadline = time.monotonic() + COMMAND_SECONDS
@@ -262,24 +262,26 @@ class Run:
         unmet = [each for each in conditions if not each.is_met(self.server)]
         return [Difference("wait", f"wait for {each}", detail="timed out") for each in unmet]
 
-    def rejected_writes(self, found: Sequence[Difference], namespace: str = "") -> list[Difference]:
-        """Report the requests of this step that are rejected again and again, or while the objects are wrong."""
-        requests = [it for it in self.journal.requests if it.step == self.journal.step]
-        repeats = REPEATS if all(each.is_minor for each in found) else 1
+    def failing_writes(self, found: Sequence[Difference], namespace: str = "") -> list[Difference]:
+        """Report a hot loop, and the requests of this step that are rejected repeatedly or while objects are wrong."""
+        requests = [it for it in self.requests(namespace) if it.step == self.journal.step]
+        repeats, masks = REPEATS if all(each.is_minor for each in found) else 1, self.context.masks
         return [
-            Difference("rejected", it.object, detail=f'the server rejects "{it.target}": {it.message}')
+            Difference("rejected", masks.original(it.object), detail=f'the server rejects "{it.target}": {it.message}')
             for it, count in rejections(requests).items()
-            if count >= repeats
-            and namespace in ("", it.target.namespace)
-            and not self.context.masks.is_ignored(it.object)
-        ]
+            if count >= repeats and not masks.is_ignored(it.object)
+        ] + ([] if self._origin in self.context.restless else self.hot_loop(namespace))
 
-    def hot_loop(self) -> list[Difference]:
-        """Report the operator's latest write if it has not come to rest, and has been writing without a pause."""
-        later, writes = self.journal.seconds, (each for each in reversed(self.journal.requests) if each.is_write)
-        for write in () if self.is_idle else writes:
-            if later - write.seconds > _HOT_LOOP_PAUSE:
-                break
-            if self.journal.seconds - (later := write.seconds) >= BUSY_SECONDS - _HOT_LOOP_PAUSE:
-                return [Difference("endless-writes", "the operator", detail=f"never stops writing: {write.target}")]
-        return []
+    def requests(self, namespace: str = "") -> list[Request]:
+        """Return the operator's requests in a namespace, or by default all."""
+        return [each for each in self.journal.requests if namespace in ("", each.target.namespace)]
+
+    def hot_loop(self, namespace: str = "") -> list[Difference]:
+        """Report the operator's most frequent write if it has not come to rest, and repeats that write rapidly."""
+        since = self.journal.requests[-1].seconds - BUSY_SECONDS if self.journal.requests else 0
+        writes = Counter(it.target for it in self.requests(namespace) if it.is_write and it.seconds > since)
+        return [
+            Difference("endless-writes", "the operator", detail=f"never stops writing: {target}")
+            for target, count in writes.most_common(0 if self.is_idle else 1)
+            if count > _HOT_LOOP_RATE * BUSY_SECONDS
+        ]

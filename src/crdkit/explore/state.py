@@ -20,6 +20,7 @@ Fields = dict[Path, str]
 
 _KOPF_PROGRESS: Final = r"\"success\":false,\"failure\":false"
 _WORKLOAD_GROUPS: Final = ("apps/", "batch/")
+_CONTROLLED_KINDS: Final = ("Node", "CustomResourceDefinition", "PodDisruptionBudget")
 _DERIVED_MARKERS: Final = ("endpoints.kubernetes.io/managed-by", "pv.kubernetes.io/provisioned-by")
 _LEADER: Final = "control-plane.alpha.kubernetes.io/leader"
 _BOOKKEEPING: Final = {
@@ -52,10 +53,10 @@ class Snapshot(NamedTuple):
     """The labels of the objects whose status the operator has written."""
 
 
-def label(obj: JsonObject, name: str = "", namespace: str = "") -> str:
-    """Return ``Kind namespace/name`` for an object, optionally with another name or namespace."""
+def label(obj: JsonObject, name: str = "") -> str:
+    """Return ``Kind namespace/name`` for an object, optionally with another name."""
     metadata = obj["metadata"]
-    return f"{obj['kind']} " + f"{namespace or metadata.get('namespace', '')}/{name or metadata['name']}".lstrip("/")
+    return f"{obj['kind']} " + f"{metadata.get('namespace', '')}/{name or metadata['name']}".lstrip("/")
 
 
 def is_event_or_lock(obj: JsonObject) -> bool:
@@ -92,6 +93,14 @@ class Masks:
     """The fields that must exist but may have any value."""
     subtrees: set[tuple[str, Path]] = field(default_factory=set)
     """The fields that are disregarded with all their content."""
+    copies: dict[str, str] = field(default_factory=dict)
+    """The namespaces that have a copy of the samples, each with the samples' own."""
+
+    def original(self, name: str) -> str:
+        """Return the `label` of an object, or that of its original if it is in a copy of a namespace."""
+        kind, _, place = name.partition(" ")
+        namespace, slash, rest = place.partition("/")
+        return f"{kind} {self.copies.get(namespace, namespace)}{slash}{rest}"
 
     def stable_name(self, name: str) -> str:
         """Return the name of an object, or a pattern such as ``web-*`` if the name is random."""
@@ -124,7 +133,7 @@ class Masks:
         """Return whether the user ignores the object with a `label`, or one of its fields."""
         for pattern in self.ignore:
             objects, _, fields = pattern.replace("[", "[[]").partition(": ")
-            if any(fnmatchcase(each, objects) for each in (name, name.partition(" ")[0])) and (
+            if any(fnmatchcase(each, objects) for each in (self.original(name), name.partition(" ")[0])) and (
                 not fields or any(fnmatchcase(format_path(path[: end + 1]), fields) for end in range(len(path)))
             ):
                 return True
@@ -132,23 +141,20 @@ class Masks:
 
 
 class State:
-    """A `Snapshot` with placeholders for times, UIDs, addresses and random names.
+    """A `Snapshot` with placeholders for times, UIDs and addresses. Objects with the same random name form a group."""
 
-    Objects with the same random name form a group. ``namespace`` replaces that of the objects in their labels.
-    """
-
-    def __init__(self, snapshot: Snapshot, masks: Masks, namespace: str = "") -> None:
+    def __init__(self, snapshot: Snapshot, masks: Masks) -> None:
         self.masks, self._snapshot = masks, snapshot
         self.objects: defaultdict[str, list[JsonObject]] = defaultdict(list)
         self.names: set[str] = set()
         """The labels of the groups that the run has made worth comparing."""
-        self.deletions = Counter(label(obj, "", namespace) for obj in snapshot.deleted)
+        self.deletions = Counter(masks.original(label(obj)) for obj in snapshot.deleted)
         self._groups: dict[str, list[Fields]] = {}
         renames = {}
         for obj in snapshot.objects:
             name, is_compared = obj["metadata"]["name"], label(obj) in snapshot.compared
             stable = masks.name_of(obj) if is_compared or is_derived(obj) else name
-            if not masks.is_ignored(key := label(obj, stable, namespace)):
+            if not masks.is_ignored(key := masks.original(label(obj, stable))):
                 self.objects[key].append(obj)
                 self.names.update([key] if is_compared else ())
             if stable != name:
@@ -189,7 +195,7 @@ class State:
 
     def _fields(self, name: str, obj: JsonObject) -> Fields:
         if label(obj) not in self._snapshot.with_status:  # Otherwise only built-in controllers have written it.
-            if obj["apiVersion"].startswith(_WORKLOAD_GROUPS) or obj["kind"] in ("Node", "CustomResourceDefinition"):
+            if obj["apiVersion"].startswith(_WORKLOAD_GROUPS) or obj["kind"] in _CONTROLLED_KINDS:
                 obj = obj | {"status": None}
             elif obj["kind"] == "Pod":
                 obj = obj | {"status": {"phase": obj.get("status", {}).get("phase")}}

@@ -104,12 +104,14 @@ def _differences(run: Run, upgrade: Upgrade, before: State) -> list[Difference]:
             version = next(iter(expected.objects.get(label(obj), ())), obj)["apiVersion"]
             objects[index], problem = _read_and_update(run, obj, version)
             found += [Difference("unusable", label(obj), detail=problem)] if problem else []
-    found += differences_after_change(expected, State(snapshot._replace(objects=objects), run.context.masks), before)
+    found += differences_after_change(
+        expected, State(snapshot._replace(objects=objects), run.context.masks), before, before
+    )
     # The manifests themselves may keep old defaults, and CRDs that the new release lacks.
     found = [
         it._replace(is_minor=True) if it.rule != "unusable" and _is_installed(it.object, run) else it for it in found
     ]
-    return run.rejected_writes(found) + found
+    return run.failing_writes(found) + found
 
 
 def _is_installed(name: str, run: Run) -> bool:

@@ -19,16 +19,21 @@ def fields(**properties: Any) -> dict[str, Any]:
     return {"type": "object", "properties": properties}
 
 
-def vary(schema: dict[str, Any], spec: dict[str, Any]) -> list[str]:
+def vary(schema: dict[str, Any], spec: dict[str, Any], scope: str = "Namespaced") -> list[str]:
     version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": fields(spec=schema)}}
     names = {"plural": "kites", "kind": "Kite"}
     manifest = {
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",
         "metadata": {"name": "kites.example.com"},
-        "spec": {"group": "example.com", "scope": "Namespaced", "names": names, "versions": [version]},
+        "spec": {"group": "example.com", "scope": scope, "names": names, "versions": [version]},
     }
-    sample = {"apiVersion": "example.com/v1", "kind": "Kite", "metadata": {"name": "a"}, "spec": spec}
+    sample = {
+        "apiVersion": "example.com/v1",
+        "kind": "Kite",
+        "metadata": {"name": "a", "namespace": "default"},
+        "spec": spec,
+    }
     return [str(each) for each, _ in variations.variations(sample, Sampler(CRD.from_manifest(manifest, DEFAULT), "v1"))]
 
 
@@ -69,6 +74,10 @@ def test_what_the_crd_rejects_or_defaults_back_is_left_out() -> None:
 def test_a_sample_that_only_a_webhook_completes_is_varied_too() -> None:
     schema = fields(size=INTEGER, zone=STRING) | {"required": ["size", "zone"]}
     assert vary(schema, {"size": 1}) == ["set spec.size to 2"]
+
+
+def test_a_cluster_scoped_sample_is_varied_although_it_names_a_namespace() -> None:
+    assert "set spec.size to 2" in vary(fields(size=INTEGER), {"size": 1}, "Cluster")
 
 
 def test_the_number_is_limited() -> None:

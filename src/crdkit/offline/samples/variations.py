@@ -20,6 +20,8 @@ _MAX_NEW_PARENTS: Final = 5
 _NEAR: Final = 2
 """Below this many absent parents, only the usual fields are added, since an embedded pod spec has thousands."""
 _FIXED: Final = ("apiVersion", "kind", "metadata", "status")
+_REQUESTS: Final = (("requests", "cpu"), ("requests", "memory"))
+"""These are lowered, since they must not exceed the limits."""
 _MAX_ITEMS: Final = 2
 _PER_NAME: Final = 2
 """After this many variations of fields with the same name, others come first."""
@@ -101,7 +103,7 @@ def variations(sample: JsonObject, sampler: Sampler) -> list[tuple[Variation, Js
         if created.object is None or any("unknown field" in it for it in created.warnings):
             return False
         is_same = content == {key: value for key, value in created.object.items() if key not in _FIXED}
-        return not is_same and sampler.write(edited, sample).accepted
+        return not is_same and sampler.write(edited, original.object).accepted
 
     pairs = ((each, each.apply(sample | content)) for _, each in sorted(ranked, key=lambda it: it[0]))
     return list(islice((pair for pair in pairs if is_valid(pair[1])), MAX_VARIATIONS))
@@ -124,7 +126,7 @@ def _vary(sampler: Sampler, node: Node, value: Json, path: tuple[str | int, ...]
         yield from [Variation((*path, len(value) - 1), ABSENT, _REMOVED)] if len(value) > 1 else []
         for index, item in enumerate(value[:_MAX_ITEMS]):
             yield from _vary(sampler, node.items or unknown, item, (*path, index))
-    elif (changed := _changed(node, value)) is not None:
+    elif (changed := _changed(node, value, -1 if path[-2:] in _REQUESTS else 1)) is not None:
         yield Variation(path, changed, _GUESSED if changed == f"{value}-edited" else _CHANGED)
 
 
@@ -134,7 +136,9 @@ def _add(sampler: Sampler, node: Node, path: tuple[str | int, ...], parents: int
     if (usual := _usual(node, path)) is not None:
         yield Variation(path, usual, _USUAL + min(parents, _NEAR))
     elif node.properties:
-        is_opaque = parents == _MAX_NEW_PARENTS or str(path[-1]).lower().endswith(_OPAQUE)
+        is_opaque = (
+            parents == _MAX_NEW_PARENTS or str(path[-1]).lower().endswith(_OPAQUE) or "httpGet" in node.properties
+        )
         for key, child in () if is_opaque else node.properties.items():
             if set(node.required) <= {key}:
                 yield from _add(sampler, child, (*path, key), parents + 1)
@@ -156,17 +160,17 @@ def _usual(node: Node, path: tuple[str | int, ...]) -> Json:
     return next((value for end, value in _USUAL_VALUES.items() if name.endswith(end) and node.accepts(value)), None)
 
 
-def _changed(node: Node, value: Json) -> Json:
+def _changed(node: Node, value: Json, step: int = 1) -> Json:
     """Return a scalar that is close to a given one and valid, or None if there is none."""
     options: list[Json] = list(node.schema.enum)
     if isinstance(value, bool):
         options.append(not value)
     elif isinstance(value, int | float):
-        options += [value + 1, value - 1]
+        options += [value + step, value - step]
     elif value in _OPPOSITES:
         options.append(_OPPOSITES[value])
     elif isinstance(value, str) and _LAST_NUMBER.search(value):
-        options.append(_LAST_NUMBER.sub(lambda number: str(int(number[0][:18]) + 1), value))
+        options.append(_LAST_NUMBER.sub(lambda number: str(int(number[0][:18]) + step), value))
     elif isinstance(value, str) and not value[:1].isupper():  # Others are probably from a set that the CRD omits.
         options.append(f"{value}-edited")
     return next((each for each in options if each != value and node.accepts(each)), None)
