@@ -64,6 +64,12 @@ def test_a_varying_field_must_still_exist() -> None:
     assert compare(references, [kite()]) == ['Kite default/a: status.password: unset, expected "x"']
 
 
+def test_a_varying_label_that_is_absent_is_minor() -> None:
+    masks = Masks()
+    masks.learn_fields(states := [state_of([kite("a", {"labels": {"owner-version": each}})], masks) for each in "12"])
+    assert [each.is_minor for each in differences(states[0], state_of([kite()], masks))] == [True]
+
+
 def test_copies_of_a_random_value_must_agree() -> None:
     def state(first: str, second: str) -> State:
         return state_of([kite("a", key=first * 8) | {"kind": "Secret"}, kite("b", key=second * 8)], masks)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import signal
 import sys
+from contextlib import ExitStack
 from pathlib import Path
 
 import psutil
@@ -31,6 +32,17 @@ def shell(script: str, **options) -> Command:
 def daemon_pid() -> int:
     wait_until(Path("pid").exists)
     return int(Path("pid").read_text())
+
+
+def test_a_program_runs_while_many_files_are_open() -> None:
+    resource = pytest.importorskip("resource")
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(hard, 4096)), hard))
+    with ExitStack() as files:
+        for _ in range(1024):
+            files.enter_context(Path(os.devnull).open("rb"))
+        with shell("sleep 0.1; exit 7") as command:
+            assert command.wait() == 7
 
 
 @pytest.mark.parametrize(("ending", "status"), [("exit 7", 7), ("kill -9 $$", 137)])

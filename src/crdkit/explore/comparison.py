@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby, zip_longest
 from typing import Final, NamedTuple
 
@@ -94,7 +94,7 @@ def differences_after_change(expected: State, actual: State, before: State, prev
         is_size = "volumeClaimTemplates" in it.path and it.path[-1] == "storage" and bool(it.actual and it.expected)
         return _is_trace(it, before) or (is_stalled and it.path[:1] == ("status",)) or (are_claims_right and is_size)
 
-    return rollouts + [each._replace(is_minor=is_minor(each)) for each in found]
+    return rollouts + [each._replace(is_minor=each.is_minor or is_minor(each)) for each in found]
 
 
 def _is_trace(difference: Difference, before: State) -> bool:
@@ -125,6 +125,11 @@ def _replacements(previous: State, actual: State) -> Iterator[Difference]:
         old, new = previous.get(name).get(path), actual.get(name).get(path)
         if name.startswith("Secret ") and old and new and old != new:
             yield Difference("replaced", name, path, "was generated again")
+
+
+def major(found: Iterable[Difference]) -> list[Difference]:
+    """Return the differences that are not minor."""
+    return [each for each in found if not each.is_minor]
 
 
 def notes(found: Sequence[Difference]) -> list[str]:
@@ -193,7 +198,9 @@ def _field_differences(name: str, wanted: Fields, got: Fields, state: State) -> 
         if old == new or (old and new and (name, path) in masks.values):
             continue
         if not any((name, path[: length + 1]) in masks.subtrees for length in range(len(path))):
-            yield Difference("different", name, path, _contrast(new, old), old, new)
+            # A varying label or annotation of the object itself is the operator's bookkeeping.
+            is_minor = (name, path) in masks.values and path[0] == "metadata"
+            yield Difference("different", name, path, _contrast(new, old), old, new, is_minor)
 
 
 def _contrast(actual: str | None, expected: str | None) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from fnmatch import fnmatchcase
 from typing import Final, NamedTuple
 
-from crdkit.explore.comparison import Difference, differences_after_change
+from crdkit.explore.comparison import Difference, differences_after_change, major
 from crdkit.explore.operator import Crashed
 from crdkit.explore.run import QUIET_SECONDS, Context, Result
 from crdkit.explore.scenario import delete
@@ -32,10 +32,10 @@ class Deletion(NamedTuple):
 
 
 def plan(context: Context) -> list[Deletion]:
-    """Return a deletion for each object that the operator has created with an owner, one of each kind first."""
+    """Return a deletion for each object that the operator has created for a sample, one of each kind first."""
     step = context.fullest_step()
     state = context.expected[step]
-    created = {each.object for each in context.references[0].requests if each.code == 201}
+    created = {each.object for each in context.references[0].requests if each.code == 201 and each.step}
     names = [
         name
         for name in sorted(state.names)
@@ -65,7 +65,7 @@ def perform(context: Context, histories: Sequence[Deletion]) -> Iterator[Result]
         previous = run.journal.state()
         try:
             delete(previous.objects[name][:1], "", run.server)
-            run.converge(lambda: all(it.is_minor for it in differences()), context.patience, QUIET_SECONDS)
+            run.converge(lambda: not major(differences()), context.patience, QUIET_SECONDS)
         except Rejected as error:
             yield run.result(deletion, notes=[f"the deletion is rejected: {error}"])
         except Crashed as error:

@@ -31,7 +31,9 @@ QUIET_SECONDS: Final = 1.0
 HURRIED_SECONDS: Final = 3.0
 """How much longer than a create an edit may take at first. A rerun has the whole patience."""
 _COPIED_KINDS: Final = ("Secret", "ConfigMap", "ServiceAccount")
-_UNREACHABLE: Final = re.compile(r"dial tcp|failure in name resolution|Name or service not known|Cannot connect to")
+_UNREACHABLE: Final = re.compile(
+    r"dial (tcp|udp)|failure in name resolution|Name or service not known|Cannot connect to"
+)
 _PANIC: Final = re.compile(r"(?i)observed a panic|panic: ")
 
 

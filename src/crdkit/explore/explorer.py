@@ -72,7 +72,8 @@ def group(results: Iterable[Result]) -> list[Finding]:
     """Group the results that have differences by their cause."""
     groups: defaultdict[object, list[Result]] = defaultdict(list)
     for result in (each for each in results if each.differences):
-        cause = result.cause or frozenset(each.key for each in result.differences)
+        # The point of a fault, or a race, decides which objects have the same field wrong or are recreated.
+        cause = result.cause or frozenset(it.path or it.rule == "recreated" or it.key for it in result.differences)
         is_doubtful = kind_of(result.history) != "faults" and bool(result.reruns) and not recurrences(result)
         groups[kind_of(result.history), cause, is_doubtful].append(result)
     return [Finding(sorted(each, key=lambda result: -recurrences(result))) for each in groups.values()]

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
-from crdkit.explore.comparison import Difference
+from crdkit.explore.comparison import Difference, major
 from crdkit.explore.journal import Request, Target
 from crdkit.explore.operator import Crashed
 from crdkit.explore.reference import Reference
@@ -111,9 +111,7 @@ def perform(context: Context, histories: Sequence[Experiment]) -> Iterator[Resul
             found = [Difference(rule, "the run", detail=str(error))]
         if not trial.fault.hits:
             raise ExploreError("the fault never fired")
-        # The point of the fault, or a race, decides which objects have the same field wrong or are recreated.
-        cause = frozenset(it.path or it.rule == "recreated" or it.key for it in found)
-        yield run.result(experiment, found, cause=cause)
+        yield run.result(experiment, found)
 
 
 class _Trial:
@@ -147,7 +145,9 @@ class _Trial:
         run, (sort, step, target, *_) = self._run, self._experiment
         self._perform(step)
         if self.is_down:
-            run.converge(lambda: bool(self.fault.hits) or not run.differences(), run.context.patience, QUIET_SECONDS)
+            run.converge(
+                lambda: bool(self.fault.hits) or not major(run.differences()), run.context.patience, QUIET_SECONDS
+            )
             if not self.fault.hits:
                 return []
             self._perform(step := step + 1)
@@ -157,7 +157,7 @@ class _Trial:
         found = run.compare(WATCH_LAG_SECONDS if sort in ("lag", "stale") else 0, linger=may_repeat)
         run.server.faults.clear()
         for index in range(step + 1, len(run.context.scenario.steps)):
-            if found or not self.fault.hits:
+            if major(found) or not self.fault.hits:
                 break
             self._perform(index)
             found = run.compare()

@@ -13,7 +13,7 @@ from typing import Any, Final, Protocol
 
 from crdkit.explore import comparison
 from crdkit.explore.cluster import Cluster, Settings
-from crdkit.explore.comparison import Difference
+from crdkit.explore.comparison import Difference, major
 from crdkit.explore.journal import Request, rejections
 from crdkit.explore.operator import Crashed, Operator
 from crdkit.explore.scenario import Condition, ExploreError, Release, Scenario
@@ -114,7 +114,7 @@ class Result:
     inconclusive: str = ""
     """Why the result is neither a pass nor a finding."""
     cause: Hashable = None
-    """Results with the same cause make one finding. By default, they need the same differences."""
+    """Results with the same cause make one finding. By default, they need differences in the same fields."""
     was_slow: bool = False
     """Whether the objects were still wrong when the operator first came to rest."""
     requests: list[Request] = field(default_factory=list)
@@ -138,7 +138,7 @@ class Run:
     def result(self, history: History, differences: Sequence[Difference] = (), **details: Any) -> Result:
         """Return the result of a history at the current step. Minor differences become notes."""
         result = Result(history, self.journal.step, self.after, self._origin, **details)
-        result.differences = [each for each in differences if not each.is_minor]
+        result.differences = major(differences)
         result.notes += comparison.notes(differences)
         result.requests, result.output = list(self.journal.requests), self.operator.programs.output()
         return result
@@ -178,7 +178,7 @@ class Run:
         """Perform the steps up to ``last`` undisturbed. Raises `ExploreError` if they end unlike the reference."""
         for index in range(last + 1):
             self.perform(index)
-            if found := self.compare():
+            if found := major(self.compare()):
                 raise ExploreError(f"an undisturbed run differs from the reference in {found[0]._replace(detail='')}")
 
     def _shell(self, script: str) -> None:
@@ -243,7 +243,7 @@ class Run:
 
         With ``linger``, wait that long in any case.
         """
-        self.converge(lambda: not (linger or self.differences()), self.context.patience, QUIET_SECONDS + quiet)
+        self.converge(lambda: not (linger or major(self.differences())), self.context.patience, QUIET_SECONDS + quiet)
         found = self.differences()
         self._states.append((self.context.expected[self.journal.step], self.journal.state()))
         return found
@@ -254,7 +254,8 @@ class Run:
         states = context.expected[step], self.journal.state()
         found = comparison.differences(*states) + comparison.inconsistencies([*self._states, states])
         found = [each for each in found if not self.excuses(each)]
-        return found + ([] if step in context.restless else self.hot_loop()) or self.unmet()
+        found += [] if step in context.restless else self.hot_loop()
+        return found if major(found) else found + self.unmet()
 
     def unmet(self, conditions: Iterable[Condition] | None = None) -> list[Difference]:
         """Report the conditions that do not hold. By default, they are those that the current step waits for."""
@@ -265,7 +266,7 @@ class Run:
     def failing_writes(self, found: Sequence[Difference], namespace: str = "") -> list[Difference]:
         """Report a hot loop, and the requests of this step that are rejected repeatedly or while objects are wrong."""
         requests = [it for it in self.requests(namespace) if it.step == self.journal.step]
-        repeats, masks = REPEATS if all(each.is_minor for each in found) else 1, self.context.masks
+        repeats, masks = 1 if major(found) else REPEATS, self.context.masks
         return [
             Difference("rejected", masks.original(it.object), detail=f'the server rejects "{it.target}": {it.message}')
             for it, count in rejections(requests).items()

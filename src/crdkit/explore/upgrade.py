@@ -8,7 +8,7 @@ from fnmatch import fnmatchcase
 from typing import Final, NamedTuple
 
 from crdkit.explore import reference
-from crdkit.explore.comparison import Difference, differences_after_change
+from crdkit.explore.comparison import Difference, differences_after_change, major
 from crdkit.explore.run import Context, Result, Run
 from crdkit.explore.scenario import ExploreError, Release, delete
 from crdkit.explore.state import State, format_path, label
@@ -76,7 +76,7 @@ def perform(context: Context, histories: Sequence[Upgrade]) -> Iterator[Result]:
         run.begin_change("the upgrade")
         try:
             _switch(run)
-            run.converge(lambda: all(it.is_minor for it in _differences(run, upgrade, before)), context.patience, 2)
+            run.converge(lambda: not major(_differences(run, upgrade, before)), context.patience, 2)
             found = _differences(run, upgrade, before) + list(_restarts(run, before))
         except (Rejected, ExploreError) as error:
             found = [Difference("upgrade-failed", "the new release", detail=str(error))]

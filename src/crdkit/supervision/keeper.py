@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import os
-import select
+import selectors
 import shutil
 import signal
 import subprocess
@@ -38,9 +38,11 @@ def main(lifeline: int, temporary: str, arguments: list[str]) -> int:
     except OSError as error:
         sys.stderr.write(f"crdkit: cannot run {arguments[0]}: {error.strerror}\n")
         return 127 if isinstance(error, FileNotFoundError) else 126
-    request = None
+    request, selector = None, selectors.DefaultSelector()  # select() fails for descriptors above 1023.
+    for descriptor in (lifeline, wakeups):
+        selector.register(descriptor, selectors.EVENT_READ)
     while _reap(program) and program.returncode is None and request not in (b"", b"\0"):
-        if lifeline not in select.select([lifeline, wakeups], [], [])[0]:
+        if all(key.fd != lifeline for key, _ in selector.select()):
             os.read(wakeups, 1024)
         elif request := os.read(lifeline, 1):
             os.kill(program.pid, request[0])
