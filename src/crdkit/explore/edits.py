@@ -192,7 +192,7 @@ class _Trial:
             if not (is_edited or self.before):
                 raise Split(1) if self.namespace else ExploreError(f"{run.after} failed: {error}") from error
             self._notes.append(f"{'the edit' if is_edited else run.after} is rejected: {error}")
-            self.finish(run, inconclusive=f"a webhook failed: {error}" if error.code >= 500 else "")
+            self.finish(run, cause="rejected", inconclusive=f"a webhook failed: {error}" * (error.code >= 500))
 
     def is_created(self, run: Run) -> bool:
         """Return whether the current step of the scenario is complete."""

@@ -31,16 +31,31 @@ class Operator:
         """Returns whether a fault explains an exit."""
         self.may_restart: Callable[[], bool] = lambda: True
         self.restarts, self.is_starting, self._is_watching, self._needs_lock = 0, False, False, False
-        self._watches, self._missing, self._predecessors = set[Target](), set[Target](), set[int]()
+        self._watches, self._missing = set[Target](), set[Target]()
 
     def start(self, release: Release, kube: KubeVersion) -> None:
-        """Start a release, in place of any that is running. Raises `Rejected`."""
-        self._watches, self._predecessors = set(), set(self.programs.process_ids())
+        """Start a release. Raises `Rejected`."""
         if self._cluster.command:
             self._cluster.command.start(release.command)
         elif objects := release.phase(1, kube):
             self._cluster.server.apply(objects)
         self._note_start()
+
+    def stop(self, kube: KubeVersion) -> None:
+        """Stop the cluster's release, so that another can start. Raises `Rejected` or `ExploreError`."""
+        server, deadline = self._cluster.server, time.monotonic() + START_SECONDS
+        for obj in self._cluster.release.phase(1, kube):
+            if obj["kind"] in ("Deployment", "StatefulSet"):  # These stay, since an update of them can fail.
+                server.apply(obj | {"spec": obj["spec"] | {"replicas": 0}})
+            elif "webhooks" not in obj:
+                delete([obj], "default", server)
+        while self.programs.process_ids() or (not self._cluster.command and self.programs.exit_status() is not None):
+            if time.monotonic() > deadline:
+                raise ExploreError("the previous release does not stop")
+            self.programs.kill()
+            time.sleep(0.1)
+        self._watches.clear()
+        self._release_locks()
 
     def _note_start(self) -> None:
         self.is_starting, self._is_watching, self._started = True, False, time.monotonic()
@@ -75,18 +90,14 @@ class Operator:
     def _check_start(self) -> None:
         seconds, running = time.monotonic() - self._started, self.programs.process_ids()
         is_late = bool(self._missing) or (self._needs_lock and not self._cluster.journal.locks)
-        if self._predecessors and self._predecessors.isdisjoint(running):
-            self._predecessors.clear()
-            self._release_locks()
-        elif self._is_watching and not self._predecessors and not (is_late and seconds < self._patience):
+        if self._is_watching and not (is_late and seconds < self._patience):
             if (failures := self._cluster.monitor.wait_for_webhooks()) and self.programs.process_ids() == running:
                 raise ExploreError(failures[0])
             self.is_starting = bool(failures)
         elif seconds > (_LAUNCH_SECONDS if not running else max(START_SECONDS, self._patience)):
             simulation = self._cluster.server.simulation
-            problem = "did not list or watch anything" if running and not self._predecessors else "did not start"
-            details = [] if running and not self._predecessors else simulation.last_output(running=False)
-            raise ExploreError("; ".join([f"the operator {problem}", *simulation.setup_warnings(), *details]))
+            details = ["did not list or watch anything"] if running else ["did not start", *simulation.last_output()]
+            raise ExploreError("the operator " + "; ".join([*details, *simulation.setup_warnings()]))
 
     def _release_locks(self) -> None:
         """Delete the Leases of a process that has exited, so that its successor need not wait until they expire."""

@@ -32,7 +32,7 @@ _REMEDIES: Final = {
     "kubernetes.io/serviceaccount": "It needs a pod's files: set inCluster: true in a scenario, or use --exec.",
     "is registered for the": "Add a rule with the command's output to rules in a scenario, or to --simulation-rules.",
     " is forbidden: user ": "Add the permission to the operator's role.",
-    "failed calling webhook": "Run the webhook's server with --exec, or leave its configuration out.",
+    "failed calling webhook": "Look for the webhook's error below. Without --exec, leave its configuration out.",
     "connection refused": "If it needs a server outside the cluster, allow that with --exec-allow HOST:PORT.",
 }
 

@@ -108,7 +108,9 @@ class Report:
                 return status
         if result.differences:
             return "accepted"
-        return "not tried" if result.inconclusive == NOT_RUN else "inconclusive" if result.inconclusive else "passed"
+        if result.inconclusive:
+            return "not tried" if result.inconclusive == NOT_RUN else "inconclusive"
+        return "rejected" if result.cause == "rejected" else "passed"
 
     def summary(self) -> str:
         """Return how much of each kind was tried, why some of it proved nothing, and a last line with the verdict."""
@@ -156,7 +158,7 @@ class Report:
             "sameCause": [
                 {"id": it.history.id, "history": str(it.history), "difference": str(it.differences[0])} for it in others
             ],
-            "writes": list(map(str, _around_fault(_timeline(first.requests)))),
+            "writes": list(map(str, _last_writes(first))),
             "output": first.output[-_MAX_OUTPUT:],
             "replay": self._replay(first),
         }
@@ -181,7 +183,7 @@ class Report:
         by_note: defaultdict[str, list[str]] = defaultdict(list)
         for result in self.results:
             for note in dict.fromkeys(result.notes):
-                by_note[note].append(result.history.id.partition(":")[2])
+                by_note[note].append(result.history.id)
         return [formats.printable(f"  {abbreviate(ids)}: {note[:300]}") for note, ids in by_note.items()]
 
     def text(self) -> str:
@@ -217,13 +219,15 @@ class Report:
             if (status := self._status(result)) == "failed":
                 text, line = self._text(Finding([result])), scenario.steps[result.origin].line
                 report.findings.append(findings.Finding(subject, line, findings.Severity.ERROR, "", text))
-            elif status not in ("passed", "accepted"):
+            elif status not in ("passed", "accepted", "rejected"):
                 report.skip(subject, result.inconclusive or "the difference did not recur")
         return formats.render(report, formats.Output.JUNIT)
 
     def html(self) -> str:
         """Return a self-contained page that shows each finding's writes beside those of an undisturbed run."""
-        overview = "\n".join([self.summary(), "", describe_references(self.context), "", *self._notes()])
+        overview = "\n".join(
+            [self.summary(), "", describe_references(self.context), "", "Notes, which are no findings:", *self._notes()]
+        )
         titled = [(f"Finding {number}", each) for number, each in enumerate(self.findings, 1)]
         sections = [
             f"<section><h2>{title}</h2><pre>{escape(self._text(finding, details=False))}</pre>"
@@ -240,8 +244,14 @@ class Report:
         """Yield the writes of both runs, with those that they share in the same row, and the others marked."""
         for step in range(result.step + 1):
             is_shared = step <= result.origin
-            title = self.context.scenario.steps[step].title if is_shared else result.after * (step == result.step)
-            yield f'<tr><th colspan="2">{step}. {escape(title)}'
+            title = (
+                self.context.scenario.steps[step].title
+                if is_shared
+                else result.after
+                if step == result.step
+                else "the edit"
+            )
+            yield f'<tr><th colspan="2">{f"{step}. " * is_shared}{escape(title)}'
             runs = self.context.references[0].requests if is_shared else [], result.requests
             left, right = (_timeline(it for it in run if it.step == step)[:_MAX_TIMELINE] for run in runs)
             a, b = ([(it.target._replace(namespace=""), it.code, it.fault) for it in side] for side in (left, right))
@@ -261,9 +271,10 @@ def _timeline(requests: Iterable[Request]) -> list[Request]:
     return [next(same) for _, same in groupby(shown, lambda it: (it.step, it.target, it.code, it.fault))]
 
 
-def _around_fault(writes: Sequence[Request]) -> list[Request]:
-    """Return the last writes, including the one that met the fault."""
-    return [each for each in writes[:-_SHOWN_LINES] if each.fault][:1] + list(writes[-_SHOWN_LINES:])
+def _last_writes(result: Result) -> list[Request]:
+    """Return the last writes of the step that went wrong, and the one that met the fault."""
+    writes = _timeline(it for it in result.requests if it.step == result.step or it.fault)
+    return [each for each in writes[:-_SHOWN_LINES] if each.fault][:1] + writes[-_SHOWN_LINES:]
 
 
 def _decisive_write(result: Result, undisturbed: Result) -> str:

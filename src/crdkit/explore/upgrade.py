@@ -89,8 +89,14 @@ def _switch(run: Run) -> None:
     kept = set(map(object_key, new.manifests))
     removed = [obj for obj in old.manifests if object_key(obj) not in kept]
     delete([obj for obj in removed if obj["kind"] not in _KEPT_KINDS], "default", run.server)
-    if objects := new.phase(0, run.context.settings.kube):
-        run.server.apply(objects)
+    # The old webhooks may have to admit the new manifests, but only the new program is to convert the stored objects.
+    first = new.phase(0, kube := run.context.settings.kube)
+    for obj in sorted(first, key=lambda obj: obj["kind"] != "Namespace"):
+        if obj["kind"] != _KEPT_KINDS[0] and not needs_operator(obj, kube):
+            run.server.apply(obj)
+    run.operator.stop(kube)
+    if first:
+        run.server.apply(first)
     run.start(new)
 
 
@@ -104,13 +110,11 @@ def _differences(run: Run, upgrade: Upgrade, before: State) -> list[Difference]:
             version = next(iter(expected.objects.get(label(obj), ())), obj)["apiVersion"]
             objects[index], problem = _read_and_update(run, obj, version)
             found += [Difference("unusable", label(obj), detail=problem)] if problem else []
-    found += differences_after_change(
-        expected, State(snapshot._replace(objects=objects), run.context.masks), before, before
-    )
-    # The manifests themselves may keep old defaults, and CRDs that the new release lacks.
-    found = [
-        it._replace(is_minor=True) if it.rule != "unusable" and _is_installed(it.object, run) else it for it in found
-    ]
+    actual = State(snapshot._replace(objects=objects), run.context.masks)
+    found += differences_after_change(expected, actual, before, before)
+    written = {each.object for each in run.journal.requests if each.changed}
+    # The manifests are the user's. They may keep old defaults, and CRDs that the new release lacks.
+    found = [it for it in found if it.rule == "unusable" or it.object in written or not _is_installed(it.object, run)]
     return run.failing_writes(found) + found
 
 

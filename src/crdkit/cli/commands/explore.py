@@ -48,7 +48,9 @@ _SECONDS: Final = click.FloatRange(0, min_open=True)
     help=f"Try only one kind of history ({', '.join(_KINDS)}), or one that a report names. Repeatable.",
 )
 @options.programs
-@click.option("--previous", multiple=True, metavar="PATH", help="The manifests of the release to upgrade from.")
+@click.option(
+    "--previous", multiple=True, metavar="PATH", help="The manifests to upgrade from. Needs --previous-program."
+)
 @click.option(
     "--previous-program",
     multiple=True,
@@ -63,7 +65,7 @@ _SECONDS: Final = click.FloatRange(0, min_open=True)
     show_default=True,
     help="Seconds that the operator may take to recover. It must exceed its back-off.",
 )
-@click.option("-j", "--jobs", type=click.IntRange(1), help="Runs at a time.  [default: twice the number of CPUs]")
+@click.option("-j", "--jobs", type=click.IntRange(1), help="Runs at a time.  [default: twice the CPUs]")
 @click.option("--html", type=options.FILE, help="Also write the report, with timelines, to this file.")
 @options.simulation_rules
 @reporting.baseline_options
@@ -73,7 +75,7 @@ def explore(*, budget: float, html: Path | None, baseline: reporting.BaselineFil
     """Find the edits, deletions, faults and upgrades after which an operator's objects differ from a fresh install.
 
     The operator runs many times on a temporary, simulated cluster: in its own pods with --exec, or else as COMMAND.
-    PATH is a scenario file, or the manifests that install the operator and sample custom resources.
+    PATH is a scenario file, or the manifests, kustomizations or charts with the operator and sample custom resources.
 
     Exits with 0 if nothing was found, 1 on findings, and 2 if the operator could not be explored.
     """
