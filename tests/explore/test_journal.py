@@ -85,6 +85,12 @@ def test_a_derived_object_is_compared_once_the_operator_writes_it(server: Server
     ]
 
 
+def test_the_records_of_the_server_itself_are_left_out(server: Server, journal: Journal) -> None:
+    server.apply({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "a"}, "spec": {"ports": [{"port": 80}]}})
+    assert state(journal).names == {"Service default/a"}
+    assert "ServiceShard shard" not in state(journal).objects
+
+
 def test_a_new_timestamp_is_no_change(server: Server, journal: Journal) -> None:
     record(server, "2099-01-01T00:00:00Z")
     assert journal.update()[1]

@@ -23,7 +23,7 @@ _KEPT_KINDS: Final = (
 _SUMMARY: Final = re.compile(r"status\.(phase|state|conditions\[(Ready|Available)\]\.\w+)")
 _HEALTHY: Final = re.compile('(?i)"(true|ready|running|healthy|available|active|succe)')
 _OUTCOME: Final = re.compile("(?i)ready|available|reconcil|sync|accept|valid")
-_FROM_THE_START: Final = re.compile("(?i)creat|initial|original")
+_FROM_THE_START: Final = re.compile(r"(?i)^status.*(creat|initial|original)|^metadata\.ownerReferences.*apiVersion$")
 _PASSWORD: Final = re.compile("(?i)pass(word|wd)?$")
 _COMPLAINT: Final = re.compile("(?i)error|fail|invalid|reject|immutable|unsupported|not (allow|support)|cannot|forbid")
 _MAX_VALUE_LENGTH: Final = 120
@@ -108,7 +108,7 @@ def _is_trace(difference: Difference, before: State) -> bool:
         return "conditions" in path and not is_summary
     if is_summary and _HEALTHY.match(difference.expected or "") and not _HEALTHY.match(actual or ""):
         return False
-    if name.startswith("Job ") or (path[0] == "status" and _FROM_THE_START.search(format_path(path))):
+    if name.startswith("Job ") or _FROM_THE_START.search(format_path(path)):
         return True
     is_new = actual != before.get(name).get(path)
     if path[0] == "status":  # Some operators keep their conditions as a log.

@@ -222,7 +222,7 @@ class _Trial:
         self._notes += [excuse] if excuse else notes([it for it in found if not self._is_spec(it)])
         # A program that writes the spec back may drop zero values, or keep defaults that depend on the first version.
         spec = [it.path for it in found if self._is_spec(it) and {it.actual, it.expected} - {None, "false", "0", '""'}]
-        major = sorted((it for it in found if not (excuse or it.is_minor)), key=self._is_consequence)
+        major = sorted((it for it in found if not (excuse or it.is_minor)), key=self._rank)
         if panics := [it for each in (self.fresh, run) for it in self._output(each).splitlines() if _PANIC.search(it)]:
             self.finish(run, [Difference("crash", "the run", detail=f"the operator panics: {panics[0][:400]}")])
         elif major and (obstacle := self._needs_application()):
@@ -282,8 +282,10 @@ class _Trial:
         match = not _UNREACHABLE.search(run.context.references[0].output) and _UNREACHABLE.search(self._output(run))
         return next((it.message for it in streams if it.is_rejected), match[0] if match else "")
 
-    def _is_consequence(self, difference: Difference) -> bool:
-        return difference.object == self._sample or difference.object.startswith("PersistentVolumeClaim ")
+    def _rank(self, it: Difference) -> tuple[bool, bool, bool]:
+        """Order differences from the likely cause to its consequences."""
+        is_consequence = it.object == self._sample or it.object.startswith("PersistentVolumeClaim ")
+        return it.rule != "rejected", is_consequence, it.rule != "missing"
 
     def _is_spec(self, difference: Difference) -> bool:
         return difference.object == self._sample and difference.path[:1] == ("spec",)

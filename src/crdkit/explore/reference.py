@@ -112,7 +112,7 @@ def finish_step(run: Run, *, watch_loop: bool = False) -> list[Difference]:
     With ``watch_loop``, a loop counts only if it outlasts the patience.
     """
     began, patience, errors = time.monotonic(), run.context.patience, dict[str, int]()
-    known = run.operator.programs.output()
+    known = len(run.operator.programs.output())
     while True:
         is_settled, seconds = run.settle(QUIET_SECONDS, max(patience, STEP_SECONDS)), time.monotonic() - began
         unfinished = run.journal.state().unfinished()
@@ -152,9 +152,9 @@ def _check_requests(run: Run, repeats: int) -> bool:
     return any(request.step == run.journal.step for request in rejected)
 
 
-def _check_output(run: Run, known: str, counts: dict[str, int]) -> bool:
-    """Return whether the operator has often logged a new error. Raises `ExploreError` if it is still doing so later."""
-    for line, count in logged_errors(run.operator.programs.output(), known):
+def _check_output(run: Run, known: int, counts: dict[str, int]) -> bool:
+    """Return whether the operator has often logged an error after an offset. Raises `ExploreError` if it goes on."""
+    for line, count in logged_errors(run.operator.programs.output()[known:]):
         is_frequent = count >= _FREQUENT and not run.context.masks.is_ignored("Log", (line,))
         if is_frequent and count > counts.setdefault(_VARYING.sub("", line), count) + 1:
             raise ExploreError(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
@@ -278,25 +279,31 @@ def _last_writes(result: Result) -> list[Request]:
 
 
 def _decisive_write(result: Result, undisturbed: Result) -> str:
-    """Return the write that best explains the first difference of an object, or that there was none."""
-    if not (name := next((it.object.partition(" (")[0] for it in result.differences if it.object[0].isupper()), "")):
+    """Return the write that best explains the differences of the objects, or that there was none."""
+    is_in_scenario = result.step == result.origin
+    names = [it.object.partition(" (")[0] for it in result.differences if it.object[0].isupper()]
+    if not (names := names if is_in_scenario else names[:1]):
         return ""
-    kind, _, place = name.partition(" ")
+    patterns = {re.sub(" .*/", " ", name) for name in names}  # A copy of the samples is in another namespace.
     since = min([result.step, *(each.step for each in result.requests if each.fault)])
 
     def writes(requests: Iterable[Request]) -> list[Request]:
-        own = (it for it in requests if it.object.startswith(f"{kind} ") and (it.changed or it.is_rejected))
-        return [
-            it for it in own if since <= it.step <= result.step and fnmatchcase(it.target.name, place.split("/")[-1])
-        ]
+        own = (it for it in requests if since <= it.step <= result.step and (it.changed or it.is_rejected))
+        return [it for it in own if any(fnmatchcase(re.sub(" .*/", " ", it.object), each) for each in patterns)]
 
-    def surplus(requests: Sequence[Request], others: Sequence[Request]) -> list[Request]:
-        counts = Counter(it.target[:4] for it in requests) - Counter(it.target[:4] for it in others)
-        return [each for each in requests if each.target[:4] in counts]
+    actual, expected = writes(result.requests), writes(undisturbed.requests if is_in_scenario else ())
+    extra, missing = _surplus(actual, expected), _surplus(expected, actual)
+    if decisive := [it for it in extra if it.target.verb in ("create", "delete") and it.changed and is_in_scenario]:
+        return f"Decisive write: {str(decisive[0]).strip()}"
+    if missing:
+        return f"Missing write: {missing[0].target}"
+    return f"Decisive write: {str(actual[-1]).strip()}" if actual else f"The operator did not change {names[0]}."
 
-    actual, expected = writes(result.requests), writes(undisturbed.requests if result.step == result.origin else ())
-    if extra := surplus(actual, expected):
-        return f"Decisive write: {str(max(reversed(extra), key=lambda it: it.target.verb == 'delete')).strip()}"
-    if missing := surplus(expected, actual):
-        return f"Missing write: {missing[-1].target}"
-    return f"Last write of {name}: {str(actual[-1]).strip()}" if actual else f"The operator did not change {name}."
+
+def _surplus(requests: Sequence[Request], others: Sequence[Request]) -> list[Request]:
+    """Return the requests beyond the number that ``others`` has for the same step, verb and resource."""
+    allowed, found = Counter((it.step, it.target[:4]) for it in others), []
+    for request in requests:
+        allowed[request.step, request.target[:4]] -= 1
+        found += [request] if allowed[request.step, request.target[:4]] < 0 else []
+    return found

@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from typing_extensions import override
 
-from crdkit.auth.service_accounts.key_source import STORAGE_PREFIX
 from crdkit.gocompat import json
 from crdkit.meta.types import JsonObject
 from crdkit.server.test_hooks.faults import Fault
@@ -18,6 +17,8 @@ if TYPE_CHECKING:
     from crdkit.simulation.programs.kubelet import ProgramKubelet
 
 _OBJECTS: Final = "/registry/"
+_INTERNAL: Final = "/registry/crdkit/"
+"""The server's own records, such as its signing key, which no client sees."""
 
 
 class Observation(NamedTuple):
@@ -59,7 +60,7 @@ class Monitor:
             return changes, requests, has_work or bool(self._backend.in_flight)
 
         changes, requests, is_busy = self._backend.call(take)
-        objects = [(key, data) for key, data in changes if not key.startswith(STORAGE_PREFIX)]
+        objects = [(key, data) for key, data in changes if not key.startswith(_INTERNAL)]
         return Observation([(key, json.decode(data) if data else None) for key, data in objects], requests, is_busy)
 
     @property
