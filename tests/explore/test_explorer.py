@@ -77,6 +77,7 @@ def test_a_correct_operator_passes_every_run(scenario: Path) -> None:
     assert ET.fromstring(result.stdout).attrib == {"tests": "9", "failures": "0"}
 
 
+@pytest.mark.slow
 def test_a_finding_can_be_replayed_and_accepted() -> None:
     result = explore("flag-first", "-o", "json", "--html", "report.html")
     assert result.returncode == 1, result.stderr
@@ -136,6 +137,7 @@ def test_an_error_that_is_logged_again_and_again_stops_the_reference() -> None:
     assert "the operator keeps failing: ERROR: no database" in result.stderr
 
 
+@pytest.mark.slow
 def test_a_request_that_is_rejected_again_and_again_stops_the_reference() -> None:
     result = explore("rejected", "--patience=20")
     assert result.returncode == 2
