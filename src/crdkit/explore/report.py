@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import shlex
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
@@ -284,12 +283,12 @@ def _decisive_write(result: Result, undisturbed: Result) -> str:
     names = [it.object.partition(" (")[0] for it in result.differences if it.object[0].isupper()]
     if not (names := names if is_in_scenario else names[:1]):
         return ""
-    patterns = {re.sub(" .*/", " ", name) for name in names}  # A copy of the samples is in another namespace.
+    patterns = set(map(_without_namespace, names))  # A copy of the samples is in another namespace.
     since = min([result.step, *(each.step for each in result.requests if each.fault)])
 
     def writes(requests: Iterable[Request]) -> list[Request]:
         own = (it for it in requests if since <= it.step <= result.step and (it.changed or it.is_rejected))
-        return [it for it in own if any(fnmatchcase(re.sub(" .*/", " ", it.object), each) for each in patterns)]
+        return [it for it in own if any(fnmatchcase(_without_namespace(it.object), each) for each in patterns)]
 
     actual, expected = writes(result.requests), writes(undisturbed.requests if is_in_scenario else ())
     extra, missing = _surplus(actual, expected), _surplus(expected, actual)
@@ -298,6 +297,11 @@ def _decisive_write(result: Result, undisturbed: Result) -> str:
     if missing:
         return f"Missing write: {missing[0].target}"
     return f"Decisive write: {str(actual[-1]).strip()}" if actual else f"The operator did not change {names[0]}."
+
+
+def _without_namespace(name: str) -> str:
+    kind, _, place = name.partition(" ")
+    return f"{kind} {place.rpartition('/')[2]}"
 
 
 def _surplus(requests: Sequence[Request], others: Sequence[Request]) -> list[Request]:
