@@ -250,7 +250,9 @@ class _Trial:
         else:
             found = differences_after_change(fresh, actual, original, original)
             if _unready(fresh) - _unready(original):  # The create may be waiting for pods that never start.
-                found = [it for it in found if it.rule != "extra" and it.path[:1] != ("status",)]
+                found = [it for it in found if it.rule != "extra"]
+            if _unready(fresh):  # Such pods also block a rollout, which shows in the status.
+                found = [it._replace(is_minor=True) if it.path[:1] == ("status",) else it for it in found]
         found = [it._replace(is_minor=True) if self._is_spec(it) else it for it in found]
         found = self.updated.failing_writes(found, self.namespace) + found
         children = {each.object for each in found if not each.is_minor} - {self._sample}
