@@ -27,7 +27,7 @@ COMMAND_SECONDS: Final = 300.0
 BUSY_SECONDS: Final = 6.0
 """How long the objects must stay the same if the operator never rests."""
 REPEATS: Final = 3
-"""How often a request must be rejected to be rejected again and again."""
+"""The number of rejections, in different seconds, after which a request counts as failing."""
 _IDLE_CPU_SHARE: Final = 0.04
 _HOT_LOOP_RATE: Final = 1.5
 """Writes of one object per second. A timer rarely fires more than once."""
@@ -110,7 +110,7 @@ class Result:
     """The last step of the scenario that was performed."""
     differences: list[Difference] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
-    """What is worth knowing but is no finding."""
+    """Observations that are listed but do not fail the exploration."""
     inconclusive: str = ""
     """Why the result is neither a pass nor a finding."""
     cause: Hashable = None
