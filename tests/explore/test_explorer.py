@@ -42,6 +42,7 @@ api.create_namespaced_config_map("default", {"metadata": {"name": "b"}})
 """
 FAILING = """
 from crdkit.explore import faults
+from crdkit.simulation.simulation import StillBusy
 
 finish = faults._Trial.finish
 def fail_once(self):
@@ -165,9 +166,7 @@ def test_copies_of_a_command_can_use_the_same_port() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("error", "status"), [("KeyError('x')", 2), ("ValueError('the simulation was still busy after 30 seconds')", 0)]
-)
+@pytest.mark.parametrize(("error", "status"), [("KeyError('x')", 2), ("StillBusy('for 30 seconds')", 0)])
 def test_an_error_in_one_run_keeps_the_other_results(error: str, status: int) -> None:
     script = FAILING.format(error) + CRDKIT[2]
     command = [
@@ -184,6 +183,29 @@ def test_an_error_in_one_run_keeps_the_other_results(error: str, status: int) ->
     result = subprocess.run(command, capture_output=True, text=True, check=False)
     assert result.returncode == status, result.stderr
     assert "faults: 2 of 3 tried: 2 passed, 1 inconclusive" in result.stderr
+
+
+@pytest.mark.slow
+def test_an_error_in_the_plan_of_one_kind_keeps_the_other_results() -> None:
+    script = "from crdkit.explore import drift\ndrift.plan = lambda _: 1 / 0" + CRDKIT[2]
+    arguments = *EXPLORE[3:], "--only=drift", "--only=faults:lag", "--", *OPERATOR, "none"
+    result = subprocess.run([sys.executable, "-c", script, *arguments], capture_output=True, text=True, check=False)
+    assert result.returncode == 2
+    assert "faults: 1 of 1 tried" in result.stderr
+    assert "internal error: ZeroDivisionError" in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        (["--exec=a=true"], "remove those"),
+        (["--previous-program=a", "--previous-program=b", "--", "c"], "only once"),
+    ],
+)
+def test_settings_that_would_be_ignored_are_rejected(scenario: Path, arguments: list[str], message: str) -> None:
+    scenario.write_text(f"inCluster: true\n{SCENARIO}")
+    result = run_explore(str(scenario), *arguments)
+    assert (result.returncode, message in result.stderr) == (2, True)
 
 
 def test_an_operator_that_does_nothing_is_not_a_pass(scenario: Path) -> None:

@@ -12,10 +12,12 @@ import pytest
 
 from crdkit.explore import faults, reference, run, scenario
 from crdkit.explore.cluster import Settings
+from crdkit.explore.comparison import Difference
 from crdkit.explore.explorer import Explorer
 from crdkit.explore.journal import Request, Target
 from crdkit.explore.run import Context, Result
-from crdkit.explore.state import Masks
+from crdkit.explore.state import Masks, Snapshot, State, label
+from crdkit.meta.types import JsonObject
 from crdkit.meta.version import DEFAULT
 from crdkit.report.progress import NO_PROGRESS
 from tests.explore.test_explorer import OPERATOR, SCENARIO, WAIT
@@ -63,6 +65,22 @@ def test_only_the_discovery_of_groups_in_use_fails() -> None:
     assert planned(requests) == [
         f"discovery:0:get:{each}" for each in ("/api:1", "/apis:1", "/apis/apps/v1:1", "/apis:2")
     ]
+
+
+@pytest.mark.parametrize(
+    ("kind", "metadata", "is_excused"),
+    [("PersistentVolumeClaim", {}, True), ("Secret", {}, True), ("Secret", {"ownerReferences": [{}]}, False)],
+)
+def test_only_a_leftover_of_skipped_work_may_be_missing(kind: str, metadata: JsonObject, *, is_excused: bool) -> None:
+    def state(*objects: JsonObject) -> State:
+        return State(Snapshot(objects, list(map(label, objects))), Masks())
+
+    leftover = {"apiVersion": "v1", "kind": kind, "metadata": {"name": "a"} | metadata}
+    deleted = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "a"}}
+    expected = [state(), state(leftover, deleted), state(leftover)]
+    assert faults.is_skipped_leftover(expected, 1, Difference("missing", f"{kind} a")) is is_excused
+    assert not faults.is_skipped_leftover(expected, 1, Difference("different", f"{kind} a"))
+    assert not faults.is_skipped_leftover([state(leftover), *expected[1:]], 1, Difference("missing", f"{kind} a"))
 
 
 @pytest.fixture(scope="module")

@@ -20,6 +20,17 @@ for event in watch.Watch().stream(api.list_namespaced_pod, "default"):
         reply = stream.stream(api.connect_get_namespaced_pod_exec, "a", "default", command=["greet"], stdout=True)
         api.patch_namespaced_pod("a", "default", {"metadata": {"labels": {"reply": reply}}})
 """
+VERBOSE = """
+import time
+from kubernetes import client, config, watch
+
+config.load_kube_config()
+print("noise\\n" * 200_000)
+for _ in watch.Watch().stream(client.CoreV1Api().list_namespaced_pod, "default"):
+    while True:
+        print(time.time(), "ERROR no database")
+        time.sleep(0.05)
+"""
 STEPS = """
 steps:
 - apply: {apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: a}]}}
@@ -36,6 +47,14 @@ def test_the_most_frequent_error_comes_first_and_conflicts_are_left_out() -> Non
 def test_an_error_about_the_namespace_file_suggests_in_cluster() -> None:
     output = "open /var/run/secrets/kubernetes.io/serviceaccount/namespace: no such file or directory"
     assert "set inCluster: true" in str(failure("the operator exited with status 1", output))
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans")
+def test_a_repeated_error_is_noticed_in_a_long_output(kites: Path) -> None:
+    kites.write_text(STEPS.partition("- {wait")[0])
+    result = run_explore(str(kites), "--only=reference", "--", sys.executable, "-uc", VERBOSE)
+    assert "the operator keeps failing" in result.stderr
 
 
 @pytest.mark.slow

@@ -17,6 +17,7 @@ from crdkit.explore.run import Context, History, Interrupted, Result, Split
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.state import format_path
 from crdkit.report.progress import Progress
+from crdkit.simulation.simulation import StillBusy
 
 logger = logging.getLogger(__name__)
 
@@ -109,7 +110,10 @@ class Explorer:
         only, planned = self.context.only, list[History]()
         for name, kind in KINDS.items():
             if name != "reference" and (not only or any(each.startswith(name) for each in only)):
-                planned += kind.plan(self.context)
+                try:
+                    planned += kind.plan(self.context)
+                except Exception as error:  # noqa: BLE001 (the other kinds can still be tried)
+                    self._note_internal_error(error, name)
         chosen = {each: [it.id for it in planned if f"{it.id}:".startswith(f"{each}:")] for each in only}
         if unknown := [each for each, ids in chosen.items() if ":" in each and not ids]:
             raise ExploreError(f"no history matches --only {unknown[0]}")
@@ -142,6 +146,10 @@ class Explorer:
             for result in results:
                 for control in (it for it in reruns if it.history == reference.Control(result.origin)):
                     _discount_control(result, control)
+
+    def _note_internal_error(self, error: Exception, place: str) -> None:
+        logger.error("crdkit: internal error in %s", place, exc_info=error)
+        self.internal_errors.append(f"{type(error).__name__}: {error}")
 
     def _batches(self, histories: Sequence[History]) -> list[Job]:
         by_kind = {name: [each for each in histories if kind_of(each) == name] for name in KINDS}
@@ -180,9 +188,8 @@ class Explorer:
         except Interrupted:
             raise
         except Exception as error:
-            if not isinstance(error, ExploreError) and "was still busy" not in str(error):
-                logger.exception("crdkit: internal error in %s", histories[0].id)
-                self.internal_errors.append(f"{type(error).__name__}: {error}")
+            if not isinstance(error, ExploreError | StillBusy):
+                self._note_internal_error(error, histories[0].id)
             if not self.context.references:
                 raise ExploreError(str(error)) from error
             reason = str(error) or type(error).__name__

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from functools import partial
 from typing import Final, NamedTuple
 
 from crdkit.explore.comparison import Difference, major
@@ -13,7 +14,7 @@ from crdkit.explore.operator import Crashed
 from crdkit.explore.reference import Reference
 from crdkit.explore.run import QUIET_SECONDS, Context, Result, Run
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.state import Masks
+from crdkit.explore.state import Masks, State
 from crdkit.server.test_hooks.faults import Fault
 from crdkit.server.test_hooks.matching import RequestMatcher
 
@@ -151,7 +152,7 @@ class _Trial:
             if not self.fault.hits:
                 return []
             self._perform(step := step + 1)
-            self.is_down, run.excuses = False, self._is_skipped_leftover
+            self.is_down, run.excuses = False, partial(is_skipped_leftover, run.context.expected, step - 1)
         # Repeating a create or a delete after a back-off can do harm, though all looks well until then.
         may_repeat = sort == "lost" and target.verb in ("create", "delete")
         found = run.compare(WATCH_LAG_SECONDS if sort in ("lag", "stale") else 0, linger=may_repeat)
@@ -174,12 +175,12 @@ class _Trial:
             self._run.settle(QUIET_SECONDS)
             self._run.perform(index)
 
-    def _is_skipped_leftover(self, difference: Difference) -> bool:
-        """Return whether a missing object is only a leftover of work that the next step has made unnecessary."""
-        step, expected = self._experiment.step, self._run.context.expected
-        earlier, before, after = expected[step - 1].names if step else set(), expected[step], expected[step + 1]
-        name = difference.object.partition(" (")[0]
-        has_owner = any("ownerReferences" in obj["metadata"] for obj in after.objects.get(name, ()))
-        is_leftover = not has_owner and any(not after.group(each) for each in before.names)
-        is_skipped = name in before.names - earlier and (is_leftover or name.startswith("PersistentVolumeClaim "))
-        return difference.rule == "missing" and is_skipped
+
+def is_skipped_leftover(expected: Sequence[State], step: int, difference: Difference) -> bool:
+    """Return whether a missing object is only a leftover of a step's work, which the next step has made unnecessary."""
+    earlier, before, after = expected[step - 1].names if step else set(), expected[step], expected[step + 1]
+    name = difference.object.partition(" (")[0]
+    has_owner = any("ownerReferences" in obj["metadata"] for obj in after.objects.get(name, ()))
+    is_leftover = not has_owner and any(not after.group(each) for each in before.names)
+    is_skipped = name in before.names - earlier and (is_leftover or name.startswith("PersistentVolumeClaim "))
+    return difference.rule == "missing" and is_skipped

@@ -112,12 +112,14 @@ def finish_step(run: Run, *, watch_loop: bool = False) -> list[Difference]:
     With ``watch_loop``, a loop counts only if it outlasts the patience.
     """
     began, patience, errors = time.monotonic(), run.context.patience, dict[str, int]()
-    known = len(run.operator.programs.output())
+    known = _error_lines(run.operator.programs.output())
+    seen = known.copy()
     while True:
         is_settled, seconds = run.settle(QUIET_SECONDS, max(patience, STEP_SECONDS)), time.monotonic() - began
         unfinished = run.journal.state().unfinished()
         is_rejected = _check_requests(run, repeats=1 if any("kopf" in line for line in unfinished) else REPEATS)
-        is_rejected |= _check_output(run, known, errors)
+        seen |= _error_lines(run.operator.programs.output())  # Only the end of a long output is kept.
+        is_rejected |= _check_output(run, "\n".join((seen - known).elements()), errors)
         if not is_settled:
             (_, name), _ = run.journal.changes.most_common(1)[0]
             raise ExploreError(f"after {run.after}, {name} keeps changing. Ignore the field that changes.")
@@ -152,9 +154,9 @@ def _check_requests(run: Run, repeats: int) -> bool:
     return any(request.step == run.journal.step for request in rejected)
 
 
-def _check_output(run: Run, known: int, counts: dict[str, int]) -> bool:
-    """Return whether the operator has often logged an error after an offset. Raises `ExploreError` if it goes on."""
-    for line, count in logged_errors(run.operator.programs.output()[known:]):
+def _check_output(run: Run, output: str, counts: dict[str, int]) -> bool:
+    """Return whether the operator has often logged an error in some output. Raises `ExploreError` if it goes on."""
+    for line, count in logged_errors(output):
         is_frequent = count >= _FREQUENT and not run.context.masks.is_ignored("Log", (line,))
         if is_frequent and count > counts.setdefault(_VARYING.sub("", line), count) + 1:
             raise ExploreError(
@@ -186,10 +188,13 @@ def learn(context: Context, results: list[Result]) -> None:
 def logged_errors(output: str, known: str = "") -> list[tuple[str, int]]:
     """Return each error in an output with its count, the most frequent first, without conflicts and ``known`` ones."""
     usual = {_VARYING.sub("", line) for line in known.splitlines()}
-    lines = [line for line in output.splitlines() if _ERROR_LINE.search(line) and not _CONFLICT.search(line)]
-    lines = [line for line in lines if _VARYING.sub("", line) not in usual]
+    lines = [line for line in _error_lines(output).elements() if _VARYING.sub("", line) not in usual]
     latest = {_VARYING.sub("", line): line for line in lines}
     return [(latest[key], count) for key, count in Counter(_VARYING.sub("", line) for line in lines).most_common()]
+
+
+def _error_lines(output: str) -> Counter[str]:
+    return Counter(line for line in output.splitlines() if _ERROR_LINE.search(line) and not _CONFLICT.search(line))
 
 
 def failure(message: str, output: str) -> ExploreError:

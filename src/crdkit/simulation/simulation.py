@@ -65,6 +65,10 @@ _CONTROL_PLANE: Final = (
 )
 
 
+class StillBusy(ValueError):
+    """The controllers have not run out of work in time."""
+
+
 class Checkpoint(NamedTuple):
     """The state of a simulation apart from the stored objects: how far its clock is ahead, and its rules."""
 
@@ -210,14 +214,14 @@ class SimulatedCluster(ControllerSet):
 
     @override
     async def drain(self) -> None:
-        """Wait until no controller has work, apart from timers and retries. Raises `ValueError` if that takes long."""
+        """Wait until no controller has work, apart from timers and retries. Raises `StillBusy` if that takes long."""
         try:
             async with asyncio.timeout(SETTLE_SECONDS):
                 await super().drain()
                 while any(controller.queue.is_busy for controller in self.controllers):
                     await super().drain()
         except TimeoutError as error:
-            raise ValueError(f"the simulation was still busy after {SETTLE_SECONDS} seconds") from error
+            raise StillBusy(f"the simulation was still busy after {SETTLE_SECONDS} seconds") from error
 
     async def gaps(self) -> list[str]:
         """Return a line for each object that has relied on something which is not simulated, and each unused rule."""

@@ -123,13 +123,17 @@ def _context(  # noqa: PLR0913 (one parameter per option)
         raise click.UsageError(f"--only {unknown[0]}: expected one of {', '.join(_KINDS)}")
     if not previous_program and (previous or any(each.startswith("upgrade") for each in only)):
         raise click.UsageError("an upgrade needs --previous-program")
+    if command and previous_program[1:]:
+        raise click.UsageError("without --exec, --previous-program can be given only once")
     options.parsed("--exec", lambda each: Programs.parse(each, routes), commands + previous_program * bool(commands))
     loaded, old = scenario.load(paths, kube_version), None
+    if commands and (loaded.service_account or loaded.in_cluster):
+        raise click.UsageError("with --exec, the pods decide what serviceAccount and inCluster would; remove those")
     release = scenario.Release(loaded.setup, command)
     if previous_program:
         manifests = scenario.previous_setup(loaded, previous, kube_version) if previous else loaded.setup
         if command:
-            old = scenario.Release(manifests, ["/bin/sh", "-c", f"exec {previous_program[-1]}"])
+            old = scenario.Release(manifests, ["/bin/sh", "-c", f"exec {previous_program[0]}"])
         else:
             old, rules = upgrade.previous_pods(manifests, release, previous_program)
             commands += tuple(rules)
