@@ -9,7 +9,7 @@ from crdkit.offline.diff import implication
 from crdkit.offline.diff.terms import parse_term
 from crdkit.offline.samples.nodes import Node
 from crdkit.schema.structural import build
-from tests.offline.widgets import PRESERVE, array, boolean, integer, mapping, number, string, struct
+from tests.offline.widgets import INT_OR_STRING, PRESERVE, array, boolean, integer, mapping, number, string, struct
 
 REQUIRED = {
     "n": integer(),
@@ -27,6 +27,12 @@ REQUIRED = {
     "digits": array(integer(minimum=0, maximum=9), minItems=1, maxItems=3),
     "labels": mapping(string(default="a"), minProperties=1, maxProperties=3),
     "anything": PRESERVE,
+    "url": string(pattern="^https?://"),
+    "port": INT_OR_STRING | {"pattern": "^a"},
+    "even": integer(multipleOf=2),
+    "checked": string("self != 'a'"),
+    "settable": string() | {"x-kubernetes-validations": [{"rule": "oldSelf.hasValue()", "optionalOldSelf": True}]},
+    "modes": array(string(enum=["a", "b"])),
 }
 OPTIONAL = {
     "optional": integer(minimum=0),
@@ -35,6 +41,8 @@ OPTIONAL = {
     "status": integer(default=1),
     "inner": struct({"a": integer()}, required=["a"]),
     "extras": array(integer(minimum=0)),
+    "scheme": string(pattern="^a"),
+    "policy": string(enum=["a"]),
 }
 NODE = Node(build(struct(REQUIRED | OPTIONAL, required=list(REQUIRED))), DEFAULT)
 
@@ -83,6 +91,26 @@ def is_implied(rule, premise="true"):
         ("self.mode != 'c'", "self.period == '60s'"),
         ("self.s == 'a' || self.s != 'a'", "self.s in ['', 'a']"),
         ("self.mode >= 'a'", "self.s >= 'a'"),
+        ("!self.mode.startsWith('c')", "!self.mode.startsWith('a')"),
+        ("!self.mode.endsWith('.')", "!self.mode.matches('.')"),
+        ("!self.mode.contains('ab')", "!self.mode.contains('')"),
+        ("self.mode.matches('^[ab]$')", "self.mode.matches('^a$')"),
+        ("['c'].all(x, !self.mode.matches(x))", "['('].all(x, !self.mode.matches(x))"),
+        ("self.mode.upperAscii() != 'a'", "self.mode.lowerAscii() != 'a'"),
+        ("size(self.mode) == 1", "size(self.mode) == 2"),
+        ("!has(self.policy) || !self.policy.contains('b')", "!self.policy.contains('b')"),
+        ("self.url.startsWith('http')", "self.url.startsWith('https')"),
+        ("!self.url.startsWith('oci')", "!self.url.contains('oci')"),
+        ("!has(self.scheme) || self.scheme.startsWith('a')", "self.scheme.startsWith('a')"),
+        ("self.url.contains('://')", "self.port.startsWith('a')"),
+        ("self.url != 'oci'", "self.url == 'oci'"),
+        ("self.word != ''", "self.word != 'ab'"),
+        ("self.checked != 'a'", "self.settable != 'a'"),
+        ("self.even != 3", "self.even <= 0 || self.even >= 3"),
+        ("self.even != 1", "(self.even <= 0 || self.even >= 3) == true"),
+        ("!('c' in self.modes)", "!('b' in self.modes)"),
+        ("!has(self.extras) || !(-1 in self.extras)", "!(-1 in self.extras)"),
+        ("self.modes.all(x, !x.startsWith('c'))", "!('a' in self.labels)"),
         ("self.flag || !self.flag", "self.flag"),
         ("self.level + 1 != 3", "self.level + 1 != 8"),
         ("self.level + 1 > 0", "self.level + 9223372036854775801 > 0"),
@@ -114,6 +142,7 @@ def test_schema_guarantees_a_rule(guaranteed, not_guaranteed):
         ("self.s.matches('^[a-z]+$')", "self.s.matches('[a-z]')", "self.s.matches('^a+$')"),
         ("!self.s.matches('^a+$')", "!self.s.matches('^a+$') || false", "self.s.matches('^[a-z]+$')"),
         ("self.s.matches('^a+$') && self.s.matches('a')", "self.s.matches('^a')", "self.flag"),
+        ("self.s.startsWith('ab')", "self.s.contains('b')", "self.s.endsWith('b')"),
         ("self.s.matches(self.t)", "self.s.matches(self.t) || false", "self.s.matches('t')"),
         ("self.digits.all(x, x != self.n)", "self.digits.all(y, y != self.n)", "self.digits.all(x, x == self.n)"),
     ],

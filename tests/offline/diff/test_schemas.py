@@ -127,6 +127,16 @@ def test_differences(old, new, expected):
     assert differences(old, new) == expected
 
 
+@pytest.mark.parametrize(("prefix", "verdict"), [("OCI", "compatible"), ("Git", "review")])
+def test_rule_that_only_a_new_enum_value_can_violate(prefix, verdict):
+    rule = f"!self.type.startsWith('{prefix}') || self.url.startsWith('https')"
+    old, new = (
+        struct({"type": string(enum=["Git", "Web", *added]), "url": string()}, required=["type"])
+        for added in ([], ["OCITag"])
+    )
+    assert differences(old, with_rule(new, rule))[0] == f"{verdict} .: rule added: {rule}"
+
+
 def test_embedded_resource_needs_review():
     embedded = struct({}, **PRESERVE, **{"x-kubernetes-embedded-resource": True})
     expected = "review .: x-kubernetes-embedded-resource changed from true to false"

@@ -24,6 +24,11 @@ RULE_ATOMS = [
     *("self.s.matches('^[ab]')", "has(self.l)", "self.l.all(x, x >= 0)", "self.l.exists(x, x == self.n)"),
     *("self.l.exists(x, x > 0)", "self.l.filter(x, x < 0).size() == 0"),
 ]
+STRING_ATOMS = [
+    *("has(self.e)", "self.e.startsWith('b')", "self.e.lowerAscii().endsWith('a')", "size(self.e) == 1"),
+    *("has(self.p)", "self.p.startsWith('a')", "self.p.startsWith('b')", "self.p.contains('.')", "self.p == 'b'"),
+    *("self.p == 'ab'", "self.p.endsWith('b')", "has(self.l)", "'a' in self.l", "'c' in self.l"),
+]
 RULE_FORMS = [
     "({} && {})",
     "({} || {})",
@@ -48,6 +53,8 @@ def test_pattern_inclusion_agrees_with_re2():
     matchers = {pattern: compile_pattern(pattern).matches for pattern in expressions(PATTERN_ATOMS, PATTERN_FORMS, 50)}
     matched = {pattern: set(filter(matches, strings)) for pattern, matches in matchers.items()}
     for old, new in product(matchers, repeat=2):
+        disjoint, common = check_inclusion(old, new, negate=True)
+        assert not matched[old] & matched[new] if disjoint else matchers[old](common) and matchers[new](common)
         proven, counterexample = check_inclusion(old, new)
         if proven:
             assert matched[old] <= matched[new], (old, new)
@@ -68,9 +75,20 @@ def test_implied_rules_accept_all_that_their_premise_accepts():
     fields = {"n": integer(), "s": string(), "b": boolean(nullable=True), "l": array(integer(minimum=0))}
     rows = product([..., 0, 1, 2, 3], [..., "", "a", "b", "ca"], [..., None, True, False], [..., [], [0, 1]])
     values = [{name: value for name, value in zip(fields, row, strict=True) if value is not ...} for row in rows]
+    assert_sound(fields, values, RULE_ATOMS)
+
+
+def test_proofs_from_enums_and_patterns_hold_for_all_valid_values():
+    fields = {"e": string(enum=["a", "bA"]), "p": string(pattern="^a.?$"), "l": array(string(enum=["a", "b"]))}
+    rows = product([..., "a", "bA"], [..., "a", "aa", "ab", "a."], [..., [], ["a"], ["b"]])
+    values = [{name: value for name, value in zip(fields, row, strict=True) if value is not ...} for row in rows]
+    assert_sound(fields, values, STRING_ATOMS)
+
+
+def assert_sound(fields, values, atoms):
     node = Node(build(struct(fields)), DEFAULT)
     accepted = {}
-    for rule in expressions(RULE_ATOMS, RULE_FORMS, 50):
+    for rule in expressions(atoms, RULE_FORMS, 50):
         accepted[parse_term(rule)] = set(map(repr, filter(node.replace(validations=({"rule": rule},)).accepts, values)))
     implied = [(old, new) for old, new in product(accepted, repeat=2) if is_implied(new, [old], node)]
     assert len(implied) > 2 * len(accepted)

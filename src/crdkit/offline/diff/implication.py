@@ -9,10 +9,12 @@ from __future__ import annotations
 
 import enum
 import operator
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import permutations
 from typing import Any, Final
 
+from crdkit.gocompat import regexp
 from crdkit.offline.diff.patterns import check_inclusion
 from crdkit.offline.diff.terms import LOOPS, OLD_SELF, SELF, Term, constant, substitute, subterms
 from crdkit.offline.samples.nodes import Node
@@ -20,6 +22,7 @@ from crdkit.offline.samples.nodes import Node
 _MAX_CASES: Final = 4000
 _EQUALITY: Final = {"_==_": operator.eq, "_!=_": operator.ne}
 _COMPARISONS: Final = _EQUALITY | {"_<_": operator.lt, "_<=_": operator.le, "_>_": operator.gt, "_>=_": operator.ge}
+_SEARCHES: Final = {"matches": "{}", "contains": "{}", "startsWith": "^{}", "endsWith": "{}$"}
 
 
 class _Result(enum.Enum):
@@ -61,7 +64,7 @@ def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterat
         return _is_implied(_for_any_item(rule), [*premises, *map(_for_any_item, loops)], node, budget)
     terms = set(subterms(rule))
     related_first = sorted(premises, key=lambda premise: -len(terms.intersection(subterms(premise))))
-    literals = [term[2] for term in subterms(("list", rule, *premises)) if term[0] == "const"]
+    literals = [term[2] for term in subterms(("list", rule, *premises)) if term[0] == "const" and term[1] in (int, str)]
     pending: list[dict[Term, Any]] = [{}]
     for _ in budget:
         if not pending:
@@ -107,18 +110,24 @@ class _Case:
         return self._assume(term, (True, False, _ERROR)) if value is _UNKNOWN else value
 
     def is_possible(self) -> bool:
-        """Return whether the results that a proof has assumed for CEL ``matches()`` calls might all hold at once.
+        """Return whether the field values and string tests that a proof has assumed might all hold at once.
 
         For example, no string can match ``^a+$`` but fail to match ``^[a-z]+$``.
         """
-        calls = [
-            (term[1], term[2][2], value)
-            for term, value in self._assumptions.items()
-            if term[0] == "matches" and term[2][0] == "const"
-        ]
-        return not any(
+        calls = [(term[1], regex, value) for term, value in self._assumptions.items() if (regex := _as_regex(term))]
+        return not any(map(self._is_rejected, self._assumptions)) and not any(
             string == other and matches is True and also_matches is not True and check_inclusion(narrow, wide).proven
             for (string, narrow, matches), (other, wide, also_matches) in permutations(calls, 2)
+        )
+
+    def _is_rejected(self, key: Term) -> bool:
+        """Return whether the assumption ``key`` gives a field a literal value that the field's schema rejects."""
+        value = self._assumptions[key]
+        # Any other representative also stands for values that the schema may accept.
+        node = self._declared(key[1]) if key[0] == "representative" and value in self._literals else None
+        # With optionalOldSelf, an update may set a value that a create cannot.
+        return bool(
+            node and not any(it.get("optionalOldSelf") for it in node.schema.validations) and not node.accepts(value)
         )
 
     def _assume(self, term: Term, options: Sequence[Any]) -> Any:
@@ -144,11 +153,19 @@ class _Case:
                 return self._has(parent, name)
             case ("@in", operand, ("list", *elements)) if elements and all(item[0] == "const" for item in elements):
                 return self._logical([("_==_", operand, element) for element in elements], decisive=True)
+            case ("@in", ("const", *_) as element, collection) if (node := self._declared(collection)) and node.items:
+                return self._loop(("exists", collection, ("var", "@in"), ("_==_", ("var", "@in"), element)))
+        return self._call(term)
+
+    def _call(self, term: Term) -> Any:
+        match term:
+            case (_, operand, _) if regex := _as_regex(term):
+                return self._search(operand, regex)
             case (function, left, right) if function in _COMPARISONS:
                 return self._compare(function, left, right)
             case (function, _, ("var", _), _) if function in LOOPS:
                 return self._loop(term)
-            case ("list" | "size" | "_+_" as function, *operands):
+            case ("list" | "size" | "_+_" | "lowerAscii" | "upperAscii" as function, *operands):
                 return _apply(function, [self._evaluate(operand) for operand in operands])
         return self._enumerate(term)
 
@@ -170,6 +187,17 @@ class _Case:
         if not isinstance(value, bool):
             return _ERROR
         return self._evaluate(if_true if value else if_false)
+
+    def _search(self, operand: Term, regex: str) -> Any:
+        """Return whether a string matches ``regex``, if its assumed value or its schema's ``pattern`` decides that."""
+        if isinstance(value := self._evaluate(operand), str):
+            return regexp.compile_pattern(regex).matches(value)
+        node = self._resolve(operand)
+        if isinstance(node, Node) and node.schema.type == "string" and node.schema.pattern:
+            for result in (True, False):
+                if check_inclusion(node.schema.pattern, regex, negate=not result).proven:
+                    return result
+        return _ERROR if value is _ERROR else _UNKNOWN
 
     def _resolve(self, term: Term) -> Node | _Result:
         """Return the schema of the field that a CEL expression such as ``self.a.b`` refers to.
@@ -267,14 +295,25 @@ class _Case:
         return _ERROR if _ERROR in results else selected if function == "filter" else len(selected) == 1
 
 
+def _as_regex(term: Term) -> str | None:
+    """Return the regex that a CEL string test searches for, such as ``^a`` for ``self.startsWith('a')``."""
+    match term:
+        case (function, _, ("const", _, str(text))) if function in _SEARCHES:
+            regex = _SEARCHES[function].format(text if function == "matches" else re.escape(text))
+            return None if regexp.compile_error(regex) else regex
+    return None
+
+
 def _apply(function: str, values: list[Any]) -> Any:
     if _ERROR in values or _UNKNOWN in values:
         return _ERROR if _ERROR in values else _UNKNOWN
     match function, values:
         case "list", _:
             return values
-        case "size", [list(items)]:
+        case "size", [list(items) | str(items)]:
             return len(items)
+        case "lowerAscii" | "upperAscii", [str(text)] if text.isascii():
+            return text.lower() if function == "lowerAscii" else text.upper()
         case "_+_", [int(left), int(right)] if abs(left + right) < 2**63:
             return left + right
     return _UNKNOWN

@@ -41,8 +41,11 @@ class _Unsupported(Exception):
 
 
 @functools.lru_cache(maxsize=128)
-def check_inclusion(old: str, new: str) -> Inclusion:
-    """Check whether the regex ``new`` matches every string that ``old`` does, or else find one that it does not."""
+def check_inclusion(old: str, new: str, *, negate: bool = False) -> Inclusion:
+    """Check whether the regex ``new`` matches every string that ``old`` does, or else find one that it does not.
+
+    With ``negate``, check whether it matches none of them, or else find one that it does.
+    """
     try:
         left, right = _Automaton(old), _Automaton(new)
     except (_Unsupported, re.error, OverflowError, RecursionError):
@@ -57,11 +60,11 @@ def check_inclusion(old: str, new: str) -> Inclusion:
         prefix, old_states, new_states = pending.popleft()
         steps += len(old_states) + len(new_states)
         anchors = "$" if prefix else "^$"
-        if _MATCH in left.close(old_states, anchors) and _MATCH not in right.close(new_states, anchors):
+        if _MATCH in left.close(old_states, anchors) and (_MATCH in right.close(new_states, anchors)) is negate:
             return Inclusion(False, prefix)
         for character in representatives.values():
             states = left.advance(old_states, character), right.advance(new_states, character)
-            if states not in seen and _MATCH not in states[1]:
+            if states not in seen and (negate or _MATCH not in states[1]):
                 seen.add(states)
                 pending.append((prefix + character, *states))
     return Inclusion(not pending)
