@@ -106,6 +106,21 @@ FIELD_CASES = {
         [integer(enum=[1, True]), boolean(enum=["true"]), array(string(), enum=["a"]), struct(A, enum=[[]])],
         [string(enum=["a", None], nullable=True), INT_OR_STRING | {"enum": [1, "a"]}, array(string(), enum=[[]])],
     ),
+    "ignored-keyword": (
+        [
+            *(array(string(), **it) for it in ({"pattern": "a"}, {"maxLength": 1}, {"format": "date"})),
+            *(string(**it) for it in ({"minimum": 0}, {"maxItems": 1}, {"items": string()}, {"properties": A})),
+            integer(minLength=1),
+            boolean(multipleOf=2),
+            mapping(string(), maxItems=1),
+            INT_OR_STRING | {"minProperties": 1},
+        ],
+        [
+            INT_OR_STRING | {"pattern": "a", "minimum": 0},
+            PRESERVE | {"required": ["a"], "maxItems": 1, "maxLength": 1},
+            number(multipleOf=2, format="double"),
+        ],
+    ),
     "empty-range": (
         [
             integer(minimum=1, maximum=0),
@@ -118,6 +133,7 @@ FIELD_CASES = {
         [
             integer(minimum=1),
             integer(maximum=-1),
+            string(minimum=1, maximum=0),
             number(minimum=1, maximum=2, exclusiveMinimum=True),
             INT_OR_STRING | {"minLength": 1, "maxLength": 1, "minimum": 0, "exclusiveMinimum": True},
         ],
@@ -149,11 +165,11 @@ FIELD_CASES = {
     ),
     "required-but-undefined": (
         [struct(A, required=["kind"]), struct(A, required=["kind", "b"], **EMBEDDED)],
-        [struct(A, required=["a"]), struct(A, required=["b"], **PRESERVE)],
+        [struct(A, required=["a"]), struct(A, required=["b"], **PRESERVE), array(struct(A), required=["a"])],
     ),
     "pattern-unanchored": (
         [string(pattern="^a"), string(pattern="a$")],
-        [string(), string(pattern=r"\Aa\z"), string(pattern="(?i)^a$")],
+        [string(), integer(pattern="a"), string(pattern=r"\Aa\z"), string(pattern="(?i)^a$")],
     ),
     "list-without-type": ([struct({"a": array(string()), "b": array(string())})], [string()]),
     "unknown-format": ([struct({"a": string(format="ip"), "b": string(format="ip")})], [integer(format="int32")]),
@@ -257,7 +273,7 @@ def test_short_name_is_compared_with_all_names_of_other_crds(name, count):
 def test_only_likely_bugs_are_reported_by_default():
     assert sorted(DEFAULT_RULES) == [
         *("column-path", "column-type", "conversion-loses-fields", "default-under-optional", "empty-range"),
-        *("enum-type", "immutable-but-optional", "pattern-alternation", "required-but-undefined"),
+        *("enum-type", "ignored-keyword", "immutable-but-optional", "pattern-alternation", "required-but-undefined"),
         *("rule-reads-optional-field", "scale-path", "short-name-taken"),
     ]
 

@@ -72,6 +72,11 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
         [(f"{SPEC}.properties[a].enum", ".spec.a has type string, but its enum has true, false")],
         field(type="number", enum=[1, 1.5]),
     ),
+    "ignored-keyword": (
+        field(type="array", items={"type": "object", "properties": {"b": STRING}}, required=["b"]),
+        [(f"{SPEC}.properties[a].required", "required is ignored for the type of .spec.a")],
+        field(type="array", items={"type": "object", "properties": {"b": STRING}, "required": ["b"]}),
+    ),
     "empty-range": (
         field(type="integer", minimum=5, maximum=1),
         [(f"{SPEC}.properties[a].minimum", "no value of .spec.a meets minimum 5 and maximum 1")],

@@ -158,7 +158,7 @@ def required_but_undefined(node: Node) -> Iterator[Violation]:
     implied = (
         {"apiVersion", "kind", "metadata"} if node.is_root or schema.get("x-kubernetes-embedded-resource") else set()
     )
-    for name in schema.get("required") or ():
+    for name in node.effective("required") or ():
         if name not in (schema.get("properties") or {}) and name not in implied:
             yield Violation(f"{node.path}.required", f"{node.field}.{name} is required but missing from properties")
 
@@ -171,6 +171,6 @@ def required_but_undefined(node: Node) -> Iterator[Violation]:
 )
 def pattern_unanchored(node: Node) -> Iterator[Violation]:
     """Report patterns that lack ``^`` or ``$``, and so accept any string that merely contains a match."""
-    pattern = node.schema.get("pattern")
+    pattern = node.effective("pattern")
     if pattern and not (pattern.startswith(_START_ANCHORS) and pattern.endswith(_END_ANCHORS)):
         yield Violation(f"{node.path}.pattern", f"the pattern {pattern!r} of {node.field} is not anchored")

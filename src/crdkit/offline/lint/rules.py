@@ -3,14 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import Generic, NamedTuple, TypeVar
+from typing import Final, Generic, NamedTuple, TypeVar
 
 from crdkit.crd.model import CRDVersion
 from crdkit.meta.records import record
-from crdkit.meta.types import JsonObject
+from crdkit.meta.types import Json, JsonObject
 from crdkit.report.findings import Severity
 
 Target = TypeVar("Target")
+_KEYWORD_TYPES: Final = {
+    **dict.fromkeys(("required", "properties", "additionalProperties", "minProperties", "maxProperties"), ("object",)),
+    **dict.fromkeys(("items", "minItems", "maxItems"), ("array",)),
+    **dict.fromkeys(("pattern", "minLength", "maxLength"), ("string", "int-or-string")),
+    **dict.fromkeys(("minimum", "maximum", "multipleOf"), ("integer", "number", "int-or-string")),
+    "format": ("string", "integer", "number", "int-or-string"),
+}
 
 
 class Violation(NamedTuple):
@@ -91,6 +98,13 @@ class Node:
         """The node's x-kubernetes-validations."""
         rules: Sequence[JsonObject] = self.schema.get("x-kubernetes-validations") or ()
         return rules
+
+    def effective(self, keyword: str) -> Json:
+        """Return a keyword's value, or None if it is not set or the API server ignores it for the node's type."""
+        declared = "int-or-string" if self.schema.get("x-kubernetes-int-or-string") else self.schema.get("type")
+        return (
+            self.schema.get(keyword) if not declared or declared in _KEYWORD_TYPES.get(keyword, (declared,)) else None
+        )
 
     def ancestors(self) -> Iterator[Node]:
         """Yield the enclosing nodes, innermost first."""

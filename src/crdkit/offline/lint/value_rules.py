@@ -41,7 +41,7 @@ RULES: Final = Rules[Node]()
 )
 def pattern_alternation(node: Node) -> Iterator[Violation]:
     """Report patterns like ``^on|off$``, which look anchored but have an alternative that lacks ``^`` or ``$``."""
-    pattern = node.schema.get("pattern")
+    pattern = node.effective("pattern")
     if pattern and _is_anchored(pattern) and not all(map(_is_anchored, split_alternatives(pattern))):
         yield Violation(f"{node.path}.pattern", f"an alternative in {pattern!r} is not anchored")
 
@@ -64,12 +64,24 @@ def enum_type(node: Node) -> Iterator[Violation]:
         yield Violation(f"{node.path}.enum", f"{node.field} has type {declared}, but its enum has {abbreviate(wrong)}")
 
 
+@RULES.rule(
+    "ignored-keyword",
+    why="A keyword applies only to values of its own type, so the API server ignores it here.",
+    fix="Use the keyword for this type, or correct the type. For a list, move the keyword to its items.",
+)
+def ignored_keyword(node: Node) -> Iterator[Violation]:
+    """Report keywords that do not apply to the field's type, such as ``required`` on a list."""
+    for keyword, value in node.schema.items():
+        if value is not None and node.effective(keyword) is None:
+            yield Violation(f"{node.path}.{keyword}", f"{keyword} is ignored for the type of {node.field or '.'}")
+
+
 @RULES.rule("empty-range", why="No value can satisfy both bounds.", fix="Swap or correct the bounds.")
 def empty_range(node: Node) -> Iterator[Violation]:
     """Report lower and upper bounds that contradict each other."""
     schema = node.schema
     for lower, upper in _BOUNDS:
-        low, high = schema.get(lower), schema.get(upper)
+        low, high = node.effective(lower), node.effective(upper)
         if low is None or high is None:
             continue
         exclusive = lower == "minimum" and (schema.get("exclusiveMinimum") or schema.get("exclusiveMaximum"))
