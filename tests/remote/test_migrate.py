@@ -83,6 +83,14 @@ def test_rewrites_objects_and_trims_stored_versions(server, api, monkeypatch):
     assert stored["status"]["storedVersions"] == ["v1"]
 
 
+def test_skips_a_crd_that_is_not_established(server, api):
+    server.apply(crd("v1"))
+    rival = crd("v1", names={"plural": "kiln", "singular": "other", "kind": "Kiln"})
+    rival["metadata"]["name"] = "kiln.example.com"
+    api.call("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", rival)
+    assert run(server) == (0, "nothing to migrate\n", "")
+
+
 def test_failed_write_keeps_stored_versions(server, api):
     server.apply(crd("v1beta1"))
     create_kilns(api, 1)

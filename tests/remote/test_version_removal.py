@@ -114,11 +114,13 @@ def test_migration_keeps_server_side_apply_working(api, is_trimmed):
     assert "2 conflicts" in error_of(apply, api, "v2", c=2, d=2)
 
 
-def test_migration_repairs_an_early_removal(api):
+@pytest.mark.parametrize("name", [NAME, ""])
+def test_migration_repairs_an_early_removal(api, name):
     trim_stored_versions(api)
     install(api, crd("v2", v2=True))
     wait_until(lambda: "invalid group/version" in error_of(apply, api, "v2", a=1, b=1))
-    assert run(f"versions migrate-storage {NAME}")[0] == 0
+    assert run(f"versions migrate-storage --dry-run {name}")[0] == 1
+    assert run(f"versions migrate-storage {name}")[0] == 0
     assert apply(api, "v2", a=2)["spec"] == {"a": 2, "c": 1, "d": 1}
 
 

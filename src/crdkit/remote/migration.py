@@ -16,7 +16,7 @@ from http import HTTPStatus
 from typing import Final, NamedTuple
 
 from crdkit.conversion.losses import find_pruned_fields
-from crdkit.crd import versions
+from crdkit.crd import conditions, versions
 from crdkit.crd.schemas import version_schema
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
@@ -79,8 +79,8 @@ def find_crds(client: Client, names: Sequence[str]) -> list[JsonObject]:
 
 
 def _names_unserved_version(client: Client, crd: JsonObject) -> bool:
-    """Return whether a CRD has a version that is not served, and objects that may have managedFields for it."""
-    if len(_served_versions(crd)) == len(crd["spec"]["versions"]):
+    """Return whether a CRD's objects may have managedFields for a version that is not served or was removed."""
+    if not conditions.is_true(crd, "Established"):
         return False
     try:
         return has_stale_entries(crd, scan(client, crd, lambda: None))

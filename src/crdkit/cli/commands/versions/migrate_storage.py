@@ -31,9 +31,9 @@ def migrate_storage(
     """Rewrite custom resources so that all are stored in their CRD's storage version.
 
     Name each CRD in full (crontabs.stable.example.com). By default, every CRD with an old version in
-    status.storedVersions is migrated, and every CRD with an unserved version that managedFields still name. These
-    entries are converted, since they would break server-side apply once the version is removed. Works with any
-    Kubernetes cluster.
+    status.storedVersions is migrated, and every CRD with an unserved or removed version that managedFields still
+    name. These entries are converted, since they break server-side apply once the version is removed. To find them,
+    the objects of all CRDs are listed. Works with any Kubernetes cluster.
 
     If objects could lose fields that the storage version lacks, nothing is written unless you pass --force. CRDs
     with a conversion webhook are not checked for this.
