@@ -90,3 +90,19 @@ def flux(path: str, **spec: Any) -> dict[str, Any]:
 HOST_POD = obj(
     "Pod", "a", metadata={"namespace": "shop"}, spec={"hostNetwork": True, "containers": [{"name": "a", "image": "a"}]}
 )
+
+
+def deployed(kind: str = "Service", /, *paths: str, **options: Any) -> list[dict[str, Any]]:
+    """Return the objects of a kind when releases are followed, which must give no errors."""
+    return [it.value for it in objects(*paths, follow_releases=True, **options) if it.value["kind"] == kind]
+
+
+def outcome(*paths: str, **options: Any) -> str:
+    """Return the errors, or else the reasons for what is not rendered, when releases are followed."""
+    manifests = load(*paths, follow_releases=True, **options)
+    return "\n".join([f"error: {it}" for it in errors(manifests).values()] or manifests.partial.values())
+
+
+def git(*commands: str) -> None:
+    for command in commands:
+        subprocess.run(["git", *command.split()], check=True, capture_output=True)

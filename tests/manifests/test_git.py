@@ -28,7 +28,7 @@ def repository(project: None) -> None:
 
 def exported(source: str, directory: Path) -> set[str]:
     directory.mkdir()
-    git.export(source, directory)
+    git.export([source], directory)
     return {file.relative_to(directory).as_posix() for file in directory.rglob("*") if file.is_file()}
 
 
@@ -93,7 +93,7 @@ def test_path_is_relative_to_the_root_unless_it_starts_with_a_dot(
 ) -> None:
     monkeypatch.chdir("app")
     (copy := tmp_path / "copy").mkdir()
-    assert git.export(f"old:{path}", copy) == (copy / expected, copy / "app")
+    assert git.export([f"old:{path}"], copy) == ({f"old:{path}": copy / expected}, copy / "app")
     assert (copy / ".git").exists()
 
 
@@ -119,4 +119,4 @@ def test_large_file_is_left_out_unless_it_is_a_manifest(tmp_path: Path, monkeypa
 def test_missing_git_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", "")
     with pytest.raises(NoInput, match="git cannot be run"):
-        git.export("old:app", tmp_path)
+        git.export(["old:app"], tmp_path)

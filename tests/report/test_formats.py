@@ -138,8 +138,10 @@ def test_what_was_not_checked_is_reported() -> None:
 
 
 def test_summary_names_the_most_frequent_reasons() -> None:
-    report = Report(skip_reasons={Subject("a.yaml", number): reason for number, reason in enumerate("jihgfedcbaj")})
-    expected = "11 skipped (j: 2; a: 1; b: 1; c: 1; d: 1; e: 1; f: 1; g: 1; other reasons: 2)"
+    report = Report(
+        skip_reasons={Subject("a.yaml", number): reason * 50 for number, reason in enumerate("jihgfedcbaj")}
+    )
+    expected = f"11 skipped ({'j' * 50}: 2; {'a' * 50}: 1; other reasons: 8)"
     assert formats.summary(report).endswith(expected)
 
 

@@ -35,7 +35,9 @@ _OPTIONS: Final = (
     click.option(
         "--render/--no-render", default=True, show_default=True, help="Render kustomizations and Helm charts."
     ),
-    click.option("--allow-remote/--no-allow-remote", help="Let kustomizations and test files refer to URLs."),
+    click.option(
+        "--allow-remote/--no-allow-remote", help="Fetch the charts, bases and test files that are named by URL."
+    ),
     _repeatable("--kustomize-option", "FLAG", "Pass a flag to kustomize build."),
     _repeatable("--helm-option", "FLAG", "Pass a flag to helm template."),
     _repeatable("--helm-values", "PATTERN", "Render each chart once with each matching value file."),

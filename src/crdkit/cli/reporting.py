@@ -159,11 +159,23 @@ def report_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def finish(
-    report: Report, output: str, *, failed: bool, verbose: bool = False, hint: str = "the input contains no CRDs"
+    report: Report,
+    output: str,
+    *,
+    failed: bool,
+    verbose: bool = False,
+    is_brief: bool = False,
+    hint: str = "the input contains no CRDs",
 ) -> NoReturn:
-    """Print the report and exit with 1 if ``failed``, with 2 if nothing was checked, and otherwise with 0."""
-    if rendered := formats.render(report, formats.Output(output)):
+    """Print the report and exit with 1 if ``failed``, with 2 if nothing was checked, and otherwise with 0.
+
+    With ``is_brief``, the text leaves out warnings that are like earlier ones.
+    """
+    shown = formats.without_repeats(report) if is_brief and output == "text" else report
+    if rendered := formats.render(shown, formats.Output(output)):
         click.echo(rendered)
+    if hidden := len(report.grouped()) - len(shown.grouped()):
+        click.echo(f"and {hidden} more like these warnings; --verbose lists them")
     if output in ("text", "github", "sarif"):
         if verbose and (listing := formats.unchecked_text(report)):
             click.echo(listing, err=True)

@@ -7,7 +7,7 @@ import errno
 import json as standard_json
 import re
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import nullcontext
 from functools import cached_property
 from pathlib import Path
@@ -84,6 +84,12 @@ class Document:
     """Whether the object is a CRD that has been validated, in the form in which a server stores it."""
     unresolved: frozenset[str] | None = None
     """The variables that substitution left without a value, or None if the object was not substituted."""
+    values: Sequence[Document] = ()
+    """The Helm values that the object was rendered with, in increasing precedence."""
+    is_uncertain: bool = False
+    """Whether it was rendered without some of its input, so that it may have errors which the deployed one lacks."""
+    is_kept: bool = False
+    """Whether its tool leaves an existing object as it is, as Helm does with the CRDs in ``crds``."""
 
     def line(self, path: str = "") -> int:
         """Return the 1-based line of a field, or of its nearest existing ancestor."""

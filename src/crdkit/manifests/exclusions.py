@@ -6,9 +6,11 @@ import os
 import re
 from collections.abc import Callable, Iterable
 from pathlib import Path
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from crdkit.manifests.documents import NoInput
+
+_TEST_DIRECTORY: Final = re.compile(r"conformance|docs|e2e|examples?|fixtures|hack|samples|testdata|tests|test")
 
 
 class Exclusions(NamedTuple):
@@ -36,6 +38,12 @@ class Exclusions(NamedTuple):
         )
         inside = named if named.exists() else base  # A glob pattern does not exist.
         return lambda path: path.is_relative_to(inside) and matches(path)
+
+
+def test_directory(file: str) -> str:
+    """Return the outermost directory in a file's path that is named like one of tests or examples, or else ""."""
+    parts = Path(os.path.relpath(file) if Path(file).is_absolute() else file).parts[:-1]
+    return next(("/".join(parts[:end]) for end, it in enumerate(parts, 1) if _TEST_DIRECTORY.fullmatch(it)), "")
 
 
 def _matcher(patterns: Iterable[str], base: Path, current: Path) -> Callable[[Path], bool]:

@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 
 from crdkit.manifests.documents import STDIN, NoInput
 from crdkit.manifests.exclusions import Exclusions
+from crdkit.report.formats import NOT_YAML
 
 EXCLUDED: Final = "excluded"
 OUTSIDE: Final = "link that leads out of the checkout"
@@ -38,8 +39,14 @@ class Checkout(NamedTuple):
         Without a repository, the extent of the project is unknown, so only links are rejected, and not ``../base``.
         """
         is_bound = self.is_repository or absolute(path).is_relative_to(self.root)
-        if is_bound and not real(path).is_relative_to(real(self.root)):
+        if is_bound and not self.contains(path):
             raise NoInput(f"{relative_path(str(path))} leads out of the checkout; name its target to read it")
+
+    def contains(self, path: str | Path) -> bool:
+        """Return whether a path is in the checkout, and not in ``.git``, which may have credentials."""
+        if "\0" in str(path) or not (target := real(path)).is_relative_to(root := real(self.root)):
+            return False
+        return ".git" not in target.relative_to(root).parts
 
 
 class Scope(NamedTuple):
@@ -122,7 +129,7 @@ class Listing:
         elif entry.is_dir():
             self._add_directory(name, scope)
         elif not (name.lower().endswith(_SUFFIXES) or entry.name == "Kustomization"):
-            self.skipped[name] = "not YAML or JSON"
+            self.skipped[name] = NOT_YAML
         elif not entry.is_file():
             self.skipped[name] = "not a regular file"
         else:
@@ -153,6 +160,11 @@ def absolute(path: str | Path) -> Path:
 def real(path: str | Path) -> Path:
     """Return a path with all links resolved. Unlike `Path.resolve`, this tolerates loops."""
     return Path(os.path.realpath(path))
+
+
+def is_file(path: Path) -> bool:
+    """Return whether a path is a regular file. Unlike `Path.is_file`, this tolerates names that are too long."""
+    return os.path.isfile(path)  # noqa: PTH113
 
 
 def locate(file: str | Path) -> Path:

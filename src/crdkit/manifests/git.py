@@ -15,6 +15,8 @@ from crdkit.manifests.documents import NoInput
 from crdkit.manifests.renderers import MARKER_FILES
 
 _LINK_MODE: Final = "120000"
+_MERGE_BASE: Final = "..."
+_RELEASE_MARKERS: Final = (b"HelmRelease", b"argoproj.io")
 
 
 class _Blob(NamedTuple):
@@ -33,9 +35,10 @@ def is_revision_path(source: str) -> bool:
     return not os.path.lexists(source)
 
 
-def with_paths(source: str, paths: Sequence[str]) -> list[str]:
+def with_paths(source: str, paths: Sequence[str], *, is_base: bool = False) -> list[str]:
     """Expand a source that is only a git revision to ``REVISION:PATH`` for each of ``paths``.
 
+    With ``is_base``, any revision but a tag stands for its merge base with HEAD, which is written ``REVISION...``.
     Any other source is returned as it is. Raises `NoInput` if it is neither a revision nor a path, or is both.
     """
     if ":" in source or source == documents.STDIN or set(source) & set("*?["):
@@ -52,31 +55,39 @@ def with_paths(source: str, paths: Sequence[str]) -> list[str]:
         raise NoInput(
             f"the git revision {source} needs a path, but {other} is not one; correct it or use {source}:PATH"
         )
+    if is_base and not _is_revision(f"refs/tags/{source}") and _merge_base(source) not in ("", _commit(source)):
+        source += _MERGE_BASE
     return [f"{source}:./{Path(files.relative_path(path)).as_posix()}" for path in paths]
 
 
-def export(source: str, directory: Path) -> tuple[Path, Path]:
-    """Write the files that ``REVISION:PATH`` needs to an empty directory. Raises `NoInput`.
+def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = False) -> tuple[dict[str, Path], Path]:
+    """Write the files that some ``REVISION:PATH`` of one revision need to an empty directory. Raises `NoInput`.
 
-    Returns the places of PATH and of the working directory in the copy. As in git, PATH is relative to the root of
-    the repository unless it starts with a dot.
+    Returns the place of each and of the working directory in the copy. As in git, PATH is relative to the root of the
+    repository unless it starts with a dot. With ``may_be_new``, a path that only the working tree has is left out.
     """
-    revision, _, path = source.partition(":")
+    source = locations[0]
+    revision = source.partition(":")[0]
+    revision = _merge_base(revision.removesuffix(_MERGE_BASE)) if revision.endswith(_MERGE_BASE) else revision
     tree = _git(source, "rev-parse", "--verify", "--end-of-options", f"{revision}^{{tree}}").decode().strip()
     prefix = os.fsdecode(_git(source, "rev-parse", "--show-prefix")).rstrip("\n")
-    wanted = PurePosixPath(posixpath.normpath(prefix + path if path.partition("/")[0] in (".", "..") else path))
-    blobs = _list_blobs(source, tree)
-    selected = [blob for blob in blobs if blob.path.is_relative_to(wanted)]
-    if not selected:
-        raise NoInput(f"{source} is neither a file nor a path in a git revision")
-    if any(blob.mode == _LINK_MODE or blob.path.name in MARKER_FILES for blob in selected):
-        selected = blobs  # These can refer to any other file.
+    blobs, places, selected = _list_blobs(source, tree), {}, set[_Blob]()
+    for location in locations:
+        path = location.partition(":")[2]
+        wanted = PurePosixPath(posixpath.normpath(prefix + path if path.partition("/")[0] in (".", "..") else path))
+        if found := [blob for blob in blobs if blob.path.is_relative_to(wanted)]:
+            places[location], selected = directory / wanted, selected.union(found)
+        elif not (may_be_new and Path("../" * len(PurePosixPath(prefix).parts), wanted).exists()):
+            raise NoInput(f"{location} is neither a file nor a path in a git revision")
     (directory / ".git").mkdir()  # This marks the extent of the checkout.
     try:
-        _write(source, selected, directory)
+        content = _write(source, [blob for blob in blobs if blob in selected], directory)
+        has_marker = any(blob.mode == _LINK_MODE or blob.path.name in MARKER_FILES for blob in selected)
+        if has_marker or any(marker in content for marker in _RELEASE_MARKERS):  # These can refer to any other file.
+            _write(source, [blob for blob in blobs if blob not in selected], directory)
     except OSError as error:
         raise NoInput(f"cannot copy {source}: {error.strerror}") from error
-    return directory / wanted, directory / prefix
+    return places, directory / prefix
 
 
 def _list_blobs(source: str, tree: str) -> list[_Blob]:
@@ -91,7 +102,8 @@ def _list_blobs(source: str, tree: str) -> list[_Blob]:
     return blobs
 
 
-def _write(source: str, blobs: list[_Blob], directory: Path) -> None:
+def _write(source: str, blobs: list[_Blob], directory: Path) -> bytes:
+    """Write files, and return their contents."""
     requests = "".join(f"{blob.object_id}\n" for blob in blobs).encode()
     stream, root = io.BytesIO(_git(source, "cat-file", "--batch", stdin=requests)), files.real(directory)
     for blob in blobs:
@@ -104,14 +116,27 @@ def _write(source: str, blobs: list[_Blob], directory: Path) -> None:
             target.symlink_to(os.fsdecode(content))
         else:
             target.write_bytes(content)
+    return stream.getvalue()
 
 
 def _is_revision(name: str) -> bool:
+    return bool(_commit(name))
+
+
+def _commit(name: str) -> str:
+    return _object_id("rev-parse", "--verify", "--end-of-options", f"{name}^{{commit}}")
+
+
+def _merge_base(revision: str) -> str:
+    """Return the commit at which HEAD has left a revision, or "" if that is unknown, as in a shallow clone."""
+    return _object_id("merge-base", "--end-of-options", revision, "HEAD")
+
+
+def _object_id(*arguments: str) -> str:
     try:
-        _git(name, "rev-parse", "--verify", "--end-of-options", f"{name}^{{commit}}")
+        return _git("", *arguments).decode().strip()
     except NoInput:
-        return False
-    return True
+        return ""
 
 
 def _ambiguous(source: str) -> NoInput:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import tempfile
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import field, replace
@@ -10,11 +11,11 @@ from pathlib import Path
 
 from crdkit.manifests import crossplane, documents, files, git, parallel, sources, variables
 from crdkit.manifests.documents import Document, DocumentError, Input, NoInput
-from crdkit.manifests.identity import ObjectKey, object_key
+from crdkit.manifests.identity import ObjectKey, display_name, object_key
 from crdkit.manifests.options import ReadOptions
 from crdkit.manifests.origin import PLAIN
-from crdkit.manifests.renderers import RENDERERS
-from crdkit.manifests.renderers.base import Build
+from crdkit.manifests.renderers import RENDERERS, other_tools
+from crdkit.manifests.renderers.base import Build, Incomplete
 from crdkit.manifests.renderers.plain import Plain
 from crdkit.manifests.tree import CustomApis, Tree
 from crdkit.meta.records import record
@@ -35,6 +36,8 @@ class Manifests:
     used: list[str] = field(default_factory=list)
     skipped: dict[str, str] = field(default_factory=dict)
     warnings: list[tuple[str, str]] = field(default_factory=list)
+    partial: dict[tuple[str, str], str] = field(default_factory=dict)
+    """Why not all that an object or a file deploys is in the result, by the file and the object's name."""
     depends_on_version: bool = False
     """Whether another Kubernetes version could give other objects."""
 
@@ -72,50 +75,62 @@ def load(
     def load_files(paths: Sequence[str], working_directory: Path) -> Manifests:
         return _Loader(Tree(paths, options, custom_apis, progress, working_directory)).load()
 
-    parts, local = [], []
+    parts, local, revisions = [], [], dict[str, list[str]]()
     for location in locations:
         if sources.is_remote(location):
-            parts.append(Manifests(sources.read_source(location), used=[location]))
+            inputs = sources.read_source(location)
+            parts.append(Manifests(inputs, used=[location], partial=other_tools.unrendered(inputs)))
         elif git.is_revision_path(location):
-            parts.append(_load_revision(location, load_files))
+            revisions.setdefault(location.partition(":")[0], []).append(location)
         else:
             local.append(location)
+    parts += [_load_revision(each, options, load_files) for each in revisions.values()]
     parts.append(load_files(local, Path()))
     return Manifests(
         list(crossplane.with_derived_crds(item for part in parts for item in part.inputs)),
         [file for part in parts for file in part.used],
         {file: reason for part in parts for file, reason in part.skipped.items()},
         [warning for part in parts for warning in part.warnings],
+        {key: reason for part in parts for key, reason in part.partial.items()},
         any(part.depends_on_version for part in parts),
     )
 
 
-def _load_revision(location: str, load_files: Callable[[Sequence[str], Path], Manifests]) -> Manifests:
-    """Load ``REVISION:PATH`` from a temporary copy, and name its files as git does."""
+def _load_revision(
+    locations: Sequence[str], options: ReadOptions, load_files: Callable[[Sequence[str], Path], Manifests]
+) -> Manifests:
+    """Load some ``REVISION:PATH`` of one revision from a temporary copy, and name the files as git does."""
     with tempfile.TemporaryDirectory(prefix="crdkit-") as temporary:
-        root = files.real(temporary)
-        path, working_directory = git.export(location, root)
+        root, revision = files.real(temporary), locations[0].partition(":")[0]
+        paths, working_directory = git.export(locations, root, may_be_new=options.is_base)
 
         def rename(text: str) -> str:
-            named = text.replace(str(path), location.rstrip("/")).replace(str(root), f"{location.partition(':')[0]}:")
-            return named.replace(":/", ":", 1) if text.startswith(str(root)) else named
+            named = text.replace(os.path.relpath(root), str(root)) if str(root) not in text else text
+            for location, path in sorted(paths.items(), key=lambda pair: -len(pair[1].parts)):
+                named = named.replace(str(path), location.rstrip("/"))
+            return named.replace(str(root), f"{revision}:").replace(f"{revision}:/", f"{revision}:")
 
+        lacking = [(each, "not in that revision, so its objects are new") for each in locations if each not in paths]
         try:
-            copy = load_files([str(path)], working_directory)
+            copy = load_files(list(map(str, paths.values())), working_directory)
         except NoInput as error:
-            raise NoInput(rename(str(error))) from error
+            if not options.is_base:
+                raise NoInput(rename(str(error))) from error
+            return Manifests(warnings=[(locations[0], f"unreadable, so its objects are new: {rename(str(error))}")])
 
     def renamed(file: str, document: Document | DocumentError) -> Input:
         if isinstance(document, DocumentError):
             return Input(rename(file), DocumentError(rename(str(document)), document.line))
         origin = document.origin._replace(label=rename(document.origin.label))
-        return Input(rename(file), replace(document, file=rename(file), origin=origin))
+        values = [replace(each, file=rename(each.file)) for each in document.values]
+        return Input(rename(file), replace(document, file=rename(file), origin=origin, values=values))
 
     return Manifests(
         [renamed(*item) for item in copy.inputs],
         [rename(file) for file in copy.used],
         {rename(file): reason for file, reason in copy.skipped.items()},
-        [(rename(file), message) for file, message in copy.warnings],
+        [*lacking, *((rename(file), rename(message)) for file, message in copy.warnings)],
+        {(rename(file), name): rename(reason) for (file, name), reason in copy.partial.items()},
         copy.depends_on_version,
     )
 
@@ -139,14 +154,16 @@ class _Loader:
         builds = [build for renderer in reversed(self._renderers) for build in renderer.builds()]
         self._run([build for build in builds if build.file not in reserved])
         self._run([build for build in builds if build.file in reserved and build.file not in self._attempted])
-        for renderer in self._renderers:
-            self._run(list(renderer.late_builds()))
+        while builds := next(filter(None, (list(renderer.late_builds()) for renderer in self._renderers)), []):
+            self._run([build for build in builds if build.has_crds])
+            self._run([build for build in builds if not build.has_crds])
         for renderer in self._renderers:
             result.inputs = renderer.finish(result.inputs)
         if tree.options.variables:
             result.inputs = variables.substitute_all(result.inputs, tree.options.variables)
         result.used, result.skipped = tree.account()
-        result.warnings = list(dict.fromkeys(result.warnings))
+        result.warnings = list(dict.fromkeys(tree.warnings))
+        result.partial = tree.partial | other_tools.unrendered(result.inputs, were_followed=tree.options.render)
         return result
 
     def _run(self, builds: list[Build]) -> None:
@@ -156,24 +173,31 @@ class _Loader:
             self._tree.progress.begin("Rendering", len(tasks))
             rendered = iter(parallel.run_all(tasks, self._tree.options.jobs, self._tree.progress))
             outputs = [list(self._output(build, next(rendered) if build.run else [])) for build in builds]
+            known = len(self._tree.built)
             self._tree.built += [document for output in outputs for document in documents.objects(output)]
             inputs = [item for build, output in zip(builds, outputs, strict=True) for item in build.post_build(output)]
             self._result.inputs += inputs
-            objects = list(documents.objects(inputs))
+            objects = self._tree.built[known:] = list(documents.objects(inputs))
             builds = [build for renderer in self._renderers for build in renderer.follow(objects)]
 
-    def _output(self, build: Build, rendered: list[Document] | DocumentError) -> Iterator[Input]:
+    def _output(self, build: Build, rendered: list[Document] | DocumentError | Incomplete) -> Iterator[Input]:
         """Record the outcome of a build, and yield its objects and errors."""
         tree, name = self._tree, self._tree.name(build.file)
         self._attempted.update([build.file, *build.sources])
-        self._result.warnings += [(name, message) for message in build.warnings]
+        tree.warnings += [(name, message) for message in build.warnings]
         self._result.depends_on_version |= build.depends_on_version
         if isinstance(rendered, DocumentError):
             tree.reasons |= dict.fromkeys(build.sources, "rendering failed")
-            yield Input(name, rendered)
+            yield build.locate(rendered) if build.locate else Input(name, rendered)
             return
+        subject = (build.owner.file, display_name(build.owner.value)) if build.owner else (name, build.origin.label)
+        if reason := rendered.reason if isinstance(rendered, Incomplete) else build.unchecked:
+            tree.partial.setdefault(subject, reason)
+        rendered = list(rendered.rendered) if isinstance(rendered, Incomplete) else rendered
+        if not rendered and reason != build.unchecked:
+            tree.warnings.append((subject[0], f"not checked: {subject[1]}: {reason}"))
         tree.used.update(build.sources)
-        is_excluded = tree.listing.scopes[build.file].is_excluded
+        is_excluded = tree.scope(build.file).is_excluded
         for file, document in build.trace(rendered):
             if build.origin.label and is_excluded(files.locate(file)):  # The program has read it all the same.
                 tree.omitted[file] = files.EXCLUDED
@@ -183,10 +207,10 @@ class _Loader:
                 yield Input(file, document)
 
 
-def _attempt(run: Callable[[], list[Document]]) -> list[Document] | DocumentError:
+def _attempt(run: Callable[[], list[Document]]) -> list[Document] | DocumentError | Incomplete:
     try:
         return run()
-    except DocumentError as error:
+    except (DocumentError, Incomplete) as error:
         return error
 
 

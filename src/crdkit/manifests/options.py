@@ -32,7 +32,7 @@ _SAFE_FLAGS: Final = {
 
 @record(kw_only=True)
 class ReadOptions:
-    """How to read manifests. The fields are named after the command-line options that set them."""
+    """How to read manifests. Most fields are named after the command-line options that set them."""
 
     kube: KubeVersion = DEFAULT
     exclude: tuple[str, ...] = ()
@@ -46,6 +46,12 @@ class ReadOptions:
     substitute: tuple[str, ...] = ()
     """Variables as ``NAME=VALUE``."""
     jobs: int = 1
+    follow_releases: bool = False
+    """Whether to render what HelmReleases and Applications deploy, and to report Flux builds that would fail."""
+    is_update: bool = False
+    """Whether the objects will be compared with existing ones, so that Helm would upgrade its releases."""
+    is_base: bool = False
+    """Whether this is the state before a change, which may lack the paths and files that the change adds."""
 
     @property
     def exclusions(self) -> Exclusions:

@@ -43,9 +43,11 @@ class Origin(NamedTuple):
     overlay: Overlay = NO_OVERLAY
     substitution: Substitution = Substitution.POSSIBLE
     ancestors: tuple[Path, ...] = ()
-    """The directories that other objects asked to build on the way to this one, for detecting cycles."""
+    """The directories and the files of releases on the way to this one, for detecting cycles."""
     has_deploy_tool: bool = False
     """Whether the object is known to be deployed by something other than kubectl."""
+    is_forced: bool = False
+    """Whether that tool recreates an object which it cannot update."""
 
 
 PLAIN: Final = Origin()

@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import Any, Final, TypeAlias
 
 from crdkit.manifests import documents, files, parallel
 from crdkit.manifests.documents import Document, Input, NoInput, Source
-from crdkit.manifests.identity import builtin_groups, group_kind
+from crdkit.manifests.identity import builtin_groups, display_name, group_kind
 from crdkit.manifests.options import ReadOptions
 from crdkit.manifests.origin import Overlay
 from crdkit.meta.types import JsonObject
@@ -50,7 +50,15 @@ class Tree:
         """Why other things are skipped, such as a directory that an object refers to, by name."""
         self.built: list[Document] = []
         """The output of the builds so far."""
-        self._working_directory = files.real(working_directory)
+        self.partial: dict[tuple[str, str], str] = {}
+        """Why not all that something deploys is in the result, by its file and name."""
+        self.warnings: list[tuple[str, str]] = []
+        self.deployed: set[Path] = set()
+        """The directories of the charts that releases have rendered."""
+        self.charts: dict[object, Any] = {}
+        """The charts that have been looked up."""
+        self.working_directory = files.real(working_directory)
+        """The working directory, or its place in the copy of a revision."""
         self._parsed: dict[Path, list[Input]] = {}
         self._absolute = any(Path(path).is_absolute() for path in paths)
 
@@ -58,9 +66,16 @@ class Tree:
         """Return the name of a file or directory for reports."""
         return self.listing.found.get(path) or (str(path) if self._absolute else files.relative_path(str(path)))
 
+    def scope(self, file: Path) -> files.Scope:
+        """Return the limits for a file. One that a build has read is within those of a file that was found."""
+        scopes = self.listing.scopes
+        if file not in scopes:
+            scopes[file] = max(scopes.values(), key=lambda scope: scope.checkout.contains(file))
+        return scopes[file]
+
     def overlay(self, directory: Path) -> Overlay:
         """Return the overlay for a directory. It is the same in every revision, and however the path was written."""
-        return Overlay(os.path.relpath(directory, self._working_directory))
+        return Overlay(os.path.relpath(directory, self.working_directory))
 
     def content(self, path: Path) -> bytes:
         """Return the content of a file. Raises `NoInput` if it is unreadable."""
@@ -99,6 +114,11 @@ class Tree:
         """Record why files are not checked. A file's first reason stands."""
         for path in paths:
             self.reasons.setdefault(path, reason)
+
+    def mark(self, document: Document, reason: str, *, warn: bool = False) -> None:
+        """Record why some of what an object deploys is not checked."""
+        self.partial.setdefault((document.file, name := display_name(document.value)), reason)
+        self.warnings += [(document.file, f"not checked: {name}: {reason}")] if warn else []
 
     def account(self) -> tuple[list[str], dict[str, str]]:
         """Return the names of the files that were used, and the reason for each of the others."""

@@ -22,6 +22,9 @@ UNKNOWN: Final = "${?}"
 OTHERS: Final = "*"
 """The name that stands for all variables that are not listed."""
 _TOKEN: Final = re.compile(rf"\$\$(?=\{{)|{VARIABLE.pattern}")
+_UNKNOWN_VALUE: Final = re.compile(rf"{VARIABLE.pattern}|ENC\[AES256_GCM,[^\]\[]*+\]")
+_FIRST_MARKER: Final = 31_613
+"""Valid as a port and as a node port."""
 _DEFAULT: Final = re.compile(r":?[=-]")
 _SWITCH: Final = "kustomize.toolkit.fluxcd.io/substitute"
 
@@ -76,6 +79,47 @@ def substitute(document: Document, values: Mapping[str, str]) -> Document:
 
     value = visit(document.value)
     return replace(document, value=value, unresolved=frozenset(unresolved))
+
+
+class Markers:
+    """Stands in for unknown values while Helm renders them, with digits that survive functions such as ``int``.
+
+    The unknown values are the variables ``names`` and those that are encrypted. With ``is_blank``, they are left out.
+    """
+
+    def __init__(self, names: frozenset[str], *, is_blank: bool = False) -> None:
+        self._names, self._is_blank = names, is_blank
+        self.used: dict[str, str] = {}
+        """The marker for each variable that has been hidden."""
+
+    def hide(self, text: str) -> str:
+        """Replace the unknown values in a text."""
+
+        def marker(match: re.Match[str]) -> str:
+            if match["name"] and match["name"] not in self._names:
+                return match[0]
+            found = self.used.setdefault(match["name"] or "encrypted", str(_FIRST_MARKER + len(self.used)))
+            return "" if self._is_blank else found
+
+        return _UNKNOWN_VALUE.sub(marker, text)
+
+    def restore(self, document: Document) -> Document:
+        """Return a rendered object with unresolved variables in place of the markers."""
+        text = json.encode(document.value).decode() if self.used else ""
+        if not (found := {name: marker for name, marker in self.used.items() if marker in text}):
+            return document
+
+        def visit(value: Json) -> Json:
+            if isinstance(value, dict):
+                return {visit(name): visit(item) for name, item in value.items()}
+            if isinstance(value, list):
+                return list(map(visit, value))
+            for name, marker in found.items():
+                if (isinstance(value, str) and marker in value) or value == int(marker):
+                    value = str(value).replace(marker, f"${{{name}}}")
+            return value
+
+        return replace(document, value=visit(document.value), unresolved=frozenset(found))
 
 
 def _is_quoted(template: str, document: Document) -> bool:

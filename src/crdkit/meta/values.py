@@ -71,3 +71,15 @@ def string_at(value: Json, *path: str) -> str:
     for name in path:
         value = value.get(name) if isinstance(value, dict) else None
     return value if isinstance(value, str) else ""
+
+
+def value_at(value: Json, *path: str) -> Json:
+    """Return the value at a path of field names, or None if there is none."""
+    for name in path:
+        value = value.get(name) if isinstance(value, dict) else None
+    return value
+
+
+def items_at(value: Json, *path: str) -> list[Json]:
+    """Return the list at a path of field names, or an empty list if there is none."""
+    return items if isinstance(items := value_at(value, *path), list) else []

@@ -49,11 +49,15 @@ class Finding:
     rule: str = ""
     why: str = ""
     fix: str = ""
+    place: str = ""
+    """The file with the cause, if that is not the subject's."""
+    can_fail: bool = True
+    """Whether the finding can fail a run. One about the state before a change cannot."""
 
     @property
     def file(self) -> str:
         """The name of the file in which the problem was found."""
-        return self.subject.file
+        return self.place or self.subject.file
 
     @property
     def text(self) -> str:
@@ -90,7 +94,7 @@ class Report:
     def fails_at(self, severity: Severity) -> bool:
         """Return whether any finding has the given severity or a higher one."""
         rank = list(Severity).index
-        return any(rank(finding.severity) <= rank(severity) for finding in self.findings)
+        return any(rank(finding.severity) <= rank(severity) for finding in self.findings if finding.can_fail)
 
     @property
     def has_errors(self) -> bool:
@@ -107,8 +111,10 @@ class Report:
         """Return the `ordered` findings, with one entry for a line that causes the same finding in several objects."""
         groups: dict[Finding, dict[Subject, None]] = {}
         for finding in self.ordered():
-            groups.setdefault(replace(finding, subject=Subject(finding.file, 0)), {})[finding.subject] = None
+            groups.setdefault(replace(finding, subject=Subject("", 0), place=finding.file), {})[finding.subject] = None
         return [
-            replace(finding, subject=replace(first, name=f"{first.name} and {len(others)} more") if others else first)
+            replace(finding, subject=replace(first, name=f"{first.name} and {len(others)} more"))
+            if others and first.name
+            else replace(finding, subject=first)
             for finding, (first, *others) in groups.items()
         ]

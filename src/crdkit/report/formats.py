@@ -9,6 +9,7 @@ import re
 from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import replace
+from itertools import accumulate
 from typing import Final
 from xml.etree import ElementTree as ET
 
@@ -17,7 +18,9 @@ from crdkit.meta.types import JsonObject
 from crdkit.report import sarif
 from crdkit.report.findings import Finding, Report, Severity, Subject
 
-_MAX_REASONS: Final = 8
+_MAX_TALLY_LENGTH: Final = 110
+_MAX_ALIKE: Final = 3
+NOT_YAML: Final = "not YAML or JSON"
 _CONTROL: Final = re.compile(r"[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028\u2029]")
 _MARKDOWN_SYNTAX: Final = re.compile(r"[\\`*_\[\]|~$]")
 _ILLEGAL_IN_XML: Final = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
@@ -69,8 +72,20 @@ def summary(report: Report) -> str:
 
 def _tally(reasons: Iterable[str]) -> str:
     counts = sorted(Counter(reasons).items(), key=lambda item: (-item[1], item[0]))
-    shown = "; ".join(f"{reason}: {count}" for reason, count in counts[:_MAX_REASONS])
-    return f"{shown}; other reasons: {sum(n for _, n in counts[_MAX_REASONS:])}" if counts[_MAX_REASONS:] else shown
+    texts = [f"{reason}: {count}" for reason, count in counts]
+    shown = max(1, sum(length <= _MAX_TALLY_LENGTH for length in accumulate(map(len, texts))))
+    others = [f"other reasons: {sum(count for _, count in counts[shown:])}"] if counts[shown:] else []
+    return "; ".join(texts[:shown] + others)
+
+
+def without_repeats(report: Report) -> Report:
+    """Return a report with only the first few warnings of each sort."""
+    counts, shown = Counter[str](), []
+    for finding in report.grouped():
+        sort = " ".join([word for word in finding.message.split() if word.rstrip(":").isalpha()][:3])
+        counts[sort] += finding.severity is Severity.WARNING
+        shown += [finding] if finding.severity is not Severity.WARNING or counts[sort] <= _MAX_ALIKE else []
+    return replace(report, findings=shown)
 
 
 def unchecked(report: Report) -> list[JsonObject]:
@@ -84,9 +99,11 @@ def unchecked(report: Report) -> list[JsonObject]:
 
 
 def unchecked_text(report: Report) -> str:
-    """Return a line for each entry of `unchecked`."""
-    fields = ("file", "status", "object", "reason")
-    return "\n".join(printable(": ".join(filter(None, map(entry.get, fields)))) for entry in unchecked(report))
+    """Return a line for each entry of `unchecked`, apart from files that cannot be manifests if there are many."""
+    fields, entries = ("file", "status", "object", "reason"), unchecked(report)
+    if len(others := [it for it in entries if it["reason"] != NOT_YAML]) + _MAX_ALIKE < len(entries):
+        entries = others
+    return "\n".join(printable(": ".join(filter(None, map(entry.get, fields)))) for entry in entries)
 
 
 def printable(text: str) -> str:

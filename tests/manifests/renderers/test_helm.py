@@ -153,7 +153,10 @@ def test_malformed_output_is_an_error() -> None:
 def test_chart_cannot_use_the_network() -> None:
     chart()
     write({"chart/values.schema.json": {"$ref": "https://schemas.example.com/a.json"}})
-    assert "127.0.0.1:0" in errors(load())["chart/Chart.yaml"]
+    manifests = load()
+    assert manifests.partial == {("chart/Chart.yaml", "chart"): "the chart's schema needs --allow-remote"}
+    assert manifests.inputs
+    assert not errors(manifests)
 
 
 @needs_links

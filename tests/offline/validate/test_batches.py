@@ -37,8 +37,8 @@ def test_every_object_is_in_one_batch_with_what_it_needs(jobs: int, count: int) 
         kinds = Counter(step.key.group_kind.kind for step in batch)
         assert (kinds["Namespace"], kinds["CustomResourceDefinition"]) == (1, int("CronTab" in kinds))
         assert [step.stage for step in batch] == sorted(step.stage for step in batch)
-        updates = [step.role for step in batch if step.document.value in (config_map("a300"), config_map("unused"))]
-        assert updates in ([], [Role.EXISTING, Role.CHECKED])
+        updates = [step.key.name for step in batch if step.previous]
+        assert updates == ["a300"] * any(step.document.value == config_map("a300") for step in batch)
 
 
 @pytest.mark.parametrize(

@@ -109,10 +109,20 @@ def test_existing_objects_move_to_the_successor_of_their_overlay(new: str, old: 
     ]
 
 
-@pytest.mark.parametrize(("place", "expected"), [("x", {"old.yaml", "x"}), ("x.yaml", {"old.yaml", "x", "y"})])
-def test_existing_objects_of_a_cluster(place: str, expected: set[str]) -> None:
-    contents = cluster_of_a({place: [A], "y": [B]}, {"old.yaml": [A], "x": [A], "y": [A], "z": [STRICT]})
-    assert {step.document.file for step in contents.existing} == expected
+@pytest.mark.parametrize(
+    ("new", "old", "expected"),
+    [
+        ("x y", "old.yaml x y", "x y"),
+        ("x y", "old.yaml", "old.yaml old.yaml"),
+        ("x y", "y w/z", "- y"),
+        ("x.yaml", "y z", "z"),
+        ("a/x.yaml b/x.yaml c/x.yaml", "old/b/x.yaml old/a/x.yaml", "old/a/x.yaml old/b/x.yaml -"),
+    ],
+)
+def test_the_object_that_a_manifest_updates(new: str, old: str, expected: str) -> None:
+    found = clusters(*({name: [A] for name in it.split()} for it in (new, old)))
+    previous = {step.document.file: step.previous for contents in found for step in contents.checked}
+    assert [it.file if (it := previous[name]) else "-" for name in new.split()] == expected.split()
 
 
 @pytest.mark.parametrize(

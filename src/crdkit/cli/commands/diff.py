@@ -69,14 +69,15 @@ def diff(
     neither proven breaking nor shown to be safe is undecided, which counts as review.
 
     OLD and NEW are each a file, a directory, a URL, cluster:[CONTEXT] or a git REVISION:PATH. A REVISION alone stands
-    for the other argument's path in that revision. Kustomizations and Helm charts are rendered.
+    for the other argument's path in that revision, or for an old branch in its merge base with HEAD.
+    Kustomizations and Helm charts are rendered.
 
     Exits with 0 if no change is breaking, 1 if one is, and 2 if the input could not be read or has an invalid CRD.
     """
-    revisions = Revision(old, new, reading), Revision(new, old, reading)
+    revisions = Revision(old, new, reading, is_old=True), Revision(new, old, reading)
+    changes = _compare(*revisions, checks_objects=old in objects)
     for revision in revisions:
         reporting.warn_about(revision.manifests)
-    changes = _compare(*revisions, checks_objects=old in objects)
     affected = check_objects(objects, *revisions) if objects else None
     relevant = [it for it in changes if not findings.is_ignored(it, values["ignore_path"], values["ignore_version"])]
     remaining, located = _apply_baseline(values["baseline"], relevant, affected, *revisions)

@@ -14,7 +14,7 @@ from crdkit.meta.records import record
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method
 from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.validate import live, validator, versions
+from crdkit.offline.validate import coverage, live, validator, versions
 from crdkit.offline.validate.library import CRDLibrary
 from crdkit.report.findings import Report, Severity
 
@@ -89,33 +89,49 @@ class _Options:
     show_default=True,
     help="The lowest severity that fails the run.",
 )
+@click.option(
+    "--fail-on-unchecked/--no-fail-on-unchecked", help="Report what is skipped or checked only in part as errors."
+)
 @options.kube_versions
 @options.gates
 @reporting.report_options
 @options.verbose
 @inputs.read_options
 @reporting.input_errors()
-def validate(*, fail_on: str, output: str, verbose: bool, baseline: reporting.BaselineFiles, **values: Any) -> None:
+def validate(
+    *,
+    fail_on: str,
+    fail_on_unchecked: bool,
+    output: str,
+    verbose: bool,
+    baseline: reporting.BaselineFiles,
+    **values: Any,
+) -> None:
     """Validate built-in objects, CRDs and custom resources as the API server would.
 
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, REVISION:PATH, or - for
-    standard input. Kustomizations and Helm charts are rendered, and each is checked as its own cluster. CRDs and
+    standard input. Kustomizations, Helm charts, Flux HelmReleases and Argo CD Applications are rendered. CRDs and
     admission policies in the input apply to the other objects, even to those that come before them.
 
     Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if nothing could be checked.
     """
     with reporting.progress() as progress:
         report = _run(_Options(**values), progress)
+    report.findings += coverage.as_errors(report) if fail_on_unchecked else []
     baseline.apply(report)
+    report.hints += coverage.exclusion_hint(report)
     hint = "the input contains no objects"
     if report.skipped:
         hint = "everything was skipped; pass missing CRDs with --crds PATH, --crds URL or --crds cluster:"
-    reporting.finish(report, output, failed=report.fails_at(Severity(fail_on)), verbose=verbose, hint=hint)
+    failed, is_brief = report.fails_at(Severity(fail_on)), fail_on == "error" and not verbose
+    reporting.finish(report, output, failed=failed, verbose=verbose, is_brief=is_brief, hint=hint)
 
 
 def _run(given: _Options, progress: reporting.ProgressBar) -> Report:
     clusters = [source for source in given.against if source.startswith(sources.CLUSTER)]
-    earlier = [it for source in given.against if source not in clusters for it in git.with_paths(source, given.paths)]
+    others = [source for source in given.against if source not in clusters]
+    earlier = [it for source in others for it in git.with_paths(source, given.paths, is_base=True)]
+    revisions = tuple(f"{it.partition(':')[0]}:" for it in earlier if git.is_revision_path(it))
     library = CRDLibrary([*given.crds, *clusters], given.reading)
     settings = validator.Settings(
         validation=FieldValidation[given.field_validation.upper()],
@@ -130,13 +146,18 @@ def _run(given: _Options, progress: reporting.ProgressBar) -> Report:
     for kube in sorted(set(given.kube_versions)):
         can_read_again = documents.STDIN not in (*given.paths, *earlier)
         if not reports or (can_read_again and (manifests.depends_on_version or old.depends_on_version)):
-            reading = replace(given.reading, kube=kube)
-            manifests = inputs.load(given.paths, reading, progress, library.apis)
-            old = loading.load(earlier, reading, progress, library.apis)
+            reading = replace(given.reading, kube=kube, follow_releases=True)
+            manifests = inputs.load(
+                given.paths, replace(reading, is_update=bool(given.against)), progress, library.apis
+            )
+            old = loading.load(earlier, replace(reading, is_base=True), progress, library.apis)
             old.inputs += [item for source in clusters for item in live.read_existing(source, manifests.inputs)]
         reports[kube] = validator.validate(
             manifests.inputs, replace(settings, kube=kube), against=old.inputs, library=library, progress=progress
         )
-        loading.Manifests(warnings=old.warnings).add_to(reports[kube])
+        known = {message for _, message in manifests.warnings}
+        loading.Manifests(warnings=[it for it in old.warnings if it[1] not in known]).add_to(reports[kube])
         manifests.add_to(reports[kube])
+        coverage.add_unrendered(reports[kube], manifests.partial)
+        coverage.excuse(reports[kube], revisions)
     return versions.combine(reports)

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from typing import Final
 
+from crdkit.manifests.renderers.argo import Applications
 from crdkit.manifests.renderers.base import Renderer
 from crdkit.manifests.renderers.flux import Flux
 from crdkit.manifests.renderers.helm import Helm
+from crdkit.manifests.renderers.helm_release import HelmReleases
 from crdkit.manifests.renderers.kustomize import Kustomize
+from crdkit.manifests.renderers.other_tools import OtherTools
 from crdkit.manifests.renderers.plain import Plain
 
-RENDERERS: Final[tuple[type[Renderer], ...]] = (Helm, Flux, Kustomize, Plain)
-"""In the order in which they may claim files."""
+RENDERERS: Final[tuple[type[Renderer], ...]] = (HelmReleases, Applications, Helm, OtherTools, Flux, Kustomize, Plain)
+"""In the order in which they may claim files, and in which their late builds run."""
 MARKER_FILES: Final = frozenset(name for renderer in RENDERERS for name in renderer.marker_files)

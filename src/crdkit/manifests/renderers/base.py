@@ -12,6 +12,17 @@ from crdkit.manifests.tree import Tree
 from crdkit.meta.records import record
 
 
+class Incomplete(Exception):
+    """Something cannot be rendered in full here, which need not be the user's fault.
+
+    ``reason`` has the form ``reason: details``. ``rendered`` are the objects that could be had all the same.
+    """
+
+    def __init__(self, reason: str, rendered: Sequence[Document] = (), is_suspicious: bool = False) -> None:
+        super().__init__(reason, rendered, is_suspicious)  # Pickling needs the arguments.
+        self.reason, self.rendered, self.is_suspicious = reason, rendered, is_suspicious
+
+
 @record(kw_only=True)
 class Build:
     """One rendering of a kustomization or chart, or the reading of a plain file."""
@@ -23,22 +34,30 @@ class Build:
     origin: Origin = PLAIN
     """The origin of every object that comes out."""
     run: Callable[[], list[Document]] | None = None
-    """Runs a program and returns its objects, or raises `DocumentError`. It may be called in another process."""
+    """Runs a program and returns its objects, or raises `DocumentError` or `Incomplete`, maybe in another process."""
     trace: Callable[[list[Document]], Iterable[Input]]
     """Returns the output, with the objects from ``run`` attributed to their files."""
+    locate: Callable[[DocumentError], Input] | None = None
+    """Attributes a failure to a better place than the start of ``file``."""
+    owner: Document | None = None
+    """The object that has asked for the build."""
+    unchecked: str = ""
+    """Why the output lacks objects."""
     post_build: Callable[[list[Input]], list[Input]] = list
     """Changes the output, once that of the builds that ran with this one is in `Tree.built`."""
     warnings: Sequence[str] = ()
     """Messages about objects that the output lacks."""
+    has_crds: bool = False
+    """Whether this is a chart with CRDs, which other charts may look for."""
     depends_on_version: bool = False
     """Whether the output can differ between Kubernetes versions."""
 
 
-def failed_build(file: Path, sources: Sequence[Path], message: str) -> Build:
+def failed_build(file: Path, sources: Sequence[Path], message: str, line: int = 1) -> Build:
     """Return a build that only reports an error."""
 
     def run() -> list[Document]:
-        raise DocumentError(message, 1)
+        raise DocumentError(message, line)
 
     return Build(file=file, sources=sources, run=run, trace=lambda _: ())
 
@@ -73,7 +92,7 @@ class Renderer:
         return ()
 
     def late_builds(self) -> Iterable[Build]:
-        """Return the builds that depend on the outcome of the others."""
+        """Return the builds that depend on the outcome of the others. This is called until there are none."""
         return ()
 
     def finish(self, inputs: list[Input]) -> list[Input]:

@@ -17,16 +17,16 @@ from typing import Final
 from typing_extensions import override
 
 from crdkit.gocompat import json
-from crdkit.manifests import files
-from crdkit.manifests.documents import Document, Input
-from crdkit.manifests.identity import GroupKind, group_kind
+from crdkit.manifests import causes, documents, files, variables
+from crdkit.manifests.documents import Document, DocumentError, Input, NoInput
+from crdkit.manifests.identity import GroupKind, display_name, group_kind
 from crdkit.manifests.origin import NO_OVERLAY, Origin, Overlay, Substitution
-from crdkit.manifests.renderers import kustomize
-from crdkit.manifests.renderers.base import Build, Renderer
+from crdkit.manifests.renderers import kustomize, repositories
+from crdkit.manifests.renderers.base import Build, Incomplete, Renderer, failed_build
 from crdkit.manifests.tree import Tree
 from crdkit.manifests.variables import OTHERS, UNKNOWN, substitute_all
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.values import string_at
+from crdkit.meta.values import items_at, string_at, value_at
 
 _KIND: Final = GroupKind("kustomize.toolkit.fluxcd.io", "Kustomization")
 _NO_LIMITS: Final = "--load-restrictor=LoadRestrictionsNone"
@@ -40,6 +40,7 @@ class Flux(Renderer):
         super().__init__(tree)
         self._files: Sequence[Path] = ()
         self._requested: list[tuple[Overlay, Path, JsonObject]] = []
+        self._unbuilt: list[Document] = []
         self._unplaced: list[dict[str, str]] = []
         """The variables of the Kustomizations whose directories are unknown."""
 
@@ -61,7 +62,23 @@ class Flux(Renderer):
         for document in objects:
             # The Kustomizations in a chart depend on values that are unknown here.
             if _is_kustomization(document.value) and document.origin.substitution is not Substitution.NEVER:
-                yield from self._follow(document.value, files.locate(document.file), document.origin)
+                yield from self._follow(document)
+
+    @override
+    def late_builds(self) -> Iterable[Build]:
+        """Report each path that was not built, now that the sources are known."""
+        while self._unbuilt:
+            document = self._unbuilt.pop()
+            file, spec = files.locate(document.file), document.value["spec"]
+            source, path = repository(self.tree, document, spec.get("sourceRef")), string_at(spec, "path")
+            try:
+                root, directory = repositories.find(self.tree, file, path, source)
+                if directory != root or not repositories.is_checkout(self.tree, file, source.url):
+                    self.tree.mark(document, f"path not in the input: {path or './'}")
+            except Incomplete as error:
+                self.tree.mark(document, error.reason, warn=error.is_suspicious)
+            except NoInput as error:
+                yield failed_build(file, (), f"{display_name(document.value)}: {error}", document.line("spec.path"))
 
     @override
     def finish(self, inputs: list[Input]) -> list[Input]:
@@ -69,11 +86,13 @@ class Flux(Renderer):
         shared = _agreed(self._unplaced)
         return substitute_all(inputs, shared | self.tree.options.variables, Substitution.POSSIBLE) if shared else inputs
 
-    def _follow(self, value: JsonObject, file: Path, parent: Origin) -> Iterable[Build]:
-        tree, directory = self.tree, self._target(value, file)
+    def _follow(self, document: Document) -> Iterable[Build]:
+        tree, value, file, parent = self.tree, document.value, files.locate(document.file), document.origin
+        directory = self._target(value, file)
         entries = self._entries(directory) if directory else []
         if not entries:
             tree.omitted[string_at(value, "spec", "path") or "./"] = "Flux path that is not built"
+            self._unbuilt += [document] if tree.options.follow_releases else []
         if directory is None or directory in parent.ancestors or directory in file.parents:
             self._unplaced.append(self._variables(value, parent.overlay) or {})
             return
@@ -82,11 +101,12 @@ class Flux(Renderer):
             return
         self._requested.append(request)
         resources = [str(path.parent if kustomize.is_kustomization(tree, path) else path) for path in entries]
-        content = {"resources": resources} | _transformations(value, directory)
+        content = {"resources": resources} | transformations(value["spec"], directory)
         ancestors = (*parent.ancestors, directory)
         origin = Origin(tree.name(directory), overlay, Substitution.POST_BUILD, ancestors, has_deploy_tool=True)
+        origin = origin._replace(is_forced=value["spec"].get("force") is True)
         build = kustomize.prepare(tree, kustomize.Sources(tree, entries[0], content), origin, _NO_LIMITS)
-        yield replace(build, post_build=partial(self._substitute, value, overlay))
+        yield replace(build, owner=document, post_build=partial(self._substitute, value, overlay))
 
     def _target(self, value: JsonObject, file: Path) -> Path | None:
         """Return the local directory that the Flux Kustomization in ``file`` builds, or None if there is none.
@@ -96,11 +116,10 @@ class Flux(Renderer):
         path = os.path.normpath(string_at(value, "spec", "path").lstrip("/") or ".")
         # An ExternalArtifact can rearrange directories, so a short path could match another one by chance.
         is_rearranged = string_at(value, "spec", "sourceRef", "kind") == "ExternalArtifact" and os.sep not in path
-        if path == "." or "\0" in path or is_rearranged or not (scope := self.tree.listing.scopes.get(file)):
+        if path == "." or "\0" in path or is_rearranged or file not in self.tree.listing.found:
             return None
-        found = [parent for parent in reversed(file.parents) if os.path.isdir(parent / path)]  # noqa: PTH112 (long names)
-        checkout = files.real(scope.checkout.root)
-        return next((files.real(root / path) for root in found if root.is_relative_to(checkout)), None)
+        found = (root / path for root in repositories.roots(self.tree, file))
+        return next(map(files.real, filter(os.path.isdir, found)), None)
 
     def _entries(self, directory: Path) -> list[Path]:
         """Return the kustomization in a directory, or else the manifests and kustomizations below it."""
@@ -117,7 +136,16 @@ class Flux(Renderer):
 
     def _substitute(self, value: JsonObject, overlay: Overlay, inputs: list[Input]) -> list[Input]:
         values = self._variables(value, overlay)
-        return inputs if values is None else substitute_all(inputs, values | self.tree.options.variables)
+        if values is None:
+            return inputs
+        inputs, post_build = substitute_all(inputs, values | self.tree.options.variables), value["spec"]["postBuild"]
+        # Without any variables, Flux does not substitute. An optional source may exist only in the cluster.
+        has_optional = any(value_at(it, "optional") is True for it in items_at(post_build, "substituteFrom"))
+        is_strict = (values or post_build.get("substituteStrategy") == "Always") and OTHERS not in values
+        if not (is_strict and self.tree.options.follow_releases) or has_optional:
+            return inputs
+        known = values.keys() | self.tree.options.variables.keys()
+        return [*inputs, *(error for it in documents.objects(inputs) for error in _unset_variables(it, known))]
 
     def _variables(self, value: JsonObject, overlay: Overlay) -> dict[str, str] | None:
         """Return the variables of a Flux Kustomization, or None if it does not substitute."""
@@ -125,10 +153,10 @@ class Flux(Renderer):
             return None
         own, written = [it for it in self.tree.built if it.origin.overlay == overlay], self.tree.objects(*self._files)
         found: dict[str, str] = {}
-        for reference in _items(post_build, "substituteFrom"):
-            for documents in (own, self.tree.built, written):
-                if sources := [it.value for it in documents if _is_source(it.value, reference, value)]:
-                    found |= _agreed(map(_data, sources))
+        for reference in items_at(post_build, "substituteFrom"):
+            for objects in (own, self.tree.built, written):
+                if sources := [it.value for it in objects if _is_source(it.value, reference, value)]:
+                    found |= _agreed(map(data, sources))
                     break
             else:
                 if not (isinstance(reference, dict) and reference.get("optional") is True):
@@ -142,24 +170,54 @@ def _is_kustomization(value: JsonObject) -> bool:
     return group_kind(value) == _KIND and isinstance(value.get("spec"), dict)
 
 
-def _transformations(value: JsonObject, directory: Path) -> JsonObject:
+def _unset_variables(document: Document, known: Collection[str]) -> Iterable[Input]:
+    """Report the variables that make kustomize-controller fail the build, as it does by default from version 1.9."""
+    for name in sorted(each for each in document.unresolved or () if each not in known):
+        path = next((at for at, it in causes.scalars(document.value) if f"${{{name}" in str(it)), ())
+        message = f"{display_name(document.value)}: Flux has no value for ${{{name}}}; set it, or write $${{{name}}}"
+        yield Input(document.file, DocumentError(message, document.line(causes.field_path(path))))
+
+
+def find_object(tree: Tree, referrer: Document, reference: Json) -> Document | None:
+    """Return the built object that a reference names. Of several, it is the one that is deployed nearest to it."""
+    namespace = string_at(reference, "namespace") or string_at(referrer.value, "metadata", "namespace")
+    holder = {"metadata": {"namespace": namespace}}
+
+    def nearness(it: Document) -> tuple[bool, bool, int]:
+        is_same_namespace = string_at(it.value, "metadata", "namespace") == namespace
+        shared = {*Path(it.file).parents} & {*Path(referrer.file).parents}
+        return it.origin.overlay == referrer.origin.overlay, is_same_namespace, len(shared)
+
+    found = max((it for it in tree.built if _is_source(it.value, reference, holder)), key=nearness, default=None)
+    return variables.substitute(found, tree.options.variables) if found and found.unresolved is None else found
+
+
+def repository(tree: Tree, referrer: Document, reference: Json) -> repositories.Repository:
+    """Return the repository that the ``sourceRef`` of an object names."""
+    spec = source.value.get("spec") if (source := find_object(tree, referrer, reference)) else None
+    revisions = (string_at(spec, "ref", field) for field in ("commit", "semver", "tag"))
+    is_git = string_at(reference, "kind") in ("GitRepository", "") and not value_at(spec, "include")
+    return repositories.Repository(string_at(spec, "url"), next(filter(None, revisions), ""), is_git)
+
+
+def transformations(spec: Json, directory: Path) -> JsonObject:
     """Return the kustomize fields that a Flux Kustomization adds to the kustomization in ``directory``."""
-    spec = value["spec"]
     fields: JsonObject = {name: spec[field] for field, name in _SAME_NAMES.items() if string_at(spec, field)}
-    components = [directory / name for name in _items(spec, "components") if isinstance(name, str)]
-    optional = spec.get("ignoreMissingComponents") is True
-    fields["components"] = [str(path) for path in components if not optional or os.path.isdir(path)]  # noqa: PTH112
-    fields["images"] = _items(spec, "images")
-    fields["patches"] = [
-        {name: patch[name] for name in ("patch", "target") if name in patch}
-        for patch in _items(spec, "patches")
-        if isinstance(patch, dict)
-    ]
-    if isinstance(common := spec.get("commonMetadata"), dict):
-        metadata = {name: values for name in ("labels", "annotations") if (values := _strings(common.get(name)))}
+    components = [directory / name for name in items_at(spec, "components") if isinstance(name, str)]
+    optional = value_at(spec, "ignoreMissingComponents") is True
+    present = [str(path) for path in components if not optional or os.path.isdir(path)]  # noqa: PTH112
+    return fields | ({"components": present} if present else {}) | patches(spec)
+
+
+def patches(spec: Json) -> JsonObject:
+    """Return the kustomize fields for the ``images``, inline ``patches`` and ``commonMetadata`` in a spec."""
+    inline = [it for it in items_at(spec, "patches") if string_at(it, "patch")]
+    found = [{name: patch[name] for name in ("patch", "target") if name in patch} for patch in inline]
+    metadata = {name: _strings(value_at(spec, "commonMetadata", name)) for name in ("labels", "annotations")}
+    if metadata := {name: values for name, values in metadata.items() if values}:
         patch = {"apiVersion": "v1", "kind": "Any", "metadata": {"name": "any"} | metadata}
-        fields["patches"].append({"patch": json.encode(patch).decode(), "target": {"kind": ".*"}})
-    return {name: field for name, field in fields.items() if field}
+        found.append({"patch": json.encode(patch).decode(), "target": {"kind": ".*"}})
+    return {name: field for name, field in (("images", items_at(spec, "images")), ("patches", found)) if field}
 
 
 def _agreed(mappings: Iterable[Mapping[str, str]]) -> dict[str, str]:
@@ -178,11 +236,12 @@ def _is_source(value: JsonObject, reference: Json, kustomization: JsonObject) ->
     return string_at(value, "metadata", "name") == string_at(reference, "name") and len(namespaces) < 2
 
 
-def _data(source: JsonObject) -> dict[str, str]:
-    data = _strings(source.get("data"))
+def data(source: JsonObject) -> dict[str, str]:
+    """Return the entries of a ConfigMap or Secret. Those that cannot be decoded are `UNKNOWN`."""
+    entries = _strings(source.get("data"))
     if source["kind"] == "Secret":
-        data = {name: _decode(text) for name, text in data.items()} | _strings(source.get("stringData"))
-    return data
+        entries = {name: _decode(text) for name, text in entries.items()} | _strings(source.get("stringData"))
+    return entries
 
 
 def _decode(text: str) -> str:
@@ -194,7 +253,3 @@ def _decode(text: str) -> str:
 
 def _strings(value: Json) -> dict[str, str]:
     return {name: text for name, text in value.items() if isinstance(text, str)} if isinstance(value, dict) else {}
-
-
-def _items(value: JsonObject, field: str) -> list[Json]:
-    return items if isinstance(items := value.get(field), list) else []

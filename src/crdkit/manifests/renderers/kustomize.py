@@ -132,7 +132,7 @@ class Sources:
         """Why the kustomization must not be built."""
         self.is_plain = True
         """Whether it only lists local resources."""
-        self._tree, self._checkout = tree, tree.listing.scopes[file].checkout
+        self._tree, self._checkout = tree, tree.scope(file).checkout
         self._seen: set[tuple[Path, str]] = set()
         self._pending: list[tuple[Path, Json]] = [(file.parent, content)]
         for base, value in self._pending:  # The list grows meanwhile.
@@ -212,7 +212,12 @@ def prepare(tree: Tree, sources: Sources, origin: Origin, *flags: str, directory
     if sources.needs_network:
         tree.skip([file, *sources.others], NEEDS_NETWORK)
         warning = f"not built, because {sources.remote[0]} {NEEDS_NETWORK}"
-        return Build(file=file, trace=lambda _: (), warnings=[warning])
+        return Build(
+            file=file,
+            trace=lambda _: (),
+            warnings=[warning],
+            unchecked=f"kustomization needs --allow-remote: {sources.remote[0]}",
+        )
     if sources.problems:
         return failed_build(file, sources.files, sources.problems[0])
     build = Build(file=file, sources=sources.files, origin=origin, trace=partial(_trace, tree, sources))
@@ -261,6 +266,19 @@ def _run_generated(content: JsonObject, options: ReadOptions, *flags: str) -> li
             for path, written in relative.items():  # The message must be the same on every run.
                 message = message.replace(f"'{written}'", f"'{path}'")
             raise DocumentError(message, 1) from error
+
+
+def transform(objects: Sequence[Document], content: JsonObject, options: ReadOptions) -> list[Document]:
+    """Return objects after the patches and other changes in a kustomization. Raises `DocumentError`."""
+    with tempfile.TemporaryDirectory(prefix="crdkit-") as name:
+        directory, known = files.real(name), {object_key(document.value): document for document in objects}
+        (directory / "objects.yaml").write_bytes(b"".join(b"---\n# \n%b\n" % json.encode(it.value) for it in objects))
+        (directory / FILE_NAMES[0]).write_bytes(json.encode(content | {"resources": ["objects.yaml"]}))
+        try:
+            output = _run(directory, options)
+        except DocumentError as error:
+            raise DocumentError(str(error).replace(str(directory), "the post-renderer"), 1) from error
+    return [replace(known.get(object_key(it.value), it), value=it.value) for it in output]
 
 
 def _with_origin(document: Document, directory: Path) -> Document:

@@ -21,8 +21,8 @@ _OFFLINE: Final = {
 """An environment in which downloads fail, such as that of a ``$ref`` in a chart's values.schema.json."""
 
 
-def run(command: Sequence[str], *, allow_remote: bool, hint: str) -> bytes:
-    """Run a command and return its output.
+def run(command: Sequence[str], *, allow_remote: bool, hint: str = "", **variables: str) -> bytes:
+    """Run a command with some more environment ``variables``, and return its output.
 
     Raises `DocumentError` on failure. ``hint`` names the options of crdkit that pass flags to the command.
     """
@@ -37,13 +37,13 @@ def run(command: Sequence[str], *, allow_remote: bool, hint: str) -> bytes:
             capture_output=True,
             timeout=_TIMEOUT_SECONDS,
             check=False,
-            env=None if allow_remote else os.environ | _OFFLINE,
+            env={**os.environ, **variables, **({} if allow_remote else _OFFLINE)},
         )
     except (OSError, ValueError, subprocess.TimeoutExpired) as error:
         raise DocumentError(f"'{name}' failed: {error}", 1) from error
     if process.returncode:
         reason = " ".join(process.stderr.decode(errors="replace").split())
-        raise DocumentError(f"'{name}' failed: {reason} (if it needs options, use {hint})", 1)
+        raise DocumentError(f"'{name}' failed: {reason}" + f" (if it needs options, use {hint})" * bool(hint), 1)
     if len(process.stdout) > documents.MAX_BYTES:
         raise DocumentError(f"the output of '{name}' is larger than {documents.MAX_BYTES} bytes", 1)
     return process.stdout

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+
 from crdkit.manifests import git, loading, sources
 from crdkit.manifests.documents import Document, NoInput, parsed
 from crdkit.manifests.options import ReadOptions
@@ -17,20 +21,41 @@ class Revision:
 
     ``source`` is the command-line argument to read. If it is just a git revision, the path comes from the ``other``
     argument: in ``crdkit diff main crds/``, ``main`` means ``main:crds/``. Raises `NoInput` if the source is
-    unreadable or malformed.
+    unreadable or malformed. What is missing or malformed in the old revision of a git repository is only a warning.
     """
 
-    def __init__(self, source: str, other: str, options: ReadOptions) -> None:
+    def __init__(self, source: str, other: str, options: ReadOptions, *, is_old: bool = False) -> None:
         self.is_cluster = source.startswith(sources.CLUSTER)
         self.documents: dict[str, Document] = {}
         self.options = options
-        self.manifests = loading.load(git.with_paths(source, [other]), options)
+        locations = git.with_paths(source, [other], is_base=is_old)
+        self._is_base = is_old and git.is_revision_path(locations[0])
+        self.manifests = loading.load(locations, replace(options, is_base=self._is_base))
         self._loaded: dict[str, CRD] = {}
-        for document in parsed(self.manifests.inputs):
-            if is_crd(document.value):
-                self._add(document)
-        if not self.documents and not self.is_cluster:
-            raise NoInput(f"no CRDs found in {source}")
+        for item in self.manifests.inputs:
+            with self._tolerating(item.file):
+                for document in parsed([item]):
+                    if is_crd(document.value):
+                        self._add(document)
+        if not (self.documents or self.is_cluster or (self.manifests.warnings and self._is_base)):
+            with self._tolerating(source):
+                raise NoInput(f"no CRDs found in {source}")
+
+    @contextmanager
+    def _tolerating(self, file: str) -> Iterator[None]:
+        try:
+            yield
+        except NoInput as error:
+            if not self._is_base:
+                raise
+            self.manifests.warnings.append((file, f"left out of the comparison: {error}"))
+
+    def has_valid(self, name: str) -> bool:
+        """Return whether there is a valid CRD with a name. Raises `NoInput` if one outside a git base is invalid."""
+        if name in self.documents:
+            with self._tolerating(self.documents[name].file):
+                self.load(name)
+        return name in self._loaded
 
     def _add(self, document: Document) -> None:
         match document.value:
@@ -78,10 +103,10 @@ def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: b
     if name not in new.documents:
         return [Change(name, None, ".", Verdict.BREAKING, "CRD removed")]
     crd = new.load(name)
-    if name not in old.documents:
-        return [Change(name, None, ".", Verdict.COMPATIBLE, "CRD added")]
-    manifest = old.documents[name].value
+    manifest = old.documents[name].value if name in old.documents else {}
     if deep_equal(manifest.get("spec"), new.documents[name].value["spec"]):
         return []
+    if not old.has_valid(name):
+        return [Change(name, None, ".", Verdict.COMPATIBLE, "CRD added")]
     stored_versions = manifest.get("status", {}).get("storedVersions") if old.is_cluster else None
     return diff_crds(old.load(name), crd, stored_versions=stored_versions or (), checks_objects=checks_objects)

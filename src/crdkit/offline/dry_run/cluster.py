@@ -22,7 +22,7 @@ from crdkit.meta.records import record
 from crdkit.meta.status import StatusError
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.validation import names
-from crdkit.meta.values import deep_copy, string_at
+from crdkit.meta.values import deep_copy, items_at, string_at
 from crdkit.meta.version import KubeVersion
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult, status_errors
 from crdkit.registry import metadata
@@ -192,6 +192,21 @@ class TargetCluster:
         await self._registry.cache.put(key, data, expected=entry.revision if entry else ABSENT)
         if applied := kubectl_apply.recorded(obj):
             self._last_applied[key] = applied
+
+    async def forget(self, resource: Resource, manifest: JsonObject) -> None:
+        """Remove an object straight from storage, if it is there."""
+        if entry := self._stored(resource, manifest):
+            await self._registry.cache.delete(entry.key, expected=entry.revision)
+            self._last_applied.pop(entry.key, None)
+            self._with_managers.discard(entry.key)
+
+    async def restore_stored_versions(self, crd: JsonObject) -> None:
+        """Give a stored CRD the ``storedVersions`` of its manifest, which a create has dropped."""
+        versions, resource = items_at(crd, "status", "storedVersions"), self._registry.crd_resource
+        if versions and all(isinstance(it, str) for it in versions) and (entry := self._stored(resource, crd)):
+            stored = json.decode(entry.value)
+            stored["status"]["storedVersions"] = versions
+            await self._registry.cache.put(entry.key, json.encode(stored), expected=entry.revision)
 
     async def restore_crd(self, crd: JsonObject) -> None:
         """Put a new CRD, which is valid and established, straight into storage."""

@@ -49,8 +49,8 @@ def _parts(steps: list[Step], size: int) -> Iterator[list[Step]]:
 
 
 def _needed(part: list[Step], contents: Contents) -> Iterator[Step]:
-    """Yield the context and the existing objects that some objects of a cluster need. Unused CRDs are left out."""
-    numbers, keys = {step.subject.number for step in part}, {step.key for step in part}
+    """Yield the context that some objects of a cluster need. Unused CRDs are left out."""
+    numbers = {step.subject.number for step in part}
     own = {step.key: step for step in contents.checked if step.is_context}
     replaced = contents.borrowed.keys() - own.keys()
     others = [
@@ -58,9 +58,7 @@ def _needed(part: list[Step], contents: Contents) -> Iterator[Step]:
         for step in (contents.borrowed | own).values()
         if step.subject.number not in numbers
     ]
-    others += [
-        step for step in contents.existing if (step.key not in replaced if step.is_context else step.key in keys)
-    ]
+    others += [step for step in contents.existing if step.key not in replaced]
     kinds = {step.key.group_kind for step in part}
     groups = {_api_group(step) for step in part if is_crd(step.document.value)}  # The names of CRDs can conflict.
     # Type checking needs the CRDs of the groups that a policy mentions. The policy may still be malformed here.

@@ -6,11 +6,12 @@ An error is left out if it is in an unknown field, if a guess changes it, or if 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import Final, NamedTuple, Protocol, TypeAlias
 
 from crdkit.manifests import lines, variables
+from crdkit.manifests.causes import field_path, scalars
 from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import deep_copy
 from crdkit.offline.dry_run.result import ValidationError, ValidationResult
@@ -84,7 +85,7 @@ class Search:
     ) -> None:
         self._names, self._target = names, target
         self._manifest: JsonObject = self._with_guessed_keys(manifest)
-        self._known = dict(_scalars(self._manifest))
+        self._known = dict(scalars(self._manifest))
         self._unknown: dict[_Path, list[str]] = {}
         """The known text around the unknown parts of each value."""
         for path, value in list(self._known.items()):
@@ -95,12 +96,12 @@ class Search:
                     del self._known[path]
         self._rules: list[Rule] = []
         self._trials: list[_Trial] = []
-        self.fields = list(map(_field_path, self._unknown))
+        self.fields = list(map(field_path, self._unknown))
         """The paths of the unknown values."""
 
     async def run(self) -> ValidationResult:
         """Return the response to the best guesses, with only the errors that do not depend on them."""
-        self._rules, existing = list(self._target.rules()), dict(_scalars(self._target.existing))
+        self._rules, existing = list(self._target.rules()), dict(scalars(self._target.existing))
         candidates = {path: self._candidates(path, existing) for path in self._unknown}
         best = await self._try({path: guesses[0] for path, guesses in candidates.items()})
         if best.depth == _NOT_DECODED:  # A null can be decoded as any type.
@@ -118,7 +119,7 @@ class Search:
     def _candidates(self, path: _Path, existing: dict[_Path, Json]) -> list[Json]:
         """Return the values to try in a field: its present one, typical ones, and those of fields that it may match."""
         texts = _TEXTS[::-1][1:] if path[0] == "data" else _TEXTS  # A Secret's data must be base64.
-        parts, unique = self._unknown[path], 30_000 + self.fields.index(_field_path(path))
+        parts, unique = self._unknown[path], 30_000 + self.fields.index(field_path(path))
         related = [it for at, it in self._known.items() if at[-1] == path[-1] or at[:-1] == path[:-1]]
         return [
             *self._fitting(path, [existing[path]] if path in existing else []),
@@ -192,21 +193,9 @@ class Search:
         return [self._with_guessed_keys(item) for item in value] if isinstance(value, list) else value
 
 
-def _scalars(value: Json, path: _Path = ()) -> Iterator[tuple[_Path, Json]]:
-    if isinstance(value, dict | list):
-        for key, item in value.items() if isinstance(value, dict) else enumerate(value):
-            yield from _scalars(item, (*path, key))
-    elif value is not None:
-        yield path, value
-
-
 def _is_text(guess: Json) -> bool:
     """Return whether a guess has several words. A variable in such a text cannot give it another type."""
     return isinstance(guess, str) and " " in guess
-
-
-def _field_path(path: _Path) -> str:
-    return "".join(f"[{part}]" if isinstance(part, int) else f".{part}" for part in path).lstrip(".")
 
 
 def _is_about(error: ValidationError, path: _Path, guess: Json = None) -> bool:

@@ -9,15 +9,16 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
-from itertools import takewhile
 from pathlib import PurePath
 from typing import Final, NamedTuple
 
+from crdkit.manifests.documents import Document
 from crdkit.manifests.files import relative_path
 from crdkit.manifests.identity import ObjectKey
 from crdkit.manifests.origin import NO_OVERLAY, Overlay
 from crdkit.meta.values import string_at
 from crdkit.offline.dry_run.crd import is_crd
+from crdkit.offline.validate import updates
 from crdkit.offline.validate.plan import Role, Stage, Step, grouped
 
 _PERMISSIVE_KINDS: Final = ("CustomResourceDefinition", "PriorityClass", "RuntimeClass")
@@ -28,6 +29,7 @@ class Contents(NamedTuple):
 
     checked: list[Step]
     existing: list[Step]
+    """The context that exists already."""
     borrowed: dict[ObjectKey, Step]
     """The context that comes from other overlays and from plain manifests."""
 
@@ -73,15 +75,15 @@ def _successor(overlay: Overlay, old: Collection[Overlay], new: set[Overlay]) ->
     """Return an old overlay itself if it still exists, or else the added one whose path ends most like its own."""
 
     def common_ending(other: Overlay) -> int:
-        pairs = zip(reversed(PurePath(overlay.path).parts), reversed(PurePath(other.path).parts), strict=False)
-        return len(list(takewhile(lambda pair: pair[0] == pair[1], pairs)))
+        return updates.common_ending(overlay.path, other.path)
 
     if overlay in new:
         return overlay
     added = [it for it in sorted(new.difference(old)) if it._replace(path=overlay.path) == overlay]
     if common_ending(best := max(added, key=common_ending, default=NO_OVERLAY)):
         return best
-    return NO_OVERLAY if len(old) == 1 else overlay  # A single one describes the cluster of all the input.
+    has_other_values = any(it.path == overlay.path for it in new)
+    return NO_OVERLAY if len(old) == 1 and not has_other_values else overlay  # One describes the cluster of all input.
 
 
 def clusters(steps: Sequence[Step]) -> Iterator[Contents]:
@@ -91,17 +93,34 @@ def clusters(steps: Sequence[Step]) -> Iterator[Contents]:
     existing = grouped(old, lambda step: step.overlay)
     context = [step for step in (*old, *(step for own in checked.values() for step in own)) if step.is_context]
     candidates, shared = grouped(context, lambda step: step.key), _shared_context(checked)
+    steps_by_key = grouped(steps, lambda step: step.key)
+    checked = {overlay: _with_predecessors(own, steps_by_key) for overlay, own in checked.items()}
     for members in _overlays_by_cluster(checked, existing):
         first = members[0]
         own_old = existing.get(NO_OVERLAY, []) + (existing.get(first, []) if first != NO_OVERLAY else [])
-        if first.is_plain:  # A plain manifest can update an object of any overlay.
-            own_old = [it for it in old if not it.is_context and it.overlay not in (first, NO_OVERLAY)] + own_old
         borrowed = _agreed_context(candidates, {step.key for step in own_old}, is_plain=first.is_plain) | shared
         yield Contents(
             [step for member in members for step in checked[member]],
-            own_old,
+            [step for step in own_old if step.is_context],
             {key: step._replace(is_disputed=_is_disputed(step, candidates[key])) for key, step in borrowed.items()},
         )
+
+
+def _with_predecessors(steps: Sequence[Step], by_key: dict[ObjectKey, list[Step]]) -> list[Step]:
+    """Give each ordinary object the one that it updates: that of its own overlay, or else one that it can reach."""
+
+    def is_reachable(step: Step, old: Step) -> bool:
+        is_same_release = step.document.origin.label == old.document.origin.label != ""
+        return step.overlay.is_plain or old.overlay == NO_OVERLAY or is_same_release
+
+    def previous(step: Step) -> Document | None:
+        old = [it for it in by_key[step.key] if it.role is Role.EXISTING and step.key.name and not step.is_context]
+        own = [it for it in old if it.overlay == step.overlay]
+        new = (it for it in by_key[step.key] if it.role is Role.CHECKED and (not own or it.overlay == step.overlay))
+        found = updates.predecessor(step, own or [it for it in old if is_reachable(step, it)], new)
+        return found.document if found else None
+
+    return [step._replace(previous=previous(step)) for step in steps]
 
 
 def _overlays_by_cluster(checked: dict[Overlay, list[Step]], existing: Collection[Overlay]) -> list[list[Overlay]]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
+from dataclasses import replace
 from typing import Final, NamedTuple, TypeVar
 
 from crdkit.manifests.documents import Document, Input, objects
@@ -20,6 +21,7 @@ from crdkit.manifests.origin import Overlay
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
 from crdkit.meta.version import SUPPORTED, KubeVersion
+from crdkit.offline.dry_run.cluster import without_metadata
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.validate.library import CRDLibrary
 from crdkit.offline.validate.results import parse_finding
@@ -84,6 +86,8 @@ class Step(NamedTuple):
     document: Document
     is_disputed: bool = False
     """Whether this is a CRD from another overlay, and a third one has different schemas for it."""
+    previous: Document | None = None
+    """The existing object that this one updates, unless it is context."""
 
     @property
     def overlay(self) -> Overlay:
@@ -161,6 +165,8 @@ class Plan:
 
     def _add_step(self, document: Document, role: Role, file: str, number: int) -> None:
         kind = group_kind(document.value)
+        if document.origin.has_deploy_tool and not self._namespaced.get(kind, True):
+            document = replace(document, value=without_metadata(document.value, "namespace"))
         name = display_name(document.value, namespaced=self._namespaced.get(kind, False))
         if document.origin.label:
             name += f" (rendered from {document.origin.label})"

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final
 
-from crdkit.manifests import lines
+from crdkit.manifests import causes, lines
 from crdkit.manifests.documents import Document, DocumentError
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.result import ValidationResult
@@ -13,6 +14,8 @@ from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.report.findings import Finding, Severity, Subject
 
 RULES_NOT_CHECKED: Final = "some validation rules were not checked"
+_INVALID: Final = "Invalid value: "
+_MAX_VALUE_LENGTH: Final = 160
 _SHARED_FIELD_PATHS: Final = {
     "spec.validation": "spec.versions[0].schema",
     "spec.subresources": "spec.versions[0].subresources",
@@ -35,6 +38,19 @@ def result_findings(
     ``validation`` decides whether unknown fields become errors, warnings or nothing. ``result`` itself must have
     been produced with fieldValidation=Warn, because Strict would stop at unknown fields and hide other errors.
     """
+    for finding in _findings(document, subject, result, validation):
+        field = lines.error_path(finding.field, finding.message)
+        if finding.severity is not Severity.ERROR:
+            yield finding
+        elif cause := causes.find(document.values, field, finding.message):
+            yield replace(finding, place=cause[0], line=cause[1])
+        else:
+            yield replace(finding, severity=Severity.WARNING) if document.is_uncertain else finding
+
+
+def _findings(
+    document: Document, subject: Subject, result: ValidationResult, validation: FieldValidation
+) -> Iterator[Finding]:
     yield from _errors(document, subject, result)
     unknown = {f'unknown field "{path}"': path for path in result.unknown_fields}
     if validation is not FieldValidation.IGNORE:
@@ -58,7 +74,16 @@ def _errors(document: Document, subject: Subject, result: ValidationResult) -> I
             continue
         line = document.line(_manifest_path(document, lines.error_path(error.path, error.message)))
         last_line = max(last_line, line)
-        yield Finding(subject, line, Severity.ERROR, error.path, error.message)
+        yield Finding(subject, line, Severity.ERROR, error.path, _shortened(error.message))
+
+
+def _shortened(message: str) -> str:
+    """Return an error without a long object or the unchanged lines of a diff, which may have generated values."""
+    first, *rest = message.split("\n")
+    end = max(first.rfind("}: "), first.rfind("]: "))
+    if first.startswith(_INVALID) and not first.startswith(f'{_INVALID}"') and end > _MAX_VALUE_LENGTH:
+        first = f"{_INVALID}{{...}}{first[end + 1 :]}"
+    return "\n".join([first, *([line for line in rest if line.startswith(("+", "-"))] or rest)])
 
 
 def _manifest_path(document: Document, path: str) -> str:

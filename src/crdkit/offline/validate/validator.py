@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from functools import partial
+from pathlib import PurePath
 from typing import Final
 
 from crdkit.gocompat import json
-from crdkit.manifests import kubectl_apply, parallel
-from crdkit.manifests.documents import Input
+from crdkit.manifests import exclusions, kubectl_apply, parallel
+from crdkit.manifests.documents import Document, Input
 from crdkit.manifests.identity import GroupKind, ObjectKey, defined_kind, served_versions
 from crdkit.manifests.origin import NO_OVERLAY, Overlay
 from crdkit.meta.records import record
@@ -38,6 +40,7 @@ from crdkit.offline.validate import (
     placeholders,
     rule_reads,
     unknown_kinds,
+    updates,
 )
 from crdkit.offline.validate.library import CATALOG_HINT, CRDLibrary
 from crdkit.offline.validate.plan import Plan, Role, Step
@@ -150,15 +153,22 @@ def _redefinitions(steps: Sequence[Step], settings: Settings) -> Iterator[Findin
     for step in steps:
         document, is_stored = step.document, step.is_context
         overlay = NO_OVERLAY if settings.store else step.overlay
-        scope = step.key, step.role, overlay, "" if is_stored else document.origin.label
+        scope = step.key, step.role, overlay, "" if is_stored else document.origin.label or _applied_with(document.file)
         previous, seen[scope] = seen.get(scope), step
         if previous is None or not step.key.name or _is_skipped(step, settings):
+            continue
+        if step.role is Role.EXISTING and not is_stored:  # Each has its own successor.
             continue
         if not is_stored or (
             previous.document.value != document.value and previous.document.source is not document.source
         ):
             message = f"also defined at {previous.document.file}:{previous.document.line()}"
             yield _finding(step, "", message + ("; the last definition is used" if is_stored else ""))
+
+
+def _applied_with(file: str) -> str:
+    """Return what identifies the plain manifests that are applied together: a directory, or one example or test."""
+    return file if exclusions.test_directory(file) else str(PurePath(file).parent)
 
 
 def _ignored(steps: Sequence[Step]) -> Iterator[Finding]:
@@ -227,6 +237,12 @@ class _Validator:
             return
         settings = self._settings
         store = settings.store or (step.is_context and self._inputs[step.key] is step)
+        old = it.document if (it := self._existing.get(step.key)) else step.previous
+        if old and step.document.is_kept and step.role is Role.CHECKED:
+            await self._check_kept(step, old, report)
+            return
+        if step.previous and (problem := await self._store_old(step, step.previous)):
+            report.findings.append(_not_an_update(step, problem))
 
         async def send(manifest: JsonObject, *, final: bool) -> ValidationResult:
             return await self._apply(step, manifest, settings.deployer, report, store=store and final)
@@ -234,10 +250,22 @@ class _Validator:
         if settings.store:
             outcome = placeholders.Outcome(await send(step.document.value, final=True))
         else:
-            existing = old.document.value if (old := self._existing.get(step.key)) else {}
-            target = guesses.Target(send, partial(self._rules, step), existing)
+            target = guesses.Target(send, partial(self._rules, step), old.value if old else {})
             outcome = await placeholders.check(step.document, target)
-        result = outcome.result
+        if step.previous and (resource := self._cluster.find(step.previous.value)):
+            await self._cluster.forget(resource, step.previous.value)
+        self._record(step, outcome, report)
+
+    async def _check_kept(self, step: Step, old: Document, report: Report) -> None:
+        """Check a CRD as a create, and leave the existing one in place for the other objects, as Helm does."""
+        result = await self._apply(step, step.document.value, Deployer(Method.CREATE), report, store=False)
+        self._record(step, placeholders.Outcome(replace(result, errors=[]) if result.code == 409 else result), report)
+        if old.value.get("spec") != step.document.value.get("spec") and not old.is_stored:
+            message = "Helm does not upgrade the CRDs in crds/, so the existing one stays"
+            report.findings.append(replace(_finding(step, "", message), can_fail=False))
+
+    def _record(self, step: Step, outcome: placeholders.Outcome, report: Report) -> None:
+        result, settings = outcome.result, self._settings
         report.checked.append(step.subject)
         report.findings += result_findings(step.document, step.subject, result, settings.validation)
         report.findings += [_finding(step, path, message) for path, message in outcome.warnings]
@@ -329,33 +357,27 @@ class _Validator:
         return result
 
     async def _add_existing(self, step: Step) -> None:
-        """Load an existing object, given with ``--against``, into the in-memory cluster if it is needed.
-
-        It is needed if a manifest updates it, or if it affects other objects, as a CRD or a policy does.
-        """
-        update, problem = self._inputs.get(step.key), ""
+        """Store an existing object that affects others, such as a CRD or a policy, unless it will be recreated."""
+        update = self._inputs.get(step.key)
         if step.document.is_stored:
             await self._cluster.restore_crd(step.document.value)
-        elif step.is_context:
+        elif not (update and updates.is_created(update.document)):
             manifest = without_metadata(step.document.value, "uid", "managedFields")
             result = await self._apply(step, manifest, self._earlier, self._report, store=True)
-            problem = result.message
-            if problem and step.role is Role.CATALOG:
+            if not (problem := result.message):
+                await self._cluster.restore_stored_versions(manifest)
+            elif step.role is Role.CATALOG:
                 self._report.findings.append(_finding(step, "", f"the catalog's CRD is unusable: {problem}"))
-            elif problem and update is None:
+            elif update is None:
                 self._report.findings += result_findings(step.document, step.subject, result, FieldValidation.IGNORE)
-        elif update and step.key.name and self._cluster.find(update.document.value):
-            problem = await self._store_old(step, update.document.value["apiVersion"])
-        if problem and update and update.role is Role.CHECKED:
-            message = f"validated as a create, not an update: {problem}"
-            self._report.findings.append(_finding(update, "apiVersion", message))
+            elif update.role is Role.CHECKED:
+                self._report.findings.append(_not_an_update(update, problem))
 
-    async def _store_old(self, step: Step, new_api_version: str) -> str:
-        """Store an object given with ``--against``, so that its new manifest is later validated as an update.
-
-        ``new_api_version`` is the apiVersion of the new manifest. Returns an error message, or "" on success.
-        """
-        old = step.document.value
+    async def _store_old(self, step: Step, existing: Document) -> str:
+        """Store the object that a manifest updates. Return an error message, or "" on success."""
+        old, new_api_version = existing.value, step.document.value.get("apiVersion", "")
+        if _missing_identity_field(old) or not self._cluster.find(step.document.value):
+            return ""
         if (resource := self._cluster.find(old)) is None:
             return unknown_kinds.not_served(old, {}).message
         if step.is_webhook_configuration or placeholders.is_encrypted(old):
@@ -375,6 +397,10 @@ class _Validator:
         except ObjectDecodeError as error:
             return str(error)
         return ""
+
+
+def _not_an_update(step: Step, problem: str) -> Finding:
+    return replace(_finding(step, "apiVersion", f"validated as a create, not an update: {problem}"), can_fail=False)
 
 
 def _missing_identity_field(manifest: JsonObject) -> str | None:

@@ -1,0 +1,254 @@
+"""The validate command on releases, and on changes to a repository."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.cli.commands.test_manifest_commands import crdkit
+from tests.manifests.charts import SERVICE, application, block, chart, helm_release
+from tests.manifests.repository import (
+    commit,
+    config_map,
+    deployment,
+    flux,
+    git,
+    needs_helm,
+    needs_kustomize,
+    obj,
+    project,
+    stream,
+    write,
+)
+from tests.offline.crontabs import crontab, make_crd, version
+
+__all__ = ["project"]
+pytestmark = [needs_helm, needs_kustomize]
+SETTINGS = config_map("settings")
+
+
+def run(*arguments: str) -> tuple[int, str]:
+    result = crdkit("validate", *arguments)
+    return result.exit_code, result.stdout + result.stderr
+
+
+def job(image: str, **annotations: str) -> dict[str, Any]:
+    pod = {"restartPolicy": "Never", "containers": [{"name": "a", "image": image}]}
+    return obj("Job", "a", "batch/v1", metadata={"annotations": annotations}, spec={"template": {"spec": pod}})
+
+
+def line_of(file: str, text: str) -> int:
+    return next(number for number, line in enumerate(Path(file).read_text().splitlines(), 1) if text in line)
+
+
+@pytest.mark.parametrize(
+    ("files", "file", "name"),
+    [
+        ({"a.yaml": block(helm_release(values={"port": 70000}))}, "a.yaml", "HelmRelease shop/web"),
+        (
+            {"a.yaml": application(helm={"valueFiles": ["b.yaml"]}), "c/b.yaml": "a: b\nport: 70000"},
+            "c/b.yaml",
+            "Application web",
+        ),
+        (
+            {"a.yaml": block(application(helm={"parameters": [{"value": "70000", "name": "port"}]}))},
+            "a.yaml",
+            "Application web",
+        ),
+    ],
+)
+@pytest.mark.parametrize("schema", [{}, {"properties": {"port": {"maximum": 65535}}}])
+def test_an_error_names_the_release_and_the_value(
+    files: dict[str, object], file: str, name: str, schema: object
+) -> None:
+    write(chart() | files | {"c/values.schema.json": schema})
+    status, output = run(".")
+    assert (status, name in output.splitlines()[0]) == (1, True)
+    assert output.startswith(f"{file}:{line_of(file, '70000')}: error: ")
+
+
+def test_missing_values_leave_only_the_errors_that_known_values_cause() -> None:
+    references = [{"kind": "Secret", "name": "elsewhere"}]
+    write(chart() | {"c/values.yaml": "", "a.yaml": helm_release(valuesFrom=references)})
+    assert run(".")[0] == 0
+    write({"a.yaml": helm_release(valuesFrom=references, values={"protocol": "HTTP"})})
+    assert run(".")[0] == 1
+
+
+def test_one_option_fails_what_is_unchecked() -> None:
+    write({"a.yaml": stream(SETTINGS, application("", chart="c", repoURL="https://example.com"))})
+    status, output = run(".")
+    assert (status, "1 object checked only in part" in output, "add: --allow-remote" in output) == (0, True, True)
+    assert run(".", "--fail-on-unchecked")[0] == 1
+    assert run(".", "--fail-on-unchecked", "--skip-kind", "Application")[0] == 0
+
+
+@pytest.mark.parametrize(
+    ("annotation", "status"),
+    [
+        ("a=b", 1),
+        ("helm.sh/hook=pre-install,pre-upgrade", 0),
+        ("argocd.argoproj.io/hook=PreSync", 0),
+        ("argocd.argoproj.io/sync-options=Replace=true", 1),
+        ("argocd.argoproj.io/sync-options=Force=true,Replace=true", 0),
+        ("kustomize.toolkit.fluxcd.io/force=Enabled", 0),
+        ("kustomize.toolkit.fluxcd.io/force=disabled", 1),
+        ("kustomize.toolkit.fluxcd.io/ssa=IfNotPresent", 0),
+        ("kapp.k14s.io/update-strategy=fallback-on-replace", 0),
+    ],
+)
+def test_what_a_tool_recreates_is_not_an_update(annotation: str, status: int) -> None:
+    annotations = dict([annotation.split("=", 1)])
+    write({"old.yaml": job("a", **annotations), "new.yaml": job("b", **annotations)})
+    assert run("new.yaml", "--against", "old.yaml")[0] == status
+
+
+@pytest.mark.parametrize("force", [False, True])
+def test_a_flux_kustomization_can_force_updates(*, force: bool) -> None:
+    write({"flux.yaml": flux("apps", force=force), "apps/a.yaml": job("a")})
+    commit()
+    write({"apps/a.yaml": job("b")})
+    assert run(".", "--against", "HEAD")[0] == (not force)
+
+
+def test_a_message_about_an_immutable_field_is_short_and_can_be_accepted() -> None:
+    write({"old.yaml": job("a"), "new.yaml": job("b")})
+    arguments = "new.yaml", "--against", "old.yaml"
+    assert "spec.template: Invalid value: {...}: field is immutable\n" in run(*arguments)[1]
+    run(*arguments, "--write-baseline", "accepted.json")
+    assert run(*arguments, "--baseline", "accepted.json")[0] == 0
+
+
+def test_a_crd_keeps_its_stored_versions() -> None:
+    old = make_crd(version("v1") | {"storage": False}, version("v2")) | {"status": {"storedVersions": ["v1", "v2"]}}
+    write({"old.yaml": old, "new.yaml": make_crd(version("v2"))})
+    status, output = run("new.yaml", "--against", "old.yaml")
+    assert (status, 'status.storedVersions[0]: Invalid value: "v1"' in output) == (1, True)
+
+
+@pytest.mark.parametrize(
+    ("policy", "has_crontab", "status"), [("Skip", False, 0), ("Skip", True, 1), ("CreateReplace", False, 1)]
+)
+def test_helm_leaves_the_crds_of_a_chart_alone(policy: str, status: int, *, has_crontab: bool) -> None:
+    write(chart() | {"c/crds/a.yaml": make_crd(), "a.yaml": helm_release(upgrade={"crds": policy})})
+    commit()
+    write({"c/crds/a.yaml": make_crd(version("v2"))})
+    write({"c/templates/b.yaml": crontab() | {"apiVersion": "example.com/v2"}} if has_crontab else {})
+    assert run(".", "--against", "HEAD")[0] == status
+
+
+def test_a_release_is_compared_with_its_earlier_values_even_if_it_moves() -> None:
+    template = json.dumps(deployment(app="{{ .Values.app }}"))
+    write(chart(template=template) | {"x/a.yaml": helm_release(values={"app": "a"}), "b.yaml": SETTINGS})
+    commit()
+    assert run(".", "--against", "HEAD")[0] == 0
+    write({"x/a.yaml": helm_release(values={"app": "b"})})
+    assert run("x", "--against", "HEAD")[0] == 1
+    Path("x").rename("y")
+    assert run(".", "--against", "HEAD")[0] == 1
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "arguments"),
+    [
+        ({}, {"new/a.yaml": SETTINGS}, ["new"]),
+        ({"a.yaml": "kind: ["}, {"a.yaml": SETTINGS}, ["."]),
+        ({"a.yaml": deployment(-1)}, {"a.yaml": deployment()}, ["."]),
+        ({"a.yaml": obj("Namespace", "Shop")}, {"a.yaml": obj("Namespace", "shop")}, ["."]),
+        ({"k/kustomization.yaml": {"resources": ["a.yaml"]}}, {"k/a.yaml": SETTINGS}, ["."]),
+        (chart(), {"c/ci/a.yaml": "port: 81"}, ["c", "--helm-values", "ci/*.yaml"]),
+        (chart(template='{{ fail "a" }}'), chart(), ["."]),
+        ({"x/a.yaml": job("a"), "y/a.yaml": job("b")}, {"z/a.yaml": job("c")}, ["."]),
+        (
+            chart(template=json.dumps(deployment(app="{{ .Values.protocol }}"))),
+            {"c/ci/a.yaml": "protocol: a"},
+            ["c", "--helm-values", "ci/*.yaml"],
+        ),
+        (
+            chart(template='{{ include "b" . }}', dependencies=[{"name": "l", "repository": "https://example.com"}]),
+            chart("c/charts/l", f'{{{{ define "b" }}}}{SERVICE}{{{{ end }}}}'),
+            ["."],
+        ),
+    ],
+)
+def test_the_base_does_not_fail_a_good_change(
+    old: dict[str, object], new: dict[str, object], arguments: list[str]
+) -> None:
+    write(old | {"README": ""})
+    commit()
+    write(new)
+    status, output = run(*arguments, "--against", "HEAD", "--fail-on", "warning", "--fail-on-unchecked")
+    assert status == 0, output
+
+
+def test_the_base_has_its_own_value_files() -> None:
+    write(chart(template=json.dumps(deployment(app="{{ .Values.app }}"))) | {"prod.yaml": "app: a"})
+    commit()
+    write({"prod.yaml": "app: b"})
+    assert run("c", "--helm-values", "prod.yaml", "--against", "HEAD")[0] == 1
+
+
+def test_a_branch_is_compared_with_the_merge_base_and_a_tag_with_itself() -> None:
+    write({"crd/a.yaml": make_crd(), "a.yaml": job("a")})
+    commit()
+    git("branch start", "checkout -qb trunk")
+    write({"crd/a.yaml": make_crd(version("v1"), version("v2") | {"storage": False}), "a.yaml": job("b")})
+    commit()
+    git("checkout -q start")
+    for base, status in (("trunk", 0), ("old", 1)):
+        assert run(".", "--against", base)[0] == crdkit("diff", base, "crd").exit_code == status
+
+
+@pytest.mark.parametrize("old", [None, "kind: [", SETTINGS, make_crd(scope="Wrong")])
+def test_diff_takes_what_the_base_lacks_as_new(old: object) -> None:
+    write({"crd/a.yaml": old} if old else {"README": ""})
+    commit()
+    write({"crd/a.yaml": make_crd()})
+    result = crdkit("diff", "HEAD", "crd")
+    assert (result.exit_code, "CRD added" in result.stdout, ": warning: " in result.stderr) == (0, True, True)
+
+
+@pytest.mark.parametrize(
+    ("post_build", "text", "status"),
+    [
+        ({"substitute": {"A": "a"}}, "echo ${HOME}", 1),
+        ({"substituteStrategy": "Always"}, "echo ${HOME}", 1),
+        ({"substitute": {"A": "a"}}, "echo $${HOME} $HOME ${B:=b} ${A}", 0),
+        ({}, "echo ${HOME}", 0),
+        ({"substitute": {"A": "a"}, "substituteFrom": [{"kind": "Secret", "name": "a"}]}, "${HOME}", 0),
+        ({"substitute": {"A": "a"}, "substituteFrom": [{"kind": "Secret", "name": "a", "optional": True}]}, "${B}", 0),
+    ],
+)
+def test_a_variable_that_flux_lacks_is_an_error(post_build: object, text: str, status: int) -> None:
+    write({"flux.yaml": flux("apps", postBuild=post_build), "apps/a.yaml": config_map("a", k=text)})
+    assert run(".")[0] == status
+
+
+def test_a_misspelled_flux_path_is_an_error() -> None:
+    write({"flux.yaml": flux("./aps"), "apps/a.yaml": SETTINGS})
+    status, output = run(".")
+    assert (status, "did you mean apps?" in output) == (1, True)
+
+
+def test_errors_in_assertions_and_templates_come_with_an_exclusion() -> None:
+    write({"tests/a/b.yaml": deployment(-1), "a.yaml": "kind: A\n{% if a %}", "b.yaml": deployment(-1)})
+    assert "exclude: [a.yaml, tests]" in run(".")[1]
+
+
+def test_examples_do_not_conflict_and_repeated_warnings_are_counted() -> None:
+    write({"examples/a.yaml": SETTINGS, "examples/b.yaml": SETTINGS, "other/a.yaml": SETTINGS})
+    assert " 0 warnings" in run(".")[1]
+    write({f"deploy/{number}.{suffix}": SETTINGS for number in range(9) for suffix in ("yaml", "txt")})
+    assert "and 5 more like these warnings" in run(".")[1]
+    output = run(".", "--verbose")[1]
+    assert (output.count("also defined"), output.count("not YAML or JSON")) == (8, 1)
+
+
+def test_each_failed_value_file_is_named() -> None:
+    write(chart(template='{{ fail "a" }}') | {"c/ci/a.yaml": "", "c/ci/b.yaml": ""})
+    output = run("c", "--helm-values", "ci/*.yaml")[1]
+    assert "error: with ci/a.yaml: " in output
+    assert "error: with ci/b.yaml: " in output
