@@ -75,7 +75,11 @@ def reconcile(kite):
         send("PATCH", "namespaces", "", "/leak?fieldManager=kites", leak, "apply-patch+yaml")
     if "loops" in BUGS and spec["lines"] == 2:
         threading.Timer(0.2, WORK.put, [(namespace, name)]).start()
-    if "refuses" in BUGS and current and current["spec"]["replicas"] != spec["lines"]:
+    if "destroys" in BUGS and spec["lines"] == 2 and kite["metadata"]["generation"] > 1:
+        status["error"] = "failed to recreate the StatefulSet"
+        if current:
+            send("DELETE", "statefulsets", namespace, f"/{name}")
+    elif "refuses" in BUGS and current and current["spec"]["replicas"] != spec["lines"]:
         status["error"] = "the number of lines cannot be changed"
     elif "waits" in BUGS and current and current["status"].get("readyReplicas", 0) < current["spec"]["replicas"]:
         return

@@ -6,6 +6,10 @@ import sys
 
 import pytest
 
+from crdkit.explore.comparison import Difference
+from crdkit.explore.explorer import _discount_chance
+from crdkit.explore.run import Result
+from crdkit.explore.upgrade import Upgrade
 from tests.explore.conftest import differences, explore_kites
 
 pytestmark = [
@@ -88,3 +92,20 @@ def test_an_operator_that_waits_for_unschedulable_pods_does_not_recover() -> Non
 def test_an_old_observed_generation_is_found() -> None:
     expected = 'Kite default/a: status.observedGeneration: "<old generation>", expected "<current generation>"'
     assert differences(explore_kites(LINES, "old-generation")) == [[expected]]
+
+
+@pytest.mark.slow
+def test_an_error_in_the_status_does_not_excuse_a_deletion() -> None:
+    assert "StatefulSet default/a: is missing" in differences(explore_kites(LINES, "destroys"))[0]
+
+
+@pytest.mark.parametrize(("rule", "reruns", "expected"), [("different", "bc", []), ("crash", "", ["crash"])])
+def test_slow_reruns_bring_back_no_random_value_and_hide_no_crash(rule: str, reruns: str, expected: list[str]) -> None:
+    def result(*values: str) -> Result:
+        found = [Difference(rule, "Secret a", ("data",), expected=each, actual="x") for each in values]
+        return Result(Upgrade(0, "edits:a"), differences=found, was_slow=True)
+
+    first = result("a")
+    first.reruns = list(map(result, reruns)) or [result(), result()]
+    _discount_chance(first)
+    assert [each.rule for each in first.differences] == expected

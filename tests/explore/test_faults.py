@@ -79,6 +79,9 @@ def test_only_a_leftover_of_skipped_work_may_be_missing(kind: str, metadata: Jso
     deleted = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "a"}}
     expected = [state(), state(leftover, deleted), state(leftover)]
     assert faults.is_skipped_leftover(expected, 1, Difference("missing", f"{kind} a")) is is_excused
+    child = deleted | {"metadata": {"name": "a", "ownerReferences": [{}]}}
+    without_deletion = [state(), state(leftover, child), state(leftover)]
+    assert faults.is_skipped_leftover(without_deletion, 1, Difference("missing", f"{kind} a")) is (kind != "Secret")
     assert not faults.is_skipped_leftover(expected, 1, Difference("different", f"{kind} a"))
     assert not faults.is_skipped_leftover([state(leftover), *expected[1:]], 1, Difference("missing", f"{kind} a"))
 

@@ -25,7 +25,10 @@ _HEALTHY: Final = re.compile('(?i)"(true|ready|running|healthy|available|active|
 _OUTCOME: Final = re.compile("(?i)ready|available|reconcil|sync|accept|valid")
 _FROM_THE_START: Final = re.compile(r"(?i)^status.*(creat|initial|original)|^metadata\.ownerReferences.*apiVersion$")
 _PASSWORD: Final = re.compile("(?i)pass(word|wd)?$")
-_COMPLAINT: Final = re.compile("(?i)error|fail|invalid|reject|immutable|unsupported|not (allow|support)|cannot|forbid")
+_COMPLAINT: Final = re.compile(
+    "(?i)(?<!without )(?<!no )error|fail(?!over)|invalid|reject|immutable|unsupported|not (allow|support)|cannot|forbid"
+)
+_HISTORY: Final = re.compile("(?i)conditions|last|history|count")
 _MAX_VALUE_LENGTH: Final = 120
 _MIN_RANDOM_LENGTH: Final = 8
 """Shorter values may be equal by chance."""
@@ -106,7 +109,7 @@ def _is_trace(difference: Difference, before: State) -> bool:
     is_summary = _SUMMARY.fullmatch(format_path(path))
     if "<old " in (actual or "") and difference.expected:
         return "conditions" in path and not is_summary
-    if is_summary and _HEALTHY.match(difference.expected or "") and not _HEALTHY.match(actual or ""):
+    if path[0] == "status" and _is_broken(path, difference.expected or "", actual or ""):
         return False
     if name.startswith("Job ") or _FROM_THE_START.search(format_path(path)):
         return True
@@ -114,6 +117,17 @@ def _is_trace(difference: Difference, before: State) -> bool:
     if path[0] == "status":  # Some operators keep their conditions as a log.
         return is_new or difference.expected is None or (actual is None and "conditions" in path)
     return is_new and actual is not None and path[-3:-1] in (("metadata", "annotations"), ("metadata", "labels"))
+
+
+def _is_broken(path: Path, expected: str, actual: str) -> bool:
+    """Return whether a field of a status reports a problem that a fresh install does not have."""
+    field = format_path(path)
+    if _SUMMARY.fullmatch(field) and path[-1] in ("phase", "state", "status") and _HEALTHY.match(expected):
+        return not _HEALTHY.match(actual)
+    if _OUTCOME.search(field) and (expected, actual) in (("true", "false"), ('"True"', '"False"')):
+        return True
+    old, new = (complaint({}, {path: it} if it else {}, any_condition=False) for it in (expected, actual))
+    return bool(new and not old and not _HISTORY.search(field))
 
 
 def _replacements(previous: State, actual: State) -> Iterator[Difference]:

@@ -258,7 +258,8 @@ class _Trial:
         children = {each.object for each in found if not each.is_minor} - {self._sample}
         writes = (it for it in self.updated.requests(self.namespace) if it.step == self.updated.journal.step)
         failed = {actual.masks.original(it.object) for it in writes if it.is_write and it.code >= 400}
-        if not children or children & failed:  # An error in the status is then no refusal.
+        has_deleted = any(not it.startswith("Pod ") for it in actual.deletions - self.before[-1].deletions)
+        if not children or children & failed or has_deleted:  # An error in the status is then no refusal.
             return found, ""
         statuses = self.before[-1].get(self._sample), actual.get(self._sample)
         refusal = complaint(*statuses, any_condition=not self._differ(self.before[-1], actual))

@@ -210,10 +210,12 @@ def _discount_chance(result: Result) -> None:
     if kind_of(result.history) != "edits":
         return
     values = [{each.key: each.expected for each in rerun.differences} for rerun in result.reruns]
-    random = [it for it in result.differences if len({each[it.key] for each in values if it.key in each}) > 1]
+    written = [it for it in result.differences if it.actual]
+    random = [it for it in written if len({each[it.key] for each in values if it.key in each}) > 1]
     result.notes += [f"{it.object}: {format_path(it.path)} varies between runs" for it in random]
     result.differences = [each for each in result.differences if each not in random]
-    if not recurrences(result) and (slow := [it for it in result.reruns if it.was_slow]):
+    was_hurried = any(it.rule != "crash" for it in result.differences) and not recurrences(result)
+    if was_hurried and (slow := [it for it in result.reruns if it.was_slow]):
         vars(result).update(vars(slow[0]), reruns=[each for each in result.reruns if each is not slow[0]])
 
 

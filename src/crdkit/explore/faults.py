@@ -181,6 +181,7 @@ def is_skipped_leftover(expected: Sequence[State], step: int, difference: Differ
     earlier, before, after = expected[step - 1].names if step else set(), expected[step], expected[step + 1]
     name = difference.object.partition(" (")[0]
     has_owner = any("ownerReferences" in obj["metadata"] for obj in after.objects.get(name, ()))
-    is_leftover = not has_owner and any(not after.group(each) for each in before.names)
+    deleted = (before.objects[each][0] for each in before.names if not after.group(each))
+    is_leftover = not has_owner and any("ownerReferences" not in obj["metadata"] for obj in deleted)
     is_skipped = name in before.names - earlier and (is_leftover or name.startswith("PersistentVolumeClaim "))
     return difference.rule == "missing" and is_skipped
