@@ -9,7 +9,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Final
 
-from benchmarks import exploration, gateway, programs, simulation, startup, tools
+from benchmarks import exploration, gateway, programs, releases, simulation, startup, tools
 from benchmarks.results import Row, Skipped
 
 BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
@@ -17,6 +17,7 @@ BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
     "gateway": gateway.measure,
     "validate": tools.measure_validate,
     "crds": tools.measure_crd_library,
+    "releases": releases.measure,
     "testing": tools.measure_test_server,
     "reset": tools.measure_reset,
     "simulation": simulation.measure,
