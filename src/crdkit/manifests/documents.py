@@ -85,11 +85,11 @@ class Document:
     unresolved: frozenset[str] | None = None
     """The variables that substitution left without a value, or None if the object was not substituted."""
     values: Sequence[Document] = ()
-    """The Helm values that the object was rendered with, in increasing precedence."""
+    """The Helm values that the object was rendered with, in increasing precedence, or the patches of a HelmRelease."""
     is_uncertain: bool = False
     """Whether it was rendered without some of its input, so that it may have errors which the deployed one lacks."""
     is_kept: bool = False
-    """Whether its tool leaves an existing object as it is, as Helm does with the CRDs in ``crds``."""
+    """Whether an existing object would stay as it is, as the CRDs in a chart's ``crds`` do."""
 
     def line(self, path: str = "") -> int:
         """Return the 1-based line of a field, or of its nearest existing ancestor."""

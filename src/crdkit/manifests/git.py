@@ -55,7 +55,7 @@ def with_paths(source: str, paths: Sequence[str], *, is_base: bool = False) -> l
         raise NoInput(
             f"the git revision {source} needs a path, but {other} is not one; correct it or use {source}:PATH"
         )
-    if is_base and not _is_revision(f"refs/tags/{source}") and _merge_base(source) not in ("", _commit(source)):
+    if is_base and not _is_revision(f"refs/tags/{source}") and _merge_base(source) != _commit(source):
         source += _MERGE_BASE
     return [f"{source}:./{Path(files.relative_path(path)).as_posix()}" for path in paths]
 
@@ -68,7 +68,8 @@ def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = Fals
     """
     source = locations[0]
     revision = source.partition(":")[0]
-    revision = _merge_base(revision.removesuffix(_MERGE_BASE)) if revision.endswith(_MERGE_BASE) else revision
+    if revision != (branch := revision.removesuffix(_MERGE_BASE)):
+        revision = _merge_base(branch) or branch
     tree = _git(source, "rev-parse", "--verify", "--end-of-options", f"{revision}^{{tree}}").decode().strip()
     prefix = os.fsdecode(_git(source, "rev-parse", "--show-prefix")).rstrip("\n")
     blobs, places, selected = _list_blobs(source, tree), {}, set[_Blob]()
@@ -88,6 +89,11 @@ def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = Fals
     except OSError as error:
         raise NoInput(f"cannot copy {source}: {error.strerror}") from error
     return places, directory / prefix
+
+
+def lacks_merge_base(revision: str) -> bool:
+    """Return whether a revision from `with_paths` stands for a merge base that is unknown, and so for itself."""
+    return revision.endswith(_MERGE_BASE) and not _merge_base(revision.removesuffix(_MERGE_BASE))
 
 
 def _list_blobs(source: str, tree: str) -> list[_Blob]:

@@ -111,6 +111,8 @@ def _load_revision(
             return named.replace(str(root), f"{revision}:").replace(f"{revision}:/", f"{revision}:")
 
         lacking = [(each, "not in that revision, so its objects are new") for each in locations if each not in paths]
+        if git.lacks_merge_base(revision):
+            lacking.append((locations[0], "no merge base, so the branch's latest commit is used; fetch more history"))
         try:
             copy = load_files(list(map(str, paths.values())), working_directory)
         except NoInput as error:

@@ -35,6 +35,16 @@ class Substitution(enum.Enum):
     """Only if the object's Flux Kustomization has ``postBuild``."""
 
 
+class Tool(enum.Enum):
+    """What deploys an object. A ``CHART`` may be installed by Helm or by Argo CD."""
+
+    UNKNOWN = enum.auto()
+    CHART = enum.auto()
+    KUSTOMIZE_CONTROLLER = enum.auto()
+    HELM_CONTROLLER = enum.auto()
+    ARGO_CD = enum.auto()
+
+
 class Origin(NamedTuple):
     """How an object was produced. The default is that of a plain manifest."""
 
@@ -44,10 +54,9 @@ class Origin(NamedTuple):
     substitution: Substitution = Substitution.POSSIBLE
     ancestors: tuple[Path, ...] = ()
     """The directories and the files of releases on the way to this one, for detecting cycles."""
-    has_deploy_tool: bool = False
-    """Whether the object is known to be deployed by something other than kubectl."""
-    is_forced: bool = False
-    """Whether that tool recreates an object which it cannot update."""
+    tool: Tool = Tool.UNKNOWN
+    sync_options: tuple[str, ...] = ()
+    """How the tool applies all objects, in the terms of Argo CD, such as ``Force=true``."""
 
 
 PLAIN: Final = Origin()

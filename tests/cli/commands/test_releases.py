@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from tests.cli.commands.test_manifest_commands import crdkit
-from tests.manifests.charts import SERVICE, application, block, chart, helm_release
+from tests.manifests.charts import SERVICE, application, block, chart, flux_source, helm_release
 from tests.manifests.repository import (
     commit,
     config_map,
@@ -112,6 +112,61 @@ def test_a_flux_kustomization_can_force_updates(*, force: bool) -> None:
     commit()
     write({"apps/a.yaml": job("b")})
     assert run(".", "--against", "HEAD")[0] == (not force)
+
+
+@pytest.mark.parametrize(("name", "status"), [("helm.sh/hook", 0), ("argocd.argoproj.io/hook", 1)])
+def test_a_tool_acts_only_on_its_own_annotations(name: str, status: int) -> None:
+    write(chart(template=json.dumps(job("a", **{name: "pre-upgrade"}))) | {"a.yaml": helm_release()})
+    commit()
+    write({"c/templates/a.yaml": job("b", **{name: "pre-upgrade"})})
+    assert run(".", "--against", "HEAD")[0] == status
+
+
+@pytest.mark.parametrize(("size", "can_expand", "status"), [("3Gi", None, 0), ("1Gi", None, 1), ("3Gi", False, 1)])
+def test_a_claim_can_grow(size: str, status: int, *, can_expand: bool | None) -> None:
+    def claim(size: str) -> object:
+        spec = {"accessModes": ["ReadWriteOnce"], "storageClassName": "a", "resources": {"requests": {"storage": size}}}
+        return obj("PersistentVolumeClaim", "a", spec=spec)
+
+    classes = [] if can_expand is None else [obj("StorageClass", "a", "storage.k8s.io/v1", provisioner="a")]
+    write({"old.yaml": claim("2Gi"), "new.yaml": stream(claim(size), *classes)})
+    assert run("new.yaml", "--against", "old.yaml")[0] == status
+
+
+@pytest.mark.parametrize("change", ["destination", "values", "nothing"])
+def test_a_release_is_not_compared_with_what_is_not_its_earlier_self(change: str) -> None:
+    secret = obj(
+        "Secret", "a", immutable=True, stringData={"a": "{{ randAlpha 9 }}{{ lookup (`v1`) `Secret` `a` `a` }}"}
+    )
+    template = stream(deployment(app="{{ .Values.protocol }}"), secret)
+    release = helm_release(valuesFrom=[{"kind": "ConfigMap", "name": "v", "valuesKey": "a"}] * (change == "values"))
+    write(chart(template=template) | {"a.yaml": application() if change == "destination" else release})
+    commit()
+    if change == "destination":
+        (moved := application(helm={"values": "protocol: a"}))["spec"]["destination"]["name"] = "other"
+        write({"a.yaml": moved})
+    write({"b.yaml": config_map("v", a="protocol: a")})
+    status, output = run(".", "--against", "HEAD", "--fail-on", "warning")
+    assert status == 0, output
+
+
+def test_an_error_that_only_an_install_has_is_found_in_an_update() -> None:
+    write({"a.yaml": SETTINGS})
+    commit()
+    write(chart(template=SERVICE.replace(".Values.port", "ternary 70000 80 .Release.IsInstall")))
+    assert run(".", "--against", "HEAD")[0] == 1
+
+
+def test_an_error_in_a_patched_release_points_to_the_patch() -> None:
+    write(
+        chart()
+        | {"base/a.yaml": helm_release(values={"port": 80}), "base/kustomization.yaml": {"resources": ["a.yaml"]}}
+    )
+    write({"prod/kustomization.yaml": {"resources": ["../base"], "patches": [{"path": "b.yaml"}]}})
+    write({"prod/b.yaml": helm_release(values={"port": 70000})})
+    assert run(".")[1].startswith(
+        f"prod/b.yaml:{line_of('prod/b.yaml', '70000')}: error: Service shop/web (rendered from HelmRelease shop/web in prod)"
+    )
 
 
 def test_a_message_about_an_immutable_field_is_short_and_can_be_accepted() -> None:
@@ -225,6 +280,40 @@ def test_diff_takes_what_the_base_lacks_as_new(old: object) -> None:
 def test_a_variable_that_flux_lacks_is_an_error(post_build: object, text: str, status: int) -> None:
     write({"flux.yaml": flux("apps", postBuild=post_build), "apps/a.yaml": config_map("a", k=text)})
     assert run(".")[0] == status
+
+
+def test_a_variable_that_a_patch_may_give_is_only_a_warning() -> None:
+    write(
+        {
+            "x/flux.yaml": flux("x/apps", postBuild={"substitute": {"A": "a"}}),
+            "x/apps/a.yaml": config_map("a", k="${B}"),
+        }
+    )
+    commit()
+    assert (run(".")[0], run("x")[0], run("x", "--fail-on", "warning")[0]) == (1, 0, 1)
+    write({"x/root.yaml": flux("x", patches=[{"patch": "spec: {postBuild: {}}"}])})
+    status, output = run(".")
+    assert (status, "patches are not applied" in output) == (0, True)
+
+
+def test_the_path_of_another_repository_is_not_built() -> None:
+    kustomization = flux("apps", sourceRef={"kind": "GitRepository", "name": "source"}, targetNamespace="Wrong")
+    write(
+        {"flux.yaml": stream(kustomization, flux_source("GitRepository", "https://a.com/b/c")), "apps/a.yaml": SETTINGS}
+    )
+    commit()
+    git("remote add origin https://a.com/b/shop")
+    status, output = run(".")
+    assert (status, "in another repository" in output) == (0, True)
+
+
+def test_a_shallow_clone_gets_a_warning() -> None:
+    write({"a.yaml": SETTINGS})
+    commit()
+    git("branch trunk", "checkout -q --orphan unrelated")
+    write({"b.yaml": config_map("b")})
+    commit()
+    assert "no merge base" in run(".", "--against", "trunk")[1]
 
 
 def test_a_misspelled_flux_path_is_an_error() -> None:

@@ -104,7 +104,12 @@ def test_recursion_is_bounded() -> None:
     [
         ({"plugin": {}}, "rendered by an Argo CD plugin"),
         ({"repoURL": "https://example.com/others/charts"}, "in another repository"),
-        ({"targetRevision": "v1.2.0"}, "pinned to another revision"),
+        ({"targetRevision": "v1.2.0"}, "from another revision"),
+        ({"targetRevision": "production", "path": "elsewhere"}, "path not in the checkout"),
+        (
+            {"helm": {"fileParameters": [{"name": "a=../token,b", "path": "values.yaml"}]}},
+            "error: Application web: the file",
+        ),
         ({"path": "elsewhere"}, "error: Application web: the path elsewhere does not exist"),
         ({"path": "elsewhere", "repoURL": "https://example.com/mirror/shop"}, "path not in the checkout"),
         ({"helm": {"valueFiles": ["none.yaml"]}}, "error: Application web: the value file none.yaml does not exist"),

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import json
+import shutil
 from pathlib import Path
 
 import pytest
 
 from tests.manifests.charts import Repository, chart, flux_source, helm_release
-from tests.manifests.repository import commit, deployed, needs_helm, outcome, stream, write
+from tests.manifests.repository import commit, config_map, deployed, needs_helm, outcome, stream, write
 
 pytestmark = needs_helm
 
@@ -78,6 +79,43 @@ def test_a_chart_cannot_read_the_credentials_of_git() -> None:
     commit()
     Path("c/config").symlink_to("../.git/config")
     assert "leads out of the checkout" in outcome()
+
+
+@pytest.mark.parametrize(("directory", "path"), [(".", ".git/config"), ("c", "other/.git/config")])
+def test_templates_cannot_read_the_credentials_of_git(directory: str, path: str) -> None:
+    template = json.dumps(config_map("a", a=f"{{{{ .Files.Get `{path}` }}}}"))
+    write(chart(directory, template, name="c") | {".git/config": "s3cret", "other/.git/config": "s3cret"})
+    if directory == "c":
+        Path("c/other").symlink_to("../other")
+    assert deployed("ConfigMap")[0]["data"] == {"a": ""}
+
+
+@pytest.mark.parametrize("links", [{"c/a": "."}, {"c/a": "../x", "x/a": "../y", "y/a": "../x"}])
+def test_a_cycle_of_links_is_an_error(links: dict[str, str]) -> None:
+    write(chart() | {"x/README": "", "y/README": ""})
+    for link, target in links.items():
+        Path(link).symlink_to(target)
+    assert "a directory that the chart has already" in outcome("c")
+
+
+def test_a_copy_has_what_a_package_would() -> None:
+    write(chart() | {"c/.helmignore": "draft.yaml", "c/templates/draft.yaml": "{{"})
+    Path("c/templates/a.yaml").rename("c/templates/requirements.yaml")
+    umbrella("file://../c")
+    assert ports() == [81]
+
+
+@pytest.mark.parametrize("is_packaged", [False, True])
+@pytest.mark.parametrize("form", ["file://{token}", "{token}", "x/..{token}", "http://{address}/index.yaml"])
+def test_a_schema_reads_no_file_and_no_local_server(repository: Repository, form: str, *, is_packaged: bool) -> None:
+    token = Path("../secret.json").resolve()
+    token.write_text('{"required": ["s3cret"]}')
+    write(chart() | {"c/values.schema.json": {"$ref": form.format(token=token, address=repository.address)}})
+    if is_packaged:
+        umbrella("")
+        shutil.move(shutil.make_archive("top/charts/c", "gztar", base_dir="c"), "top/charts/c-1.0.0.tgz")
+    assert outcome("top" if is_packaged else "c").startswith("the chart's schema is not used")
+    assert not repository.requests
 
 
 @pytest.mark.parametrize("is_in_index", [False, True])

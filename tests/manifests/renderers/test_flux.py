@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.manifests.origin import PLAIN, Origin, Overlay, Substitution
+from crdkit.manifests.origin import PLAIN, Origin, Overlay, Substitution, Tool
 from tests.manifests.repository import (
     config_map,
     deployment,
@@ -135,8 +135,8 @@ def test_tree_of_kustomizations_is_one_overlay() -> None:
     tenants, apps = Path("tenants").absolute(), Path("apps").absolute()
     assert [it.origin for it in objects()] == [
         PLAIN,
-        Origin("tenants", Overlay("cluster"), Substitution.POST_BUILD, (tenants,), has_deploy_tool=True),
-        Origin("apps", Overlay("cluster"), Substitution.POST_BUILD, (tenants, apps), has_deploy_tool=True),
+        Origin("tenants", Overlay("cluster"), Substitution.POST_BUILD, (tenants,), Tool.KUSTOMIZE_CONTROLLER),
+        Origin("apps", Overlay("cluster"), Substitution.POST_BUILD, (tenants, apps), Tool.KUSTOMIZE_CONTROLLER),
     ]
 
 

@@ -9,7 +9,7 @@ import pytest
 from crdkit.manifests import loading
 from crdkit.manifests.documents import NoInput
 from crdkit.manifests.options import ReadOptions
-from crdkit.manifests.origin import Origin, Overlay, Substitution
+from crdkit.manifests.origin import Origin, Overlay, Substitution, Tool
 from crdkit.meta.version import KubeVersion
 from tests.manifests.repository import (
     commit,
@@ -50,7 +50,7 @@ def test_objects_are_attributed_to_their_templates() -> None:
         "c": ("chart/crds/b.yaml", 1),
         "d": ("chart/charts/db/templates/d.yaml", 1),
     }
-    origin = Origin("chart", Overlay("chart"), Substitution.NEVER, has_deploy_tool=True)
+    origin = Origin("chart", Overlay("chart"), Substitution.NEVER, tool=Tool.CHART)
     assert ({it.origin for _, it in manifests.inputs}, manifests.depends_on_version) == ({origin}, True)
     assert manifests.skipped == {
         "chart/templates/none.yaml": "renders nothing with these values",

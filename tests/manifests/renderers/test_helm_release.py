@@ -72,6 +72,20 @@ def test_precedence_of_values(values: object, references: list[dict[str, str]], 
     assert port()["port"] == expected
 
 
+def test_value_files_replace_the_defaults() -> None:
+    (release := helm_release())["spec"]["chart"]["spec"]["valuesFiles"] = ["c/other.yaml"]
+    write(chart() | {"a.yaml": release, "c/other.yaml": "port: 81"})
+    assert port() == {"port": 81, "protocol": None}
+
+
+@needs_kustomize
+def test_values_are_not_taken_from_another_cluster() -> None:
+    write({f"{name}/kustomization.yaml": {"resources": ["a.yaml"]} for name in "xy"})
+    write({"x/a.yaml": helm_release(valuesFrom=[{"kind": "ConfigMap", "name": "v", "valuesKey": "a"}])})
+    write(chart() | {"y/a.yaml": config_map("v", a="port: 81")})
+    assert outcome() == "values not in the input: ConfigMap v"
+
+
 @pytest.mark.parametrize("kind", ["HelmRepository", "OCI", "OCIRepository", "HelmChart"])
 def test_sources(repository: Repository, kind: str) -> None:
     oci, by_name = f"oci://{repository.address}/charts", helm_release("c", "HelmRepository", "1.0.0")

@@ -62,7 +62,7 @@ def test_a_release_sees_the_crds_of_another() -> None:
     assert not outcome()
 
 
-@pytest.mark.parametrize(("is_update", "expected"), [(False, ["a-1"]), (True, ["a-999", "upgrade", "a-1"])])
+@pytest.mark.parametrize(("is_update", "expected"), [(False, ["a-1"]), (True, ["a-1", "a-999", "upgrade"])])
 def test_an_update_is_rendered_as_an_upgrade_too(expected: list[str], *, is_update: bool) -> None:
     job = "apiVersion: batch/v1\nkind: Job\nmetadata:\n  name: {}\n"
     upgrade = "{{ if .Release.IsUpgrade }}\n---\n" + job.format("upgrade") + "{{ end }}"

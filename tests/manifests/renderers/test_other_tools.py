@@ -45,6 +45,11 @@ def test_a_named_file_is_read_all_the_same() -> None:
     assert load("t", "t/assert.yaml").used == ["t/assert.yaml"]
 
 
+def test_a_manifest_that_a_test_only_uses_is_read() -> None:
+    write({"t/a.yaml": obj("Test", "a", "cli.kyverno.io/v1alpha1", resources=["../b.yaml"]), "b.yaml": config_map("b")})
+    assert load().used == ["b.yaml"]
+
+
 def test_a_test_cannot_claim_the_directories_above_it() -> None:
     write({"t/a.yaml": obj("TestSuite", "a", "kuttl.dev/v1beta1", testDirs=[".."]), "b.yaml": config_map("b")})
     assert load().used == ["b.yaml"]

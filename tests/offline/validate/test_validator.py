@@ -9,6 +9,7 @@ import pytest
 
 from crdkit.manifests import documents
 from crdkit.manifests.documents import Input
+from crdkit.manifests.origin import Tool
 from crdkit.offline.dry_run.cluster import Deployer, Method
 from crdkit.offline.dry_run.write import FieldValidation
 from crdkit.offline.validate.validator import Settings, validate
@@ -337,13 +338,18 @@ def test_client_side_apply_accepts_generate_name_beside_a_name() -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "has_deploy_tool", "warnings"),
-    [("<" * 50_000, False, 1), ("<" * 50_000, True, 0), ("a" * 200_000, False, 0)],
-    ids=["escaped", "deploy tool", "small"],
+    ("text", "origin", "severities"),
+    [
+        ("<", {}, ["warning"]),
+        ("<", {"tool": Tool.CHART}, []),
+        ("<", {"tool": Tool.ARGO_CD}, ["error"]),
+        ("<", {"tool": Tool.ARGO_CD, "sync_options": ("ServerSideApply=true",)}, []),
+        ("aaaa", {}, []),
+    ],
 )
-def test_size_warning_is_only_for_kubectl(text: str, warnings: int, *, has_deploy_tool: bool) -> None:
-    manifests = placed("a.yaml", obj("ConfigMap", "a", data={"a": text}), has_deploy_tool=has_deploy_tool)
-    assert len(validate(manifests, Settings()).findings) == warnings
+def test_size_matters_only_for_client_side_apply(text: str, origin: dict[str, object], severities: list[str]) -> None:
+    manifests = placed("a.yaml", obj("ConfigMap", "a", data={"a": text * 50_000}), **origin)
+    assert [it.severity for it in validate(manifests, Settings()).findings] == severities
 
 
 @pytest.mark.parametrize(

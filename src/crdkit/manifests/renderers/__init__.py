@@ -13,6 +13,6 @@ from crdkit.manifests.renderers.kustomize import Kustomize
 from crdkit.manifests.renderers.other_tools import OtherTools
 from crdkit.manifests.renderers.plain import Plain
 
-RENDERERS: Final[tuple[type[Renderer], ...]] = (HelmReleases, Applications, Helm, OtherTools, Flux, Kustomize, Plain)
+RENDERERS: Final[tuple[type[Renderer], ...]] = (HelmReleases, Applications, Helm, Flux, OtherTools, Kustomize, Plain)
 """In the order in which they may claim files, and in which their late builds run."""
 MARKER_FILES: Final = frozenset(name for renderer in RENDERERS for name in renderer.marker_files)

@@ -5,12 +5,12 @@ See https://argo-cd.readthedocs.io/en/stable/user-guide/application-specificatio
 
 from __future__ import annotations
 
-import glob
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from fnmatch import fnmatchcase
 from functools import partial
+from itertools import takewhile
 from pathlib import Path
 from typing import Final
 
@@ -19,7 +19,7 @@ from typing_extensions import override
 from crdkit.manifests import files, sources
 from crdkit.manifests.documents import Document, Input, NoInput
 from crdkit.manifests.identity import GroupKind
-from crdkit.manifests.origin import Origin, Substitution
+from crdkit.manifests.origin import Origin, Substitution, Tool
 from crdkit.manifests.renderers import charts, flux, kustomize, plain, repositories
 from crdkit.manifests.renderers.base import Build, Incomplete
 from crdkit.manifests.renderers.helm_template import Release
@@ -29,6 +29,8 @@ from crdkit.meta.types import Json, JsonObject
 from crdkit.meta.values import items_at, string_at, value_at
 
 _OWN_CLUSTER: Final = ("in-cluster", "https://kubernetes.default.svc")
+_HELM_OPTIONS: Final = {"kubeVersion": "--kube-version", "namespace": "--namespace"}
+_GLOB: Final = frozenset("*?[")
 _VARIABLE: Final = re.compile(r"\$\{?((?:ARGOCD|KUBE)_\w++)\}?")
 
 
@@ -36,6 +38,7 @@ class Applications(Releases):
     """Builds Applications, in place of the kustomizations and plain manifests that they deploy."""
 
     kind = GroupKind("argoproj.io", "Application")
+    tool = Tool.ARGO_CD
 
     def __init__(self, tree: Tree) -> None:
         super().__init__(tree)
@@ -47,7 +50,8 @@ class Applications(Releases):
         spec = release.value["spec"]
         cluster = string_at(spec, "destination", "name") or string_at(spec, "destination", "server").rstrip("/")
         overlay = origin.overlay if cluster in _OWN_CLUSTER else origin.overlay._replace(variant=cluster)
-        origin = origin._replace(overlay=overlay, is_forced="Force=true" in items_at(spec, "syncPolicy", "syncOptions"))
+        options = tuple(map(str, items_at(spec, "syncPolicy", "syncOptions")))
+        origin = origin._replace(overlay=overlay, sync_options=options)
         listed = {f"spec.sources[{index}]": each for index, each in enumerate(items_at(spec, "sources"))}
         for path, source in (listed or {"spec.source": spec.get("source")}).items():
             try:
@@ -61,7 +65,7 @@ class Applications(Releases):
     @override
     def finish(self, inputs: list[Input]) -> list[Input]:
         def is_replaced(document: object) -> bool:
-            if not isinstance(document, Document) or document.origin.has_deploy_tool:
+            if not isinstance(document, Document) or document.origin.tool is not Tool.UNKNOWN:
                 return False
             return (document.origin.label or document.file) in self._replaced
 
@@ -76,7 +80,7 @@ class Applications(Releases):
             chart = charts.remote(tree, url if "://" in url else f"oci://{url}", name, source.repository.revision)
             yield self._helm(source, origin, chart, chart.directory, "")
             return
-        root, directory = repositories.find(tree, source.file, string_at(spec, "path"), source.repository)
+        root, directory = source.repository.find(string_at(spec, "path"))
         source.override(directory)
         found = [directory / name for name in kustomize.FILE_NAMES if files.is_file(directory / name)]
         is_directory = isinstance(spec.get("directory"), dict) and any(spec["directory"].values())
@@ -105,10 +109,10 @@ class Applications(Releases):
             values.append(embedded(application, f"{source.path}.helm.valuesObject", inline))
         elif text := string_at(helm, "values"):
             values += parse_values(text.encode(), application.file, application.line(f"{source.path}.helm.values") + 1)
-        flags = ["--include-crds"] * (value_at(helm, "skipCrds") is not True) + ["--skip-tests"]
-        flags += ["--skip-schema-validation"] * (value_at(helm, "skipSchemaValidation") is True)
+        flags = ["--skip-schema-validation"] * (value_at(helm, "skipSchemaValidation") is True)
+        flags += ["--include-crds"] * (value_at(helm, "skipCrds") is not True) + ["--skip-tests"]
         flags += [f"--api-versions={api}" for api in items_at(helm, "apiVersions")]
-        flags += [f"--kube-version={version}" for version in [string_at(helm, "kubeVersion")] if version]
+        flags += [f"{flag}={text}" for field, flag in _HELM_OPTIONS.items() if (text := string_at(helm, field))]
         parameters = []
         for index, parameter in enumerate(items_at(helm, "parameters")):
             name, text = string_at(parameter, "name"), source.expand(string_at(parameter, "value"))
@@ -116,17 +120,19 @@ class Applications(Releases):
             text = text if text.startswith("{") and text.endswith("}") else re.sub(r"(?<!\\),", r"\\,", text)
             flags.append(f"--set{'-string' * (value_at(parameter, 'forceString') is True)}={name}={text}")
         for parameter in items_at(helm, "fileParameters"):
-            path, checkout = source.resolve(string_at(parameter, "path"), chart, root)
-            if not (checkout.contains(path) and files.is_file(path)):
-                raise NoInput(f"the file {path.name} is not in the checkout")
-            flags.append(
-                f"--set-literal={string_at(parameter, 'name')}={self.tree.content(path).decode(errors='replace')}"
+            name, (path, checkout) = (
+                string_at(parameter, "name"),
+                source.resolve(string_at(parameter, "path"), chart, root),
             )
+            if (
+                not (checkout.contains(path) and files.is_file(path))
+                or set(name) & set(",=")
+                or set(path.as_posix()) & set(",\\$[")
+            ):
+                raise NoInput(f"the file {path.name} is not in the checkout")  # Those characters could name another.
+            flags.append(f"--set-file={name}={path.as_posix()}")
         name = string_at(helm, "releaseName") or source.name or "a"
         release = Release(chart=chart, name=name, values=values, flags=flags, doubt=doubt, is_installed_by_helm=False)
-        release = replace(
-            release, flags=[*flags, *(f"--namespace={it}" for it in [string_at(helm, "namespace")] if it)]
-        )
         return self.chart_build(application, origin, release, source.namespace or "default", parameters)
 
     def _value_files(self, source: _Source, name: str, chart: charts.Chart, root: Path) -> list[Document]:
@@ -135,9 +141,8 @@ class Applications(Releases):
                 raise Incomplete("needs --allow-remote" if name.startswith("http") else "needs a plugin")
             return parse_values(sources.download(name), name, 1)
         path, checkout = source.resolve(name, chart, root)
-        paths = [path]
-        if set(name) & set("*?[") and checkout.contains(path):
-            paths = sorted(map(Path, glob.glob(str(path), recursive=True)), key=lambda it: (it.parent.parts, it.name))  # noqa: PTH207
+        fixed = Path(*takewhile(_GLOB.isdisjoint, path.parts))
+        paths = _matching(fixed, path.relative_to(fixed)) if fixed != path and checkout.contains(fixed) else [path]
         if value_at(source.spec, "helm", "ignoreMissingValueFiles") is True:
             paths = list(filter(files.is_file, paths))
         return [document for each in paths for document in self.read_values(each, checkout)]
@@ -183,9 +188,14 @@ class _Source:
 
     def __init__(self, tree: Tree, application: Document, path: str, spec: JsonObject) -> None:
         self.application, self.path, self.spec, self._tree = application, path, dict(spec), tree
-        self.file, self.repository = files.locate(application.file), _repository(spec)
+        self.file = files.locate(application.file)
+        self.repository = self._repository(spec)
         self.checkout, self.name = tree.scope(self.file).checkout, string_at(application.value, "metadata", "name")
         self.namespace = string_at(application.value, "spec", "destination", "namespace")
+
+    def _repository(self, source: Json) -> repositories.Repository:
+        url, revision = string_at(source, "repoURL"), string_at(source, "targetRevision")
+        return repositories.Repository(self._tree, self.file, url, revision)
 
     def override(self, directory: Path) -> None:
         """Merge in the parameters from the hidden files in the source's directory."""
@@ -216,10 +226,10 @@ class _Source:
         others = (it for it in items_at(self.application.value, "spec", "sources") if string_at(it, "ref") == first[1:])
         if (other := next(others, None)) is None:
             raise NoInput(f"no source has the ref {first[1:]}")
-        if (repository := _repository(other)).doubt:
+        if (repository := self._repository(other)).doubt:
             raise Incomplete(repository.doubt)
-        top = rest.partition("/")[0] if not set(rest.partition("/")[0]) & set("*?[") else "."
-        return files.absolute(repositories.find(self._tree, self.file, top, repository)[0] / rest), self.checkout
+        top = rest.partition("/")[0]
+        return files.absolute(repository.find(top if _GLOB.isdisjoint(top) else ".")[0] / rest), self.checkout
 
     def place(self, inputs: list[Input]) -> list[Input]:
         """Put the objects without a namespace into that of the destination."""
@@ -227,8 +237,13 @@ class _Source:
         return [Input(file, place(it) if isinstance(it, Document) else it) for file, it in inputs]
 
 
-def _repository(source: Json) -> repositories.Repository:
-    return repositories.Repository(string_at(source, "repoURL"), string_at(source, "targetRevision"))
+def _matching(directory: Path, pattern: Path) -> list[Path]:
+    """Return the files that a glob pattern matches, each directory's own first, without following links."""
+    from pathspec import GitIgnoreSpec  # noqa: PLC0415 (patterns are rare)
+
+    spec = GitIgnoreSpec.from_lines([f"/{pattern.as_posix()}"])
+    found = (path for path in directory.rglob("*") if spec.match_file(path.relative_to(directory)) and path.is_file())
+    return sorted(found, key=lambda path: (path.parent.parts, path.name))
 
 
 def _image(text: str) -> JsonObject:
@@ -240,6 +255,5 @@ def _image(text: str) -> JsonObject:
 
 
 def _replicas(entry: JsonObject) -> JsonObject:
-    return (
-        entry | {"count": int(count)} if (count := string_at(entry, "count")).isdecimal() and len(count) < 12 else entry
-    )
+    count = string_at(entry, "count")
+    return entry | {"count": int(count[:12])} if count.isdecimal() else entry

@@ -101,27 +101,53 @@ class Chart:
         return items_at(self._read("requirements.yaml") or self.metadata, "dependencies")
 
     def _check_links(self) -> None:
-        """Raise `NoInput` if a link would let the templates read a file outside the checkout."""
+        """Raise `NoInput` if a link would let the templates read a file outside the checkout, or may be a cycle."""
         pending, seen = [file for file in self.files if file.is_symlink()], set[Path]()
-        for link in pending:  # The list grows meanwhile.
+        own = len(pending)
+        for index, link in enumerate(pending):  # The list grows meanwhile.
             self.checkout.check(link)
-            if (target := files.real(link)) not in seen and target.is_dir():
+            if (target := files.real(link)) in seen and index >= own:
+                raise NoInput(f"the link {link.name} leads to a directory that the chart has already")
+            if target.is_dir() and target not in seen:
                 seen.add(target)
                 pending += [entry for entry in target.rglob("*") if entry.is_symlink()]
 
-    def copy(self, target: Path, rewrite: Callable[[bytes], bytes] | None = None) -> Path:
+    @cached_property
+    def needs_copy(self) -> bool:
+        """Whether Helm must get a `copy`, for its dependencies or because the templates could read ``.git``."""
+        has_links = any(file.is_symlink() or ".git" in file.parts for file in self.files)
+        return bool(self.parts[1:] or self.missing or has_links)
+
+    def copy(self, target: Path, rewrite: Callable[[bytes], bytes] = bytes) -> Path:
         """Copy the chart with the available dependencies, and ``rewrite`` its templates. Raises `OSError`."""
         for place, chart in self.parts:
-            shutil.copytree(chart.directory, target / place, ignore=shutil.ignore_patterns(".git", "requirements.*"))
-            kept = [entry for entry in chart._declared() if string_at(entry, "name") not in chart.missing]  # noqa: SLF001
-            text = chart._tree.content(chart.file)  # noqa: SLF001
-            if kept != items_at(chart.metadata, "dependencies"):
-                text = json.encode(chart.metadata | {"dependencies": kept})
-            (target / place / CHART).write_bytes(text)
-        for file in target.glob("**/templates/**/*") if rewrite else ():
-            if rewrite and file.is_file():
-                file.write_bytes(rewrite(file.read_bytes()))
+            chart.copy_files(target / place)
+        for file in filter(Path.is_file, target.glob("**/templates/**/*")) if rewrite is not bytes else ():
+            file.write_bytes(rewrite(file.read_bytes()))
         return target
+
+    def copy_files(self, target: Path) -> None:
+        """Copy the files that ``helm package`` would, and declare only the available dependencies."""
+        from pathspec import GitIgnoreSpec  # noqa: PLC0415 (most charts need no copy)
+
+        text = self._tree.content(file) if (file := self.directory / ".helmignore").is_file() else b""
+        patterns = [line for line in text.decode(errors="replace").splitlines() if not set(line) & set("!\\[")]
+        ignored = GitIgnoreSpec.from_lines([*patterns, ".git", "/requirements.yaml", "/requirements.lock"])
+
+        def ignore(parent: str, names: list[str]) -> list[str]:
+            paths = {name: Path(parent, name) for name in names}
+            return [
+                name
+                for name, it in paths.items()
+                if ignored.match_file(it.relative_to(self.directory).as_posix() + "/" * it.is_dir())
+            ]
+
+        shutil.copytree(self.directory, target, ignore=ignore)
+        kept = [entry for entry in self._declared() if string_at(entry, "name") not in self.missing]
+        is_changed = kept != items_at(self.metadata, "dependencies")
+        (target / CHART).write_bytes(
+            json.encode(self.metadata | {"dependencies": kept}) if is_changed else self._tree.content(self.file)
+        )
 
 
 def local(tree: Tree, directory: Path, checkout: files.Checkout) -> Chart:

@@ -20,7 +20,7 @@ from crdkit.gocompat import json
 from crdkit.manifests import causes, documents, files, variables
 from crdkit.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.manifests.identity import GroupKind, display_name, group_kind
-from crdkit.manifests.origin import NO_OVERLAY, Origin, Overlay, Substitution
+from crdkit.manifests.origin import NO_OVERLAY, Origin, Overlay, Substitution, Tool
 from crdkit.manifests.renderers import kustomize, repositories
 from crdkit.manifests.renderers.base import Build, Incomplete, Renderer, failed_build
 from crdkit.manifests.tree import Tree
@@ -40,6 +40,8 @@ class Flux(Renderer):
         super().__init__(tree)
         self._files: Sequence[Path] = ()
         self._requested: list[tuple[Overlay, Path, JsonObject]] = []
+        self._may_lack_variables = False
+        """Whether the patches of a Kustomization that is not built give variables to others."""
         self._unbuilt: list[Document] = []
         self._unplaced: list[dict[str, str]] = []
         """The variables of the Kustomizations whose directories are unknown."""
@@ -60,8 +62,9 @@ class Flux(Renderer):
     @override
     def follow(self, objects: Sequence[Document]) -> Iterable[Build]:
         for document in objects:
-            # The Kustomizations in a chart depend on values that are unknown here.
-            if _is_kustomization(document.value) and document.origin.substitution is not Substitution.NEVER:
+            if _is_kustomization(document.value) and document.origin.substitution is Substitution.NEVER:
+                self.tree.mark(document, "Kustomization in a chart is not built")
+            elif _is_kustomization(document.value):
                 yield from self._follow(document)
 
     @override
@@ -72,8 +75,8 @@ class Flux(Renderer):
             file, spec = files.locate(document.file), document.value["spec"]
             source, path = repository(self.tree, document, spec.get("sourceRef")), string_at(spec, "path")
             try:
-                root, directory = repositories.find(self.tree, file, path, source)
-                if directory != root or not repositories.is_checkout(self.tree, file, source.url):
+                root, directory = source.find(path)
+                if directory != root or not source.is_own:
                     self.tree.mark(document, f"path not in the input: {path or './'}")
             except Incomplete as error:
                 self.tree.mark(document, error.reason, warn=error.is_suspicious)
@@ -88,13 +91,17 @@ class Flux(Renderer):
 
     def _follow(self, document: Document) -> Iterable[Build]:
         tree, value, file, parent = self.tree, document.value, files.locate(document.file), document.origin
-        directory = self._target(value, file)
+        is_other = tree.options.follow_releases and repository(tree, document, value["spec"].get("sourceRef")).is_other
+        directory = None if is_other else self._target(value, file)
         entries = self._entries(directory) if directory else []
         if not entries:
             tree.omitted[string_at(value, "spec", "path") or "./"] = "Flux path that is not built"
             self._unbuilt += [document] if tree.options.follow_releases else []
         if directory is None or directory in parent.ancestors or directory in file.parents:
-            self._unplaced.append(self._variables(value, parent.overlay) or {})
+            self._unplaced += [] if is_other else [self._variables(value, parent.overlay) or {}]
+            self._may_lack_variables |= b"postBuild" in json.encode(value["spec"].get("patches"))
+            if entries and transformations(value["spec"], file.parent):
+                tree.mark(document, "patches are not applied: the Kustomization is in its own path")
             return
         overlay = tree.overlay(file.parent) if parent.overlay == NO_OVERLAY else parent.overlay
         if not entries or (request := (overlay, directory, value["spec"])) in self._requested:
@@ -103,8 +110,10 @@ class Flux(Renderer):
         resources = [str(path.parent if kustomize.is_kustomization(tree, path) else path) for path in entries]
         content = {"resources": resources} | transformations(value["spec"], directory)
         ancestors = (*parent.ancestors, directory)
-        origin = Origin(tree.name(directory), overlay, Substitution.POST_BUILD, ancestors, has_deploy_tool=True)
-        origin = origin._replace(is_forced=value["spec"].get("force") is True)
+        options = ("Force=true",) if value["spec"].get("force") is True else ()
+        origin = Origin(
+            tree.name(directory), overlay, Substitution.POST_BUILD, ancestors, Tool.KUSTOMIZE_CONTROLLER, options
+        )
         build = kustomize.prepare(tree, kustomize.Sources(tree, entries[0], content), origin, _NO_LIMITS)
         yield replace(build, owner=document, post_build=partial(self._substitute, value, overlay))
 
@@ -145,7 +154,15 @@ class Flux(Renderer):
         if not (is_strict and self.tree.options.follow_releases) or has_optional:
             return inputs
         known = values.keys() | self.tree.options.variables.keys()
-        return [*inputs, *(error for it in documents.objects(inputs) for error in _unset_variables(it, known))]
+        unset = [error for it in documents.objects(inputs) for error in _unset_variables(it, known)]
+        # A Kustomization outside the input may patch in more sources.
+        checkouts = {scope.checkout for scope in self.tree.listing.scopes.values()}
+        if self._may_lack_variables or any(
+            it.is_repository and files.real(it.root) not in self.tree.named for it in checkouts
+        ):
+            self.tree.warnings += [(file, str(error)) for file, error in unset]
+            return inputs
+        return inputs + unset
 
     def _variables(self, value: JsonObject, overlay: Overlay) -> dict[str, str] | None:
         """Return the variables of a Flux Kustomization, or None if it does not substitute."""
@@ -195,9 +212,10 @@ def find_object(tree: Tree, referrer: Document, reference: Json) -> Document | N
 def repository(tree: Tree, referrer: Document, reference: Json) -> repositories.Repository:
     """Return the repository that the ``sourceRef`` of an object names."""
     spec = source.value.get("spec") if (source := find_object(tree, referrer, reference)) else None
-    revisions = (string_at(spec, "ref", field) for field in ("commit", "semver", "tag"))
+    revisions = (string_at(spec, "ref", field) for field in ("commit", "name", "semver", "tag", "branch"))
     is_git = string_at(reference, "kind") in ("GitRepository", "") and not value_at(spec, "include")
-    return repositories.Repository(string_at(spec, "url"), next(filter(None, revisions), ""), is_git)
+    url, revision = string_at(spec, "url"), next(filter(None, revisions), "")
+    return repositories.Repository(tree, files.locate(referrer.file), url, revision, is_git=is_git)
 
 
 def transformations(spec: Json, directory: Path) -> JsonObject:

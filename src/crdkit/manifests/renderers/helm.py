@@ -16,7 +16,7 @@ from typing_extensions import override
 
 from crdkit.manifests import files
 from crdkit.manifests.documents import Document, DocumentError, Input, NoInput
-from crdkit.manifests.origin import Origin, Substitution
+from crdkit.manifests.origin import Origin, Substitution, Tool
 from crdkit.manifests.renderers.base import Build, Renderer, failed_build
 from crdkit.manifests.renderers.charts import CHART, Chart
 from crdkit.manifests.renderers.helm_template import Release, Rendering, is_in_crds_directory
@@ -115,9 +115,7 @@ class Helm(Renderer):
         return Build(
             file=chart.file,
             sources=[chart.file, *sources],
-            origin=Origin(
-                label, tree.overlay(directory)._replace(variant=names), Substitution.NEVER, has_deploy_tool=True
-            ),
+            origin=Origin(label, tree.overlay(directory)._replace(variant=names), Substitution.NEVER, tool=Tool.CHART),
             run=rendering.run,
             trace=partial(self._trace, chart, [file for file in sources if file.is_file()]),
             locate=lambda error: Input(
@@ -132,7 +130,8 @@ class Helm(Renderer):
     def _trace(self, chart: Chart, values: Sequence[Path], rendered: Sequence[Document]) -> Iterator[Input]:
         """Attribute each rendered object to its template, or to the values if that is not in the checkout."""
         for document in rendered:
-            template, document.is_kept = chart.directory / document.file, is_in_crds_directory(document)
+            template = chart.directory / document.file
+            document.is_kept |= is_in_crds_directory(document)
             if document.file.startswith("charts/") and template not in chart.files:
                 yield at_start_of(self.tree.name(chart.file), replace(document, values=self.tree.objects(*values)))
             else:

@@ -18,8 +18,8 @@ from crdkit.manifests import files
 from crdkit.manifests.documents import Document, NoInput
 from crdkit.manifests.identity import GroupKind, object_key
 from crdkit.manifests.options import ReadOptions
-from crdkit.manifests.origin import Origin, Substitution
-from crdkit.manifests.renderers import charts, flux, kustomize, repositories
+from crdkit.manifests.origin import Origin, Substitution, Tool
+from crdkit.manifests.renderers import charts, flux, kustomize
 from crdkit.manifests.renderers.base import Build, Incomplete
 from crdkit.manifests.renderers.helm_template import Release, is_in_crds_directory
 from crdkit.manifests.renderers.releases import Releases, embedded, parse_values
@@ -35,6 +35,7 @@ class HelmReleases(Releases):
     """Renders HelmReleases."""
 
     kind = GroupKind("helm.toolkit.fluxcd.io", "HelmRelease")
+    tool = Tool.HELM_CONTROLLER
 
     @override
     def prepare(self, release: Document, origin: Origin) -> Iterable[Build]:
@@ -46,10 +47,13 @@ class HelmReleases(Releases):
         flags = [flag for field, flag in _INSTALL_FLAGS.items() if value_at(spec, "install", field) is True]
         flags += ["--skip-tests"] * (value_at(spec, "test", "enable") is not True)
         flags += ["--include-crds"] * (string_at(spec, "install", "crds") != "Skip")
-        result, parameters = self._chart(release), list[Document]()
-        result = replace(
-            result, name=name or "a", flags=flags, post_render=partial(_post_render, spec, self.tree.options)
-        )
+        post_render = partial(_post_render, spec, self.tree.options)
+        result = replace(self._chart(release), name=name or "a", flags=flags, post_render=post_render)
+        parameters = [
+            embedded(it, "spec.values", value_at(it.value, "spec", "values") or {})
+            for it in release.values
+            if it.value.get("kind") == self.kind.kind
+        ]
         for reference in items_at(spec, "valuesFrom"):
             result = self._with_reference(result, release, reference, parameters)
         if isinstance(spec.get("values"), dict):
@@ -83,27 +87,25 @@ class HelmReleases(Releases):
             chart = charts.remote(tree, url, name, version, is_insecure=_is_insecure(source))
             root = chart.directory
         else:
-            repository_source = flux.repository(tree, holder, spec.get("sourceRef"))
-            root, directory = repositories.find(tree, files.locate(holder.file), name, repository_source)
-            chart, doubt = (
-                charts.local(tree, directory, tree.scope(files.locate(holder.file)).checkout),
-                repository_source.doubt,
-            )
+            origin = flux.repository(tree, holder, spec.get("sourceRef"))
+            (root, directory), doubt = origin.find(name), origin.doubt
+            chart = charts.local(tree, directory, tree.scope(files.locate(holder.file)).checkout)
         paths = [root / each.lstrip("/") for each in items_at(spec, "valuesFiles") if isinstance(each, str)]
         paths = [path for path in paths if spec.get("ignoreMissingValuesFiles") is not True or files.is_file(path)]
-        return Release(
-            chart=chart, values=[it for path in paths for it in self.read_values(path, chart.checkout)], doubt=doubt
-        )
+        values = [document for path in paths for document in self.read_values(path, chart.checkout)]
+        return Release(chart=chart, values=values, doubt=doubt, has_defaults=not paths)
 
     def _with_reference(
         self, result: Release, release: Document, reference: Json, parameters: list[Document]
     ) -> Release:
         """Add the values from a ConfigMap or Secret. Those that only the cluster has are unknown."""
         name, path = string_at(reference, "name"), string_at(reference, "targetPath")
-        key, source = (
-            string_at(reference, "valuesKey") or "values.yaml",
-            flux.find_object(self.tree, release, reference),
-        )
+        key = string_at(reference, "valuesKey") or "values.yaml"
+        source = flux.find_object(self.tree, release, reference)
+        overlays = {it.origin.overlay for it in (source or release, release)}
+        source = (
+            source if len(overlays) == 1 or any(it.is_plain for it in overlays) else None
+        )  # It is another cluster's.
         text = flux.data(source.value).get(key) if source else UNKNOWN
         if text is None:
             raise NoInput(f"valuesFrom: {reference['kind']} {name} has no key {key}")
@@ -123,14 +125,13 @@ class HelmReleases(Releases):
 
     def _parse(self, source: Document, key: str, text: bytes) -> list[Document]:
         """Parse the values in a ConfigMap or Secret, at their place in it or in the file that it was generated from."""
-        tree = self.tree
+        tree, field = self.tree, "stringData" if "stringData" in source.value else "data"
         if source.source.data:
-            return parse_values(
-                text, source.file, source.line(f"{'stringData' if 'stringData' in source.value else 'data'}.{key}") + 1
-            )
-        directory = files.locate(source.file).parent
-        generated = (path for path in tree.listing.found if directory in path.parents and tree.content(path) == text)
-        return parse_values(text, next(map(tree.name, generated), source.file), 1)
+            return parse_values(text, source.file, source.line(f"{field}.{key}") + 1)
+        nearby = [path for path in tree.listing.found if files.locate(source.file).parent in path.parents]
+        found = [it for it in nearby if tree.content(it) == text] or [it for it in nearby if it.name == key][:1]
+        values = parse_values(text, tree.name(found[0]) if found else source.file, 1)
+        return values if found else [replace(document, source=source.source) for document in values]
 
 
 def _is_insecure(source: Json) -> bool:
@@ -142,7 +143,7 @@ def _post_render(spec: JsonObject, options: ReadOptions, rendered: Sequence[Docu
     skips_hooks, untouched, objects = spec.get("postRenderStrategy") == "nohooks", list[Document](), list[Document]()
     for document in rendered:
         is_crd = is_in_crds_directory(document)
-        document.is_kept = is_crd and string_at(spec, "upgrade", "crds") != "CreateReplace"
+        document.is_kept |= is_crd and string_at(spec, "upgrade", "crds") != "CreateReplace"
         is_hook = skips_hooks and string_at(document.value, "metadata", "annotations", "helm.sh/hook")
         (untouched if is_crd or is_hook else objects).append(document)
     changes = [value_at(each, "kustomize") for each in items_at(spec, "postRenderers")]

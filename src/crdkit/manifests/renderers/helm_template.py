@@ -15,7 +15,7 @@ from crdkit.manifests import causes, documents, variables
 from crdkit.manifests.documents import Document, DocumentError
 from crdkit.manifests.identity import builtin_groups, defined_kind, group_kind, object_key, served_versions
 from crdkit.manifests.origin import Substitution
-from crdkit.manifests.renderers import programs
+from crdkit.manifests.renderers import chart_schemas, programs
 from crdkit.manifests.renderers.base import Incomplete
 from crdkit.manifests.renderers.charts import CHART, Chart
 from crdkit.manifests.tree import Tree
@@ -46,6 +46,8 @@ class Release:
     doubt: str = ""
     """Why the objects may differ from those that are deployed."""
     post_render: Callable[[list[Document]], list[Document]] = list
+    has_defaults: bool = True
+    """Whether the chart's values.yaml applies."""
     is_installed_by_helm: bool = True
     """Whether the templates can see the cluster and the release's history, which they cannot in Argo CD."""
 
@@ -58,6 +60,7 @@ class Rendering:
         self._templates, self._is_deployed = release.chart.templates, bool(release.name or release.chart.dependencies)
         self._quoted = {api.decode(): group.decode() for api, group in _API_NAME.findall(self._templates)}
         """The APIs that the templates may look for, each with its group."""
+        self._flags = [f"--kube-version={tree.options.kube}.0"]
         self._apis = {f"{it.api_version}/{it.kind}" for it in all_kinds(tree.options.kube)}
 
     def _known_apis(self) -> Iterator[str]:
@@ -83,26 +86,41 @@ class Rendering:
 
     def run(self) -> list[Document]:
         """Return the objects, whose files are paths in the chart. Raises `DocumentError` or `Incomplete`."""
-        release = self._release
+        release, allow_remote = self._release, self._options.allow_remote
         self._apis.update(self._known_apis())
+        if reference := chart_schemas.unsafe_reference(release.chart, allow_remote=allow_remote):
+            self._flags.append("--skip-schema-validation")
         try:
             rendered = self._template()
             # A chart that finds no version of an API falls back on the oldest, but the cluster must have some version.
             known = {(api.partition("/")[0], api.rpartition("/")[2]) for api in self._apis}
             known |= {defined_kind(it.value) for it in rendered}
-            flags = self._possible_apis({group for group, _ in {group_kind(it.value) for it in rendered} - known})
-            rendered = self._template(*flags) if flags else rendered
+            if flags := self._possible_apis({group for group, _ in {group_kind(it.value) for it in rendered} - known}):
+                self._flags += flags
+                rendered = self._template()
         except DocumentError as error:
             raise self._explained(error) from error
-        if self._options.is_update and release.is_installed_by_helm and _UPGRADE.search(self._templates):
-            try:  # Helm has no flag for the revision, which is often in the name of a Job.
-                upgraded = self._template(*flags, "--is-upgrade", rewrite=lambda text: _REVISION.sub(b"999", text))
-            except DocumentError as error:
-                raise Incomplete(f"rendered as an install, not an upgrade: {error}", rendered) from error
-            keys = {object_key(document.value) for document in upgraded}
-            rendered = upgraded + [document for document in rendered if object_key(document.value) not in keys]
         if release.doubt:
             raise Incomplete(release.doubt, [replace(document, is_uncertain=True) for document in rendered])
+        if self._options.is_update and release.is_installed_by_helm:
+            rendered = self._with_upgrade(rendered)
+        if reference:
+            raise Incomplete(f"the chart's schema is not used: {reference}", rendered)
+        return rendered
+
+    def _with_upgrade(self, installed: list[Document]) -> list[Document]:
+        """Return the objects of an upgrade, and as creates those that only an install has. Raises `Incomplete`."""
+        rendered = installed
+        if _UPGRADE.search(self._templates):
+            try:  # Helm has no flag for the revision, which is often in the name of a Job.
+                rendered = self._template("--is-upgrade", rewrite=lambda text: _REVISION.sub(b"999", text))
+            except DocumentError as error:
+                raise Incomplete(f"rendered as an install, not an upgrade: {error}", installed) from error
+            upgraded = {object_key(document.value): document.value for document in rendered}
+            others = [replace(it, is_kept=True) for it in installed if upgraded.get(object_key(it.value)) != it.value]
+            rendered = others + rendered
+        for document in rendered if _LOOKUP.search(self._templates) else ():  # It keeps generated passwords.
+            document.is_kept |= document.value.get("immutable") is True
         return rendered
 
     def _explained(self, error: DocumentError) -> Exception:
@@ -117,7 +135,7 @@ class Rendering:
         flags = ["--skip-schema-validation"] if reason else self._possible_apis()
         assumed = "the chart depends on the cluster's objects or APIs"
         try:
-            rendered = self._template(*flags, rewrite=(lambda text: _LOOKUP.sub(_FOUND, text)) if has_lookup else None)
+            rendered = self._template(*flags, rewrite=(lambda text: _LOOKUP.sub(_FOUND, text)) if has_lookup else bytes)
         except DocumentError as other:
             is_same = re.sub(r"\d", "", str(other)) == re.sub(r"\d", "", str(error))
             return error if is_same and not reason else Incomplete(f"{reason or assumed}: {error}")
@@ -132,10 +150,8 @@ class Rendering:
         markers = variables.Markers(release.unknown)
         scalars = (pair for document in release.values for pair in causes.scalars(document.value))
         keys = [path[-1] for path, value in scalars if isinstance(value, str) and markers.hide(value) != value]
-        if (
-            list(map(markers.hide, (*release.flags, release.name))) == [*release.flags, release.name]
-            and not markers.used
-        ):
+        markers.hide(" ".join([*release.flags, release.name]))
+        if not markers.used:
             return ""
         if not any(str(key) in message for key in keys):
             try:
@@ -146,20 +162,21 @@ class Rendering:
         return "variable without a value"
 
     def _template(
-        self, *extra: str, rewrite: Callable[[bytes], bytes] | None = None, markers: variables.Markers | None = None
+        self, *extra: str, rewrite: Callable[[bytes], bytes] = bytes, markers: variables.Markers | None = None
     ) -> list[Document]:
         release, chart = self._release, self._release.chart
         markers = markers or variables.Markers(release.unknown)
         apis = self._apis | {api.rpartition("/")[0] for api in self._apis}
-        flags = [f"--api-versions={','.join(sorted(apis))}", f"--kube-version={self._options.kube}.0", *extra]
+        flags = [f"--api-versions={','.join(sorted(apis))}", *self._flags, *extra]
         with tempfile.TemporaryDirectory(prefix="crdkit-") as temporary:
             try:
-                needs_copy = rewrite or chart.missing or chart.dependencies
+                needs_copy = chart.needs_copy or rewrite is not bytes or not release.has_defaults
                 directory = chart.copy(Path(temporary, "chart"), rewrite) if needs_copy else chart.directory
+                if not release.has_defaults:
+                    (directory / "values.yaml").write_bytes(b"")
                 for number, document in enumerate(release.values):
-                    (file := Path(temporary, f"{number}.json")).write_text(
-                        markers.hide(json.encode(document.value).decode()), encoding="utf-8"
-                    )
+                    file = Path(temporary, f"{number}.json")
+                    file.write_bytes(markers.hide(json.encode(document.value).decode()).encode())
                     flags.append(f"--values={file}")
                 arguments = *release.flags, "--", *filter(None, [release.name])
                 command = ["helm", "template", *flags, *map(markers.hide, arguments), str(directory)]

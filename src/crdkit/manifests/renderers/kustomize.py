@@ -311,7 +311,11 @@ def _trace(tree: Tree, sources: Sources, rendered: Sequence[Document]) -> Iterat
         originals |= {id(document): original for document, original in _pair(group, written)}
     for document in rendered:
         if original := originals.get(id(document)):
-            yield Input(original.file, replace(original, value=document.value))
+            is_release = document.value.get("kind") == "HelmRelease"
+            patches = (
+                [it for it in tree.objects(*sources.others) if _is_same(it.value, original.value)] if is_release else []
+            )
+            yield Input(original.file, replace(original, value=document.value, values=patches))
         else:
             yield at_start_of(tree.name(known.get(document.file, sources.file)), document)
 
@@ -358,8 +362,12 @@ def _looks_like_patch(tree: Tree, path: Path, nearest: Sources) -> bool:
     return _PATCH_NAME.search(name) is not None or (bool(is_partial) and all(is_partial))
 
 
+def _is_same(left: JsonObject, right: JsonObject) -> bool:
+    return all(string_at(left, *path) == string_at(right, *path) for path in (("kind",), ("metadata", "name")))
+
+
 def _is_part_of(part: JsonObject, whole: JsonObject) -> bool:
-    if any(string_at(part, *path) != string_at(whole, *path) for path in (("kind",), ("metadata", "name"))):
+    if not _is_same(part, whole):
         return False
     specs = [spec if isinstance(spec := value.get("spec"), dict) else {} for value in (part, whole)]
     return bool(specs[1].keys() - specs[0].keys())

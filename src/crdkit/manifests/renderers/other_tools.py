@@ -89,8 +89,9 @@ class OtherTools(Renderer):
             yield "Ansible", [path]
         for document in self.tree.objects(path):
             if test := _TEST_INPUTS.get(group_kind(document.value).group):
-                keys = ((path, value) for path, value in causes.scalars(document.value) if isinstance(value, str))
-                names = [value for at, value in keys if [it for it in at if isinstance(it, str)][-1] in test[1]]
+                named = [(at, str(it)) for at, it in causes.scalars(document.value) if not {*at}.isdisjoint(test[1])]
+                # A test may also apply a manifest from elsewhere, which is then not its own.
+                names = [name for at, name in named if not name.startswith("..") or {*at} & {"assert", "error"}]
                 # The other steps of a KUTTL test are the numbered files beside it.
                 yield test[0], [path, *_matching(path, names + ["[0-9]*-*"] * (test[0] == "KUTTL"), paths)]
 

@@ -16,16 +16,15 @@ from crdkit.gocompat import yaml
 from crdkit.manifests import causes, documents, files, variables
 from crdkit.manifests.documents import Document, DocumentError, Input, NoInput, Source
 from crdkit.manifests.identity import GroupKind, display_name, group_kind
-from crdkit.manifests.origin import Origin, Substitution
+from crdkit.manifests.origin import Origin, Substitution, Tool
 from crdkit.manifests.renderers.base import Build, Incomplete, Renderer, failed_build
 from crdkit.manifests.renderers.helm_template import Release, Rendering
 from crdkit.manifests.tree import Tree
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
 
-_MAX_DEPTH: Final = 6
 _MAX_NESTED: Final = 1000
-_MAX_REPEATS: Final = 3
+_MAX_REPEATS: Final = 5
 """How often one file may be on the way to a release. More is taken for a cycle."""
 _SCHEMA_PATH: Final = re.compile(r"at '/([^']*+)': (?!'|validation failed)")
 _SHARED_FLAGS: Final = ("--api-versions=", "--skip-schema-validation")
@@ -36,6 +35,7 @@ class Releases(Renderer):
     """Collects the objects of one ``kind``, and builds what they deploy once the objects that they need are known."""
 
     kind: ClassVar[GroupKind]
+    tool: ClassVar[Tool]
 
     def __init__(self, tree: Tree) -> None:
         super().__init__(tree)
@@ -71,10 +71,12 @@ class Releases(Renderer):
             substituted, parent = release, parent._replace(substitution=Substitution.NEVER)
         overlay = tree.overlay(file.parent) if parent.overlay.is_plain else parent.overlay
         label, ancestors = display_name(release.value), (*parent.ancestors, file)
-        origin = Origin(label, overlay, parent.substitution, ancestors, has_deploy_tool=True)
+        if file not in parent.ancestors and files.locate(parent.label) not in file.parents:
+            label += f" in {parent.label}" if parent.label else ""  # Several overlays may patch the same file.
+        origin = Origin(label, overlay, parent.substitution, ancestors, self.tool)
         self._nested += ancestors.count(file) > 1
         try:
-            if len(ancestors) > 2 * _MAX_DEPTH or ancestors.count(file) > _MAX_REPEATS or self._nested > _MAX_NESTED:
+            if ancestors.count(file) > _MAX_REPEATS or self._nested > _MAX_NESTED:
                 raise Incomplete("too deeply nested")  # noqa: TRY301 (reported like the other reasons)
             yield from (replace(build, owner=release) for build in self.prepare(substituted, origin))
         except Incomplete as error:
@@ -92,8 +94,8 @@ class Releases(Renderer):
         shared = [flag for flag in tree.options.helm_option if flag.startswith(_SHARED_FLAGS)]
         flags, unknown = [f"--namespace={namespace}", *shared, *release.flags], owner.unresolved or frozenset()
         rendering = Rendering(tree, replace(release, flags=flags, unknown=release.unknown | unknown))
-        defaults = chart.directory / "values.yaml"
-        values = [*tree.objects(*[defaults] * (defaults in tree.listing.found)), *release.values, *parameters]
+        values, file = [*release.values, *parameters], chart.directory / "values.yaml"
+        defaults = tree.objects(file) if file in tree.listing.found else []
         tree.deployed.add(chart.directory)
 
         def trace(rendered: list[Document]) -> Iterator[Input]:
@@ -101,18 +103,21 @@ class Releases(Renderer):
             for document in rendered:
                 tree.used.add(chart.directory / document.file)
                 duplicates = tuple(replace(it, line=place.first_line) for it in document.duplicates)
-                moved = replace(document, file=owner.file, source=place, duplicates=duplicates, values=values)
+                moved = replace(document, file=owner.file, source=place, duplicates=duplicates)
                 moved.is_uncertain |= owner.is_uncertain
+                moved.values = (
+                    values if moved.is_uncertain else defaults + values
+                )  # What is missing may override these.
                 moved.unresolved = moved.unresolved if origin.substitution is Substitution.NEVER else None
                 yield Input(owner.file, in_namespace(moved, namespace))
 
         return Build(
             file=origin.ancestors[-1],
-            sources=[chart.file, *(files.locate(document.file) for document in values)],
+            sources=[chart.file, file, *(files.locate(document.file) for document in values)],
             origin=origin,
             run=rendering.run,
             trace=trace,
-            locate=partial(_locate, owner, values),
+            locate=partial(_locate, owner, defaults + values),
             unchecked=next(iter(chart.missing.values()), ""),
             has_crds=chart.has_crds,
             depends_on_version=True,

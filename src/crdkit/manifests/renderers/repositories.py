@@ -8,7 +8,7 @@ import re
 from collections.abc import Sequence
 from functools import cache
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final
 
 from crdkit.manifests import files
 from crdkit.manifests.documents import DocumentError, NoInput
@@ -16,47 +16,60 @@ from crdkit.manifests.renderers import programs
 from crdkit.manifests.renderers.base import Incomplete
 from crdkit.manifests.tree import Tree
 
-_PINNED: Final = re.compile(r"[0-9a-f]{7,40}|[v<>=~^ ]*+\d++\..*+")
+_USUAL_BRANCHES: Final = ("", "HEAD", "main", "master", "develop", "trunk")
+_NETWORK_URL: Final = re.compile(r"(?!file:)[^/:]{2,}+:")
+_OWN_BRANCHES: Final = "--format=%(if)%(HEAD)%(then)%(refname:lstrip=2)%(end) %(symref:lstrip=3)"
+"""Makes ``git branch`` print the current branch and the default branch of each remote."""
 
 
-class Repository(NamedTuple):
-    """The source of a release or a Flux Kustomization. The ``url`` is empty if it is unknown."""
+class Repository:
+    """The source at a ``url``, which may be unknown, that an object in a ``file`` names."""
 
-    url: str = ""
-    revision: str = ""
-    is_git: bool = True
+    def __init__(self, tree: Tree, file: Path, url: str, revision: str, *, is_git: bool = True) -> None:
+        self.url, self.revision, self._is_git, self._tree, self._file = url, revision, is_git, tree, file
+        is_copy = tree.working_directory != files.real(".")
+        root = (files.Checkout.around(".") if is_copy else tree.scope(file).checkout).root
+        name, remotes = _name(url), [_name(it) for it in _git(root, "remote", "-v") if _NETWORK_URL.match(it)]
+        self.is_own = is_git and name in remotes
+        """Whether it is a remote of the checkout."""
+        self._may_be_other = bool(is_git and url and remotes) and not self.is_own
+        self.is_other = self._may_be_other and name[-1] not in (root.name.lower(), *(it[-1] for it in remotes))
+        """Whether it is neither the checkout nor, by its name, a fork or a mirror of it."""
+        is_usual = revision.removeprefix("refs/heads/") in (
+            *_USUAL_BRANCHES,
+            *_git(root, "branch", "--all", _OWN_BRANCHES),
+        )
+        self.doubt = "" if is_usual else f"from another revision: {revision}"
+        """Why its files may differ from those of the checkout."""
 
-    @property
-    def doubt(self) -> str:
-        """Why the files may differ from those of the checkout."""
-        return f"pinned to another revision: {self.revision}" if _PINNED.fullmatch(self.revision) else ""
+    def find(self, path: str) -> tuple[Path, Path]:
+        """Return the root of the repository in the checkout, and the place of a path in it.
 
-
-def is_checkout(tree: Tree, file: Path, url: str) -> bool | None:
-    """Return whether a URL is a remote of the checkout with a file, or None if it may be a fork or a mirror."""
-    root, urls = _remotes(tree, file)
-    name, remotes = _name(url), list(map(_name, urls))
-    if name in remotes:
-        return True
-    return None if not (url and remotes) or name[-1] in (root.name.lower(), *(it[-1] for it in remotes)) else False
-
-
-def _remotes(tree: Tree, file: Path) -> tuple[Path, Sequence[str]]:
-    """Return the working tree that a file or its revision belongs to, and the URLs of its remotes."""
-    is_copy = tree.working_directory != files.real(".")
-    root = (files.Checkout.around(".") if is_copy else tree.scope(file).checkout).root
-    return root, _remote_urls(root)
+        Raises `NoInput` if the path is wrong, and `Incomplete` if it is or may be in another repository.
+        """
+        path, candidates = os.path.normpath(path.lstrip("/") or "."), roots(self._tree, self._file)
+        if self.is_other or (path == "." and self._may_be_other):
+            raise Incomplete(f"in another repository: {self.url}")
+        if path.startswith("..") or "\0" in path:
+            raise NoInput(f"the path {path} leads out of the repository")
+        for root in candidates:
+            if os.path.exists(root / path):  # noqa: PTH110 (tolerates long names)
+                self._tree.scope(self._file).checkout.check(root / path)
+                return root, files.real(root / path)
+        if "${" in path or self.doubt or not self._is_git:
+            raise Incomplete(f"path not in the checkout: {path}")
+        similar = next(filter(None, (_similar(root, Path(path)) for root in candidates)), "")
+        if self.is_own or similar:
+            raise NoInput(f"the path {path} does not exist" + (f"; did you mean {similar}?" if similar else ""))
+        raise Incomplete(f"path not in the checkout: {path}", is_suspicious=True)
 
 
 @cache
-def _remote_urls(root: Path) -> Sequence[str]:
+def _git(root: Path, *arguments: str) -> Sequence[str]:
     try:
-        output = programs.run(["git", "-C", str(root), "remote", "-v"], allow_remote=False)
+        return programs.run(["git", "-C", str(root), *arguments], allow_remote=False).decode(errors="replace").split()
     except DocumentError:  # There is no git, or no repository.
         return ()
-    return [
-        word for word in output.decode(errors="replace").split() if ":" in word[2:] and not word.startswith("file:")
-    ]
 
 
 def _name(url: str) -> list[str]:
@@ -67,29 +80,6 @@ def roots(tree: Tree, file: Path) -> list[Path]:
     """Return the directories that the paths in a file may be relative to. None is stated, so the outermost is first."""
     checkout = files.real(tree.scope(file).checkout.root)
     return [parent for parent in reversed(file.parents) if parent.is_relative_to(checkout)] or [checkout]
-
-
-def find(tree: Tree, file: Path, path: str, source: Repository) -> tuple[Path, Path]:
-    """Return the root of the source of an object in ``file``, and the place of a path in it.
-
-    Raises `NoInput` if the path is wrong, and `Incomplete` if it is or may be in another repository.
-    """
-    path, checkout = os.path.normpath(path.lstrip("/") or "."), tree.scope(file).checkout
-    is_own = is_checkout(tree, file, source.url) if source.is_git else None
-    if is_own is False or (path == "." and not is_own and source.url and _remotes(tree, file)[1]):
-        raise Incomplete(f"in another repository: {source.url}")
-    if path.startswith("..") or "\0" in path:
-        raise NoInput(f"the path {path} leads out of the repository")
-    for root in roots(tree, file):
-        if os.path.exists(root / path):  # noqa: PTH110 (tolerates long names)
-            checkout.check(root / path)
-            return root, files.real(root / path)
-    if "${" in path or source.doubt or not source.is_git:
-        raise Incomplete(f"path not in the checkout: {path}")
-    similar = next(filter(None, (_similar(root, Path(path)) for root in roots(tree, file))), "")
-    if is_own or similar:
-        raise NoInput(f"the path {path} does not exist" + (f"; did you mean {similar}?" if similar else ""))
-    raise Incomplete(f"path not in the checkout: {path}", is_suspicious=True)
 
 
 def _similar(root: Path, path: Path) -> str:

@@ -101,6 +101,8 @@ def compared_names(old: Revision, new: Revision) -> list[str]:
 def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: bool = False) -> list[Change]:
     """Return the changes to one CRD, which may have been added or removed. Raises `NoInput` if it is invalid."""
     if name not in new.documents:
+        if {it for _, it in new.manifests.warnings} - {it for _, it in old.manifests.warnings}:
+            return [Change(name, None, ".", Verdict.REVIEW, "CRD removed, or in a part that is not rendered")]
         return [Change(name, None, ".", Verdict.BREAKING, "CRD removed")]
     crd = new.load(name)
     manifest = old.documents[name].value if name in old.documents else {}

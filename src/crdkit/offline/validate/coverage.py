@@ -43,7 +43,7 @@ def as_errors(report: Report) -> list[Finding]:
 def excuse(report: Report, revisions: tuple[str, ...]) -> None:
     """Turn the findings in the files of base revisions, whose names begin with ``revisions``, into mere warnings."""
     for index, it in enumerate(report.findings):
-        if it.subject.file.startswith(revisions):
+        if it.subject.file.startswith(revisions) and it.subject.file not in report.files:
             prefix = "left out of the comparison: " if it.severity is Severity.ERROR else ""
             report.findings[index] = replace(it, severity=Severity.WARNING, message=prefix + it.message, can_fail=False)
 

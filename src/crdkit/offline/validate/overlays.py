@@ -110,7 +110,9 @@ def _with_predecessors(steps: Sequence[Step], by_key: dict[ObjectKey, list[Step]
     """Give each ordinary object the one that it updates: that of its own overlay, or else one that it can reach."""
 
     def is_reachable(step: Step, old: Step) -> bool:
-        is_same_release = step.document.origin.label == old.document.origin.label != ""
+        old_name, name = (it.document.origin.label.partition(" in ")[0] for it in (old, step))
+        is_gone = not any(it.role is Role.CHECKED and it.overlay == old.overlay for it in by_key[step.key])
+        is_same_release = is_gone and old_name == name != "" and old.overlay.variant == step.overlay.variant
         return step.overlay.is_plain or old.overlay == NO_OVERLAY or is_same_release
 
     def previous(step: Step) -> Document | None:

@@ -17,7 +17,7 @@ from crdkit.manifests.identity import (
     object_key,
     served_versions,
 )
-from crdkit.manifests.origin import Overlay
+from crdkit.manifests.origin import Overlay, Tool
 from crdkit.meta.types import JsonObject
 from crdkit.meta.values import string_at
 from crdkit.meta.version import SUPPORTED, KubeVersion
@@ -165,7 +165,7 @@ class Plan:
 
     def _add_step(self, document: Document, role: Role, file: str, number: int) -> None:
         kind = group_kind(document.value)
-        if document.origin.has_deploy_tool and not self._namespaced.get(kind, True):
+        if document.origin.tool is not Tool.UNKNOWN and not self._namespaced.get(kind, True):
             document = replace(document, value=without_metadata(document.value, "namespace"))
         name = display_name(document.value, namespaced=self._namespaced.get(kind, False))
         if document.origin.label:

@@ -13,7 +13,7 @@ from crdkit.gocompat import json
 from crdkit.manifests import exclusions, kubectl_apply, parallel
 from crdkit.manifests.documents import Document, Input
 from crdkit.manifests.identity import GroupKind, ObjectKey, defined_kind, served_versions
-from crdkit.manifests.origin import NO_OVERLAY, Overlay
+from crdkit.manifests.origin import NO_OVERLAY, Overlay, Tool
 from crdkit.meta.records import record
 from crdkit.meta.types import JsonObject
 from crdkit.meta.validation.objectmeta import ANNOTATIONS_LIMIT
@@ -51,6 +51,8 @@ from crdkit.report.progress import NO_PROGRESS, Progress
 
 _CATALOG_DIFFERS: Final = "If your cluster's CRDs differ from the catalog's, give them with an earlier --crds."
 _VALIDATING_POLICY: Final = GroupKind("admissionregistration.k8s.io", "ValidatingAdmissionPolicy")
+_STORAGE_CLASS: Final = GroupKind("storage.k8s.io", "StorageClass")
+_NOT_CLIENT_SIDE: Final = ("serversideapply=true", "replace=true")
 _NO_CRD: Final = "no CRD for "
 
 
@@ -152,12 +154,12 @@ def _redefinitions(steps: Sequence[Step], settings: Settings) -> Iterator[Findin
     seen: dict[tuple[ObjectKey, Role, Overlay, str], Step] = {}
     for step in steps:
         document, is_stored = step.document, step.is_context
+        if not is_stored and (step.role is Role.EXISTING or document.is_kept):  # These are never applied together.
+            continue
         overlay = NO_OVERLAY if settings.store else step.overlay
         scope = step.key, step.role, overlay, "" if is_stored else document.origin.label or _applied_with(document.file)
         previous, seen[scope] = seen.get(scope), step
         if previous is None or not step.key.name or _is_skipped(step, settings):
-            continue
-        if step.role is Role.EXISTING and not is_stored:  # Each has its own successor.
             continue
         if not is_stored or (
             previous.document.value != document.value and previous.document.source is not document.source
@@ -238,7 +240,7 @@ class _Validator:
         settings = self._settings
         store = settings.store or (step.is_context and self._inputs[step.key] is step)
         old = it.document if (it := self._existing.get(step.key)) else step.previous
-        if old and step.document.is_kept and step.role is Role.CHECKED:
+        if old and step.document.is_kept and step.role is Role.CHECKED and step.is_context:
             await self._check_kept(step, old, report)
             return
         if step.previous and (problem := await self._store_old(step, step.previous)):
@@ -273,7 +275,10 @@ class _Validator:
             self._policies.append((step, result.object))
         if result.accepted and self._is_too_large_to_apply(step):
             message = f"too large for client-side apply: annotations may not be more than {ANNOTATIONS_LIMIT} bytes"
-            report.findings.append(_finding(step, "", f"{message} (choose a method with --method)"))
+            is_argo = step.document.origin.tool is Tool.ARGO_CD
+            remedy = "set the sync option ServerSideApply=true" if is_argo else "choose a method with --method"
+            severity = Severity.ERROR if is_argo else Severity.WARNING
+            report.findings.append(_finding(step, "", f"{message} ({remedy})", severity))
         if reason := outcome.unchecked or self._partial_reason(step):
             report.partial[step.subject] = reason
         if (result.errors or result.unknown_fields) and step.key.group_kind in self._catalog:
@@ -291,7 +296,11 @@ class _Validator:
     def _is_too_large_to_apply(self, step: Step) -> bool:
         """Return whether the user has not said how an object is deployed, and ``kubectl apply`` would fail."""
         manifest, settings = step.document.value, self._settings
-        if settings.deployer.method is not Method.CREATE_OR_UPDATE or step.document.origin.has_deploy_tool:
+        options = updates.settings(step.document, "argocd.argoproj.io/sync-options")
+        is_client_side = step.document.origin.tool in (Tool.UNKNOWN, Tool.ARGO_CD) and options.isdisjoint(
+            _NOT_CLIENT_SIDE
+        )
+        if settings.deployer.method is not Method.CREATE_OR_UPDATE or not is_client_side:
             return False
         text = json.encode(manifest)
         if 2 * len(text) + 5 * sum(map(text.count, b"<>&\xe2")) < ANNOTATIONS_LIMIT - 200:  # Go escapes these.
@@ -375,7 +384,13 @@ class _Validator:
 
     async def _store_old(self, step: Step, existing: Document) -> str:
         """Store the object that a manifest updates. Return an error message, or "" on success."""
-        old, new_api_version = existing.value, step.document.value.get("apiVersion", "")
+        new_api_version, name = (
+            string_at(step.document.value, "apiVersion"),
+            string_at(existing.value, "spec", "storageClassName"),
+        )
+        storage_class = self._inputs.get(ObjectKey(_STORAGE_CLASS, "", name))
+        can_grow = storage_class is None or storage_class.document.value.get("allowVolumeExpansion") is True
+        old = updates.expanded(existing.value, step.document.value) if can_grow else existing.value
         if _missing_identity_field(old) or not self._cluster.find(step.document.value):
             return ""
         if (resource := self._cluster.find(old)) is None:
