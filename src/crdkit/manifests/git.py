@@ -57,7 +57,7 @@ def with_paths(source: str, paths: Sequence[str], *, is_base: bool = False) -> l
         )
     if is_base and not _is_revision(f"refs/tags/{source}") and _merge_base(source) != _commit(source):
         source += _MERGE_BASE
-    return [f"{source}:./{Path(files.relative_path(path)).as_posix()}" for path in paths]
+    return [f"{source}:./{Path(files.relative_path(path)).as_posix()}".removesuffix("/.") for path in paths]
 
 
 def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = False) -> tuple[dict[str, Path], Path]:

@@ -66,6 +66,12 @@ class Tree:
         """Return the name of a file or directory for reports."""
         return self.listing.found.get(path) or (str(path) if self._absolute else files.relative_path(str(path)))
 
+    @property
+    def is_whole(self) -> bool:
+        """Whether the input is not just a part of a git repository."""
+        checkouts = {scope.checkout for scope in self.listing.scopes.values()}
+        return all(files.real(it.root) in self.named for it in checkouts if it.is_repository)
+
     def scope(self, file: Path) -> files.Scope:
         """Return the limits for a file. One that a build has read is within those of a file that was found."""
         scopes = self.listing.scopes

@@ -70,6 +70,18 @@ def test_an_error_names_the_release_and_the_value(
     assert output.startswith(f"{file}:{line_of(file, '70000')}: error: ")
 
 
+def test_a_key_that_the_schema_rejects_is_located() -> None:
+    write(chart() | {"a.yaml": helm_release(values={"prot": 1})})
+    write({"c/values.schema.json": {"properties": {"port": {}, "protocol": {}}, "additionalProperties": False}})
+    assert run(".")[1].startswith(f"a.yaml:{line_of('a.yaml', 'prot')}: error: ")
+
+
+def test_the_summary_names_the_option_that_a_kustomization_needs() -> None:
+    write(chart("k/charts/c") | {"k/kustomization.yaml": {"helmCharts": [{"name": "c"}]}})
+    status, output = run(".")
+    assert (status, "in part (kustomization needs --kustomize-option=--enable-helm" in output) == (0, True)
+
+
 def test_missing_values_leave_only_the_errors_that_known_values_cause() -> None:
     references = [{"kind": "Secret", "name": "elsewhere"}]
     write(chart() | {"c/values.yaml": "", "a.yaml": helm_release(valuesFrom=references)})

@@ -112,7 +112,7 @@ def test_recursion_is_bounded() -> None:
         ),
         ({"path": "elsewhere"}, "error: Application web: the path elsewhere does not exist"),
         ({"path": "elsewhere", "repoURL": "https://example.com/mirror/shop"}, "path not in the checkout"),
-        ({"helm": {"valueFiles": ["none.yaml"]}}, "error: Application web: the value file none.yaml does not exist"),
+        ({"helm": {"valueFiles": ["none.yaml"]}}, "error: Application web: the value file c/none.yaml does not exist"),
         ({"helm": {"valueFiles": ["http://127.0.0.1:1/a"]}}, "values not in the input: http://127.0.0.1:1/a: needs --"),
         ({"helm": {"valueFiles": ["secrets://a.yaml"]}}, "values not in the input: secrets://a.yaml: needs a plugin"),
         ({"helm": {"valueFiles": ["../../token"]}}, "error: Application web: the value file token is outside"),

@@ -72,6 +72,19 @@ def test_precedence_of_values(values: object, references: list[dict[str, str]], 
     assert port()["port"] == expected
 
 
+@pytest.mark.parametrize(("name", "expected"), [("sources", "did you mean sources?"), ("other", "source not in the")])
+def test_a_misspelled_source_is_an_error(name: str, expected: str) -> None:
+    source = flux_source("HelmRepository", "https://example.com") | {"metadata": {"name": name}}
+    write({"a.yaml": stream(helm_release("c", "HelmRepository"), source)})
+    assert expected in outcome()
+
+
+@needs_kustomize
+def test_a_release_that_no_kustomization_lists_cannot_fail() -> None:
+    write({"kustomization.yaml": {"resources": ["b.yaml"]}, "b.yaml": config_map("b"), "a.yaml": helm_release("../c")})
+    assert outcome().startswith("in no kustomization")
+
+
 def test_value_files_replace_the_defaults() -> None:
     (release := helm_release())["spec"]["chart"]["spec"]["valuesFiles"] = ["c/other.yaml"]
     write(chart() | {"a.yaml": release, "c/other.yaml": "port: 81"})

@@ -211,7 +211,9 @@ def test_remote_reference_needs_permission(reference: dict[str, Any]) -> None:
     manifests = load("prod")
     ((file, warning),) = manifests.warnings
     assert (manifests.inputs, file, "--allow-remote" in warning) == ([], "prod/kustomization.yaml", True)
-    assert list(errors(load("prod", allow_remote=True))) == ["prod/kustomization.yaml"]
+    assert list(errors(load("prod", allow_remote=True, kustomize_option=("--enable-helm",)))) == [
+        "prod/kustomization.yaml"
+    ]
 
 
 @pytest.mark.usefixtures("without_kustomize")

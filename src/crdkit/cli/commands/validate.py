@@ -116,10 +116,10 @@ def validate(
     Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if nothing could be checked.
     """
     with reporting.progress() as progress:
-        report = _run(_Options(**values), progress)
+        report, manifests = _run(_Options(**values), progress)
     report.findings += coverage.as_errors(report) if fail_on_unchecked else []
     baseline.apply(report)
-    report.hints += coverage.exclusion_hint(report)
+    report.hints += coverage.exclusion_hint(report, manifests.inputs)
     hint = "the input contains no objects"
     if report.skipped:
         hint = "everything was skipped; pass missing CRDs with --crds PATH, --crds URL or --crds cluster:"
@@ -127,7 +127,7 @@ def validate(
     reporting.finish(report, output, failed=failed, verbose=verbose, is_brief=is_brief, hint=hint)
 
 
-def _run(given: _Options, progress: reporting.ProgressBar) -> Report:
+def _run(given: _Options, progress: reporting.ProgressBar) -> tuple[Report, loading.Manifests]:
     clusters = [source for source in given.against if source.startswith(sources.CLUSTER)]
     others = [source for source in given.against if source not in clusters]
     earlier = [it for source in others for it in git.with_paths(source, given.paths, is_base=True)]
@@ -155,9 +155,10 @@ def _run(given: _Options, progress: reporting.ProgressBar) -> Report:
         reports[kube] = validator.validate(
             manifests.inputs, replace(settings, kube=kube), against=old.inputs, library=library, progress=progress
         )
-        known = {message for _, message in manifests.warnings}
-        loading.Manifests(warnings=[it for it in old.warnings if it[1] not in known]).add_to(reports[kube])
+        partial = {name for _, name in manifests.partial}
+        unrendered = [(file, f"{name}: {why}") for (file, name), why in old.partial.items() if name not in partial]
+        loading.Manifests(warnings=old.warnings + unrendered).add_to(reports[kube])
         manifests.add_to(reports[kube])
         coverage.add_unrendered(reports[kube], manifests.partial)
         coverage.excuse(reports[kube], revisions)
-    return versions.combine(reports)
+    return versions.combine(reports), manifests

@@ -6,7 +6,9 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from pathlib import Path
 from typing import ClassVar
 
+from crdkit.manifests import files
 from crdkit.manifests.documents import Document, DocumentError, Input
+from crdkit.manifests.identity import display_name
 from crdkit.manifests.origin import PLAIN, Origin
 from crdkit.manifests.tree import Tree
 from crdkit.meta.records import record
@@ -60,6 +62,15 @@ def failed_build(file: Path, sources: Sequence[Path], message: str, line: int = 
         raise DocumentError(message, line)
 
     return Build(file=file, sources=sources, run=run, trace=lambda _: ())
+
+
+def failure(tree: Tree, document: Document, message: str, field: str = "metadata.name") -> list[Build]:
+    """Return a build that reports why an object cannot deploy others. If it is not deployed itself, only warn."""
+    if document.origin.overlay.is_left_out:
+        tree.mark(document, f"in no kustomization: {message}", warn=True)
+        return []
+    message = f"{display_name(document.value)}: {message}"
+    return [failed_build(files.locate(document.file), (), message, document.line(field))]
 
 
 class Renderer:

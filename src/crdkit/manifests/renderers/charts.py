@@ -185,7 +185,9 @@ def remote(tree: Tree, repository: str, name: str, version: str, *, is_insecure:
             tree.charts[key] = str(error)
     if isinstance(result := tree.charts[key], Path):
         return local(tree, result, files.Checkout(result, is_repository=True))
-    raise DocumentError(result, 1) if _NOT_FOUND.search(result) else Incomplete(f"chart not fetched: {result}")
+    if _NOT_FOUND.search(result):
+        raise DocumentError(result, 1)
+    raise Incomplete(f"chart not fetched: {result}", is_suspicious=True)
 
 
 def _cached(key: tuple[str, str], arguments: list[str]) -> Path:

@@ -22,7 +22,7 @@ from crdkit.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.manifests.identity import GroupKind, display_name, group_kind
 from crdkit.manifests.origin import NO_OVERLAY, Origin, Overlay, Substitution, Tool
 from crdkit.manifests.renderers import kustomize, repositories
-from crdkit.manifests.renderers.base import Build, Incomplete, Renderer, failed_build
+from crdkit.manifests.renderers.base import Build, Incomplete, Renderer, failure
 from crdkit.manifests.tree import Tree
 from crdkit.manifests.variables import OTHERS, UNKNOWN, substitute_all
 from crdkit.meta.types import Json, JsonObject
@@ -72,7 +72,7 @@ class Flux(Renderer):
         """Report each path that was not built, now that the sources are known."""
         while self._unbuilt:
             document = self._unbuilt.pop()
-            file, spec = files.locate(document.file), document.value["spec"]
+            spec = document.value["spec"]
             source, path = repository(self.tree, document, spec.get("sourceRef")), string_at(spec, "path")
             try:
                 root, directory = source.find(path)
@@ -81,7 +81,7 @@ class Flux(Renderer):
             except Incomplete as error:
                 self.tree.mark(document, error.reason, warn=error.is_suspicious)
             except NoInput as error:
-                yield failed_build(file, (), f"{display_name(document.value)}: {error}", document.line("spec.path"))
+                yield from failure(self.tree, document, str(error), "spec.path")
 
     @override
     def finish(self, inputs: list[Input]) -> list[Input]:
@@ -155,11 +155,7 @@ class Flux(Renderer):
             return inputs
         known = values.keys() | self.tree.options.variables.keys()
         unset = [error for it in documents.objects(inputs) for error in _unset_variables(it, known)]
-        # A Kustomization outside the input may patch in more sources.
-        checkouts = {scope.checkout for scope in self.tree.listing.scopes.values()}
-        if self._may_lack_variables or any(
-            it.is_repository and files.real(it.root) not in self.tree.named for it in checkouts
-        ):
+        if self._may_lack_variables or not self.tree.is_whole:  # Another Kustomization may patch in more sources.
             self.tree.warnings += [(file, str(error)) for file, error in unset]
             return inputs
         return inputs + unset

@@ -5,6 +5,7 @@ See https://fluxcd.io/flux/components/helm/helmreleases/.
 
 from __future__ import annotations
 
+import difflib
 import hashlib
 import re
 from collections.abc import Iterable, Sequence
@@ -63,9 +64,13 @@ class HelmReleases(Releases):
         return [self.chart_build(release, origin, result, target or key.namespace, parameters)]
 
     def _source(self, referrer: Document, reference: Json) -> Document:
-        if not (source := flux.find_object(self.tree, referrer, reference)):
-            raise Incomplete(f"source not in the input: {string_at(reference, 'kind')} {string_at(reference, 'name')}")
-        return source
+        if source := flux.find_object(self.tree, referrer, reference):
+            return source
+        kind, name = string_at(reference, "kind"), string_at(reference, "name")
+        names = {string_at(it.value, "metadata", "name") for it in self.tree.built if it.value.get("kind") == kind}
+        if self.tree.is_whole and name not in names and (similar := difflib.get_close_matches(name, names, 1, 0.85)):
+            raise NoInput(f"there is no {kind} {name}; did you mean {similar[0]}?")
+        raise Incomplete(f"source not in the input: {kind} {name}", is_suspicious=bool(names) and self.tree.is_whole)
 
     def _chart(self, release: Document) -> Release:
         """Return the chart, with the value files that the chart template names."""

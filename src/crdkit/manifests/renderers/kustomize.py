@@ -20,12 +20,12 @@ from crdkit.manifests import documents, files
 from crdkit.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.manifests.identity import GroupKind, group_kind, object_key
 from crdkit.manifests.options import NEEDS_NETWORK, ReadOptions
-from crdkit.manifests.origin import PLAIN, Origin
+from crdkit.manifests.origin import PLAIN, Origin, Tool
 from crdkit.manifests.renderers import plain, programs
 from crdkit.manifests.renderers.base import Build, Renderer, failed_build
 from crdkit.manifests.tree import Tree, at_start_of
 from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.values import string_at
+from crdkit.meta.values import string_at, value_at
 
 UNUSED_PATCH: Final = "patch that no kustomization uses"
 FILE_NAMES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
@@ -39,6 +39,7 @@ _FIELD_NAMES: Final = {name.lower(): name for name in (*_RESOURCE_FIELDS, *_PLUG
 """kustomize ignores the case of field names."""
 _REMOTE: Final = re.compile(r"(?i)[a-z+]++://|git::|[\w.-]++@[\w.-]++[:/]|github\.com[:/]")
 _PATCH_NAME: Final = re.compile(r"(?i)(?<![a-z])patch(?:es)?(?![a-z])")
+_ENABLE_HELM: Final = "--enable-helm"
 _ORIGIN: Final = "config.kubernetes.io/origin"
 _ANNOTATIONS_PATH: Final = re.compile(rb"metadata[./]annotations")
 """Marks a patch or a replacement whose result the origin annotation could change."""
@@ -132,11 +133,13 @@ class Sources:
         """Why the kustomization must not be built."""
         self.is_plain = True
         """Whether it only lists local resources."""
+        self.has_charts = False
         self._tree, self._checkout = tree, tree.scope(file).checkout
         self._seen: set[tuple[Path, str]] = set()
         self._pending: list[tuple[Path, Json]] = [(file.parent, content)]
         for base, value in self._pending:  # The list grows meanwhile.
             self.is_plain &= isinstance(value, dict) and value.keys() <= {"apiVersion", "kind", "resources"}
+            self.has_charts |= bool(value_at(value, "helmCharts"))
             for field, reference in _references(value):
                 self._add(base, field, reference)
 
@@ -218,6 +221,15 @@ def prepare(tree: Tree, sources: Sources, origin: Origin, *flags: str, directory
             warnings=[warning],
             unchecked=f"kustomization needs --allow-remote: {sources.remote[0]}",
         )
+    is_flux = origin.tool is Tool.KUSTOMIZE_CONTROLLER  # It has no such option.
+    if (
+        sources.has_charts
+        and not is_flux
+        and not any(it.startswith(_ENABLE_HELM) for it in tree.options.kustomize_option)
+    ):
+        reason = f"kustomization needs --kustomize-option={_ENABLE_HELM}"
+        tree.skip([file, *sources.others], reason)
+        return Build(file=file, trace=lambda _: (), warnings=[f"not built: {reason}"], unchecked=reason)
     if sources.problems:
         return failed_build(file, sources.files, sources.problems[0])
     build = Build(file=file, sources=sources.files, origin=origin, trace=partial(_trace, tree, sources))

@@ -43,11 +43,11 @@ _NOT_RENDERED: Final[dict[str, tuple[str, ...]]] = {
 }
 """The kinds that deploy further objects, by API group."""
 _TEST_INPUTS: Final = {
-    "chainsaw.kyverno.io": ("Chainsaw", ("file",)),
-    "cli.kyverno.io": ("Kyverno", ("resources", "patchedResource", "patchedResources", "generatedResource")),
-    "kuttl.dev": ("KUTTL", ("testDirs", "apply", "assert", "error")),
+    "chainsaw.kyverno.io": ("Chainsaw", ("file",), ("*assert*",)),
+    "cli.kyverno.io": ("Kyverno", ("resources", "patchedResource", "patchedResources", "generatedResource"), ()),
+    "kuttl.dev": ("KUTTL", ("testDirs", "apply", "assert", "error"), ("[0-9]*-*",)),
 }
-"""The API group of each test tool's files, with the tool's name and the fields that name its input."""
+"""The API group of each test tool's files, with its name, the fields that name its input, and its usual neighbors."""
 _TEMPLATE: Final = re.compile(rb"\{\{|\{%")
 _HELMFILE: Final = re.compile(rb"^(?:releases|helmfiles): *+$", re.MULTILINE)
 _YTT: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
@@ -92,8 +92,7 @@ class OtherTools(Renderer):
                 named = [(at, str(it)) for at, it in causes.scalars(document.value) if not {*at}.isdisjoint(test[1])]
                 # A test may also apply a manifest from elsewhere, which is then not its own.
                 names = [name for at, name in named if not name.startswith("..") or {*at} & {"assert", "error"}]
-                # The other steps of a KUTTL test are the numbered files beside it.
-                yield test[0], [path, *_matching(path, names + ["[0-9]*-*"] * (test[0] == "KUTTL"), paths)]
+                yield test[0], [path, *_matching(path, [*names, *test[2]], paths)]
 
 
 def _matching(file: Path, patterns: Iterable[str], paths: Sequence[Path]) -> list[Path]:

@@ -17,7 +17,7 @@ from crdkit.manifests import causes, documents, files, variables
 from crdkit.manifests.documents import Document, DocumentError, Input, NoInput, Source
 from crdkit.manifests.identity import GroupKind, display_name, group_kind
 from crdkit.manifests.origin import Origin, Substitution, Tool
-from crdkit.manifests.renderers.base import Build, Incomplete, Renderer, failed_build
+from crdkit.manifests.renderers.base import Build, Incomplete, Renderer, failure
 from crdkit.manifests.renderers.helm_template import Release, Rendering
 from crdkit.manifests.tree import Tree
 from crdkit.meta.types import JsonObject
@@ -26,7 +26,7 @@ from crdkit.meta.values import string_at
 _MAX_NESTED: Final = 1000
 _MAX_REPEATS: Final = 5
 """How often one file may be on the way to a release. More is taken for a cycle."""
-_SCHEMA_PATH: Final = re.compile(r"at '/([^']*+)': (?!'|validation failed)")
+_SCHEMA_PATH: Final = re.compile(r"at '([^']*+)': (?:additional properties '([^']*+)'|(?!'|validation failed))")
 _SHARED_FLAGS: Final = ("--api-versions=", "--skip-schema-validation")
 """The values of ``--helm-option`` that describe the cluster or the check, and so apply to releases too."""
 
@@ -82,7 +82,7 @@ class Releases(Renderer):
         except Incomplete as error:
             tree.mark(release, error.reason, warn=error.is_suspicious)
         except (NoInput, DocumentError) as error:
-            yield replace(failed_build(file, (), str(error)), locate=partial(_locate, release, ()))
+            yield from failure(tree, release, str(error))
 
     def chart_build(
         self, owner: Document, origin: Origin, release: Release, namespace: str, parameters: Sequence[Document] = ()
@@ -128,7 +128,7 @@ class Releases(Renderer):
         if not checkout.contains(path):
             raise NoInput(f"the value file {path.name} is outside the checkout")
         if not files.is_file(path):
-            raise NoInput(f"the value file {path.name} does not exist")
+            raise NoInput(f"the value file {self.tree.name(path)} does not exist")
         return parse_values(self.tree.content(files.locate(path)), self.tree.name(files.locate(path)), 1)
 
 
@@ -168,5 +168,6 @@ def _is_repeat(release: Document, other: Document) -> bool:
 def _locate(release: Document, values: Sequence[Document], error: DocumentError) -> Input:
     """Attribute a failure to the value that the chart's schema rejects, or else to the release."""
     match = _SCHEMA_PATH.search(str(error))
-    file, line = (match and causes.at(values, match[1].split("/"))) or (release.file, release.line("metadata.name"))
+    keys = [*match[1].split("/")[1:], *filter(None, [match[2]])] if match else []
+    file, line = (keys and causes.at(values, keys)) or (release.file, release.line("metadata.name"))
     return Input(file, DocumentError(f"{display_name(release.value)}: {error}", line))

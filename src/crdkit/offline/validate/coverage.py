@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
 from crdkit.manifests import documents, exclusions, files
+from crdkit.manifests.documents import Document, DocumentSyntaxError, Input
 from crdkit.report.findings import Finding, Report, Severity, Subject
-from crdkit.report.formats import abbreviate
 
 _CHOSEN: Final = ("--skip-kind", "cases for crdkit test")
+_MAX_PATTERNS: Final = 5
 _NOT_FOR_A_CLUSTER: Final = re.compile(rb"\{\{|\{%|^status:|[{,] ?status:", re.MULTILINE)
 """Marks a template or an assertion."""
 
@@ -41,23 +42,40 @@ def as_errors(report: Report) -> list[Finding]:
 
 
 def excuse(report: Report, revisions: tuple[str, ...]) -> None:
-    """Turn the findings in the files of base revisions, whose names begin with ``revisions``, into mere warnings."""
-    for index, it in enumerate(report.findings):
-        if it.subject.file.startswith(revisions) and it.subject.file not in report.files:
-            prefix = "left out of the comparison: " if it.severity is Severity.ERROR else ""
-            report.findings[index] = replace(it, severity=Severity.WARNING, message=prefix + it.message, can_fail=False)
+    """Turn the findings in the files of base revisions, whose names begin with ``revisions``, into mere warnings.
+
+    Those that the new files still have are dropped.
+    """
+    findings, report.findings, base = report.findings, [], list[Finding]()
+    for it in findings:
+        is_base = it.subject.file.startswith(revisions) and it.subject.file not in report.files
+        (base if is_base else report.findings).append(it)
+    remaining = {_plain_message(it.message, revisions) for it in report.findings}
+    for it in (it for it in base if _plain_message(it.message, revisions) not in remaining):
+        prefix = "left out of the comparison: " if it.severity is Severity.ERROR else ""
+        report.findings.append(replace(it, severity=Severity.WARNING, message=prefix + it.message, can_fail=False))
 
 
-def exclusion_hint(report: Report) -> list[str]:
-    """Return the setting that would leave out the invalid files which look like tests, templates or assertions."""
-    errors = (it for it in report.findings if it.severity is Severity.ERROR and "(rendered from" not in it.subject.name)
-    patterns = set()
-    for file in {it.file for it in errors if files.is_file(Path(it.file)) and not it.message.startswith("not checked")}:
-        if directory := exclusions.test_directory(file):
-            patterns.add(directory)
-        elif _NOT_FOR_A_CLUSTER.search(documents.read_bytes(file)):
-            patterns.add(files.relative_path(file))
-    if len(patterns) > 3:
-        patterns = {str(parent) if (parent := Path(it).parent).name and Path(it).suffix else it for it in patterns}
-    listed = abbreviate(sorted(patterns), 10)
-    return [f"If some files are not meant to be applied, add to .crdkit.yaml: exclude: [{listed}]"] if patterns else []
+def _plain_message(message: str, revisions: tuple[str, ...]) -> str:
+    """Return a message without the paths in it, which differ between revisions."""
+    return " ".join(word for word in message.split() if "/" not in word and not word.startswith(revisions))
+
+
+def exclusion_hint(report: Report, inputs: Iterable[Input]) -> list[str]:
+    """Return the setting that would leave out the invalid files which look like tests or templates, or are unlisted."""
+    errors = [
+        it for it in report.findings if it.severity is Severity.ERROR and not it.message.startswith("not checked")
+    ]
+    with_objects = {it.file for it in errors if it.subject.name and "(rendered from" not in it.subject.name}
+    patterns, invalid = set(), {it.file for it in errors}
+    for file, item in inputs:
+        if (file in with_objects or (file in invalid and isinstance(item, DocumentSyntaxError))) and files.is_file(
+            Path(file)
+        ):
+            is_unlisted = isinstance(item, Document) and item.origin.overlay.is_left_out
+            if directory := exclusions.test_directory(file):
+                patterns.add(directory)
+            elif is_unlisted or _NOT_FOR_A_CLUSTER.search(documents.read_bytes(file)):
+                patterns.add(files.relative_path(file))
+    listed, more = ", ".join(sorted(patterns)[:_MAX_PATTERNS]), " and others" * (len(patterns) > _MAX_PATTERNS)
+    return [f"If some files are not meant to be applied, add to .crdkit.yaml: exclude: [{listed}]{more}"] * bool(listed)

@@ -118,7 +118,9 @@ def validate(
         report.hints.append(CATALOG_HINT)
     if files := overlays.unapplied(clusters):
         names = files[0] + (f" and {len(files) - 1} more" if files[1:] else "")
-        report.hints.append(f"Other overlays were not checked against {names}. If they share a cluster, use --against.")
+        report.hints.append(
+            f"Other overlays were not checked against {names}. If they share a cluster, use --against FILE."
+        )
     return report
 
 
