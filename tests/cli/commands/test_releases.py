@@ -70,6 +70,12 @@ def test_an_error_names_the_release_and_the_value(
     assert output.startswith(f"{file}:{line_of(file, '70000')}: error: ")
 
 
+def test_a_malformed_quantity_is_located() -> None:
+    template = json.dumps(deployment(resources={"limits": {"cpu": "1", "memory": "{{ .Values.size }}"}}))
+    write(chart(template=template) | {"a.yaml": helm_release(values={"size": "1GB"})})
+    assert run(".")[1].startswith(f"a.yaml:{line_of('a.yaml', '1GB')}: error: ")
+
+
 def test_a_key_that_the_schema_rejects_is_located() -> None:
     write(chart() | {"a.yaml": helm_release(values={"prot": 1})})
     write({"c/values.schema.json": {"properties": {"port": {}, "protocol": {}}, "additionalProperties": False}})

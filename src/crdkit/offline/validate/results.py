@@ -8,6 +8,7 @@ from typing import Final
 
 from crdkit.manifests import causes, lines
 from crdkit.manifests.documents import Document, DocumentError
+from crdkit.meta.quantity import QuantityError, parse_quantity
 from crdkit.offline.dry_run.crd import is_crd
 from crdkit.offline.dry_run.result import ValidationResult
 from crdkit.offline.dry_run.write import FieldValidation
@@ -39,13 +40,24 @@ def result_findings(
     been produced with fieldValidation=Warn, because Strict would stop at unknown fields and hide other errors.
     """
     for finding in _findings(document, subject, result, validation):
-        field = lines.error_path(finding.field, finding.message)
+        field, message = lines.error_path(finding.field, finding.message), finding.message
+        if document.values and "quantities must match" in message:  # The server names no field.
+            field, message = next(_bad_quantities(document), (field, message))
         if finding.severity is not Severity.ERROR:
             yield finding
-        elif cause := causes.find(document.values, field, finding.message):
+        elif cause := causes.find(document.values, field, message):
             yield replace(finding, place=cause[0], line=cause[1])
         else:
             yield replace(finding, severity=Severity.WARNING) if document.is_uncertain else finding
+
+
+def _bad_quantities(document: Document) -> Iterator[tuple[str, str]]:
+    for path, value in causes.scalars(document.value):
+        try:
+            if not {"requests", "limits", "sizeLimit"}.isdisjoint(path[-2:]):
+                parse_quantity(str(value))
+        except QuantityError:
+            yield causes.field_path(path), f'{_INVALID}"{value}"'
 
 
 def _findings(
