@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from crdkit.testing import Server
 from tests.cli.commands.test_manifest_commands import crdkit
 from tests.manifests.charts import SERVICE, application, block, chart, flux_source, helm_release
 from tests.manifests.repository import (
@@ -100,8 +101,9 @@ def test_one_option_fails_what_is_unchecked() -> None:
     write({"a.yaml": stream(SETTINGS, application("", chart="c", repoURL="https://example.com"))})
     status, output = run(".")
     assert (status, "1 object checked only in part" in output, "add: --allow-remote" in output) == (0, True, True)
-    assert run(".", "--fail-on-unchecked")[0] == 1
-    assert run(".", "--fail-on-unchecked", "--skip-kind", "Application")[0] == 0
+    assert run(".", "--fail-on-unchecked", "--skip-kind", "Application")[0] == 1
+    write({"a.yaml": stream(SETTINGS, crontab())})
+    assert [run(".", "--fail-on-unchecked", "--skip-kind", kind)[0] for kind in ("Job", "CronTab")] == [1, 0]
 
 
 @pytest.mark.parametrize(
@@ -195,10 +197,13 @@ def test_a_message_about_an_immutable_field_is_short_and_can_be_accepted() -> No
     assert run(*arguments, "--baseline", "accepted.json")[0] == 0
 
 
-def test_a_crd_keeps_its_stored_versions() -> None:
-    old = make_crd(version("v1") | {"storage": False}, version("v2")) | {"status": {"storedVersions": ["v1", "v2"]}}
-    write({"old.yaml": old, "new.yaml": make_crd(version("v2"))})
-    status, output = run("new.yaml", "--against", "old.yaml")
+def test_a_crd_keeps_its_stored_versions(monkeypatch: pytest.MonkeyPatch) -> None:
+    write({"new.yaml": make_crd(version("v2"))})
+    with Server() as server:
+        server.apply(make_crd())
+        server.apply(make_crd(version("v1") | {"storage": False}, version("v2")))
+        monkeypatch.setenv("KUBECONFIG", server.kubeconfig)
+        status, output = run("new.yaml", "--against", "cluster:")
     assert (status, 'status.storedVersions[0]: Invalid value: "v1"' in output) == (1, True)
 
 

@@ -105,9 +105,8 @@ class Releases(Renderer):
                 duplicates = tuple(replace(it, line=place.first_line) for it in document.duplicates)
                 moved = replace(document, file=owner.file, source=place, duplicates=duplicates)
                 moved.is_uncertain |= owner.is_uncertain
-                moved.values = (
-                    values if moved.is_uncertain else defaults + values
-                )  # What is missing may override these.
+                # The values that are missing may override the defaults.
+                moved.values = values if moved.is_uncertain else defaults + values
                 moved.unresolved = moved.unresolved if origin.substitution is Substitution.NEVER else None
                 yield Input(owner.file, in_namespace(moved, namespace))
 

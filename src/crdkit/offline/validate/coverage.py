@@ -22,9 +22,7 @@ def add_unrendered(report: Report, reasons: Mapping[tuple[str, str], str]) -> No
     """Count the objects and files that deploy more than was rendered as checked in part, given by file and name."""
     known = {(it.file, _plain_name(it.name)): it for it in (*report.checked, *report.skip_reasons)}
     for (file, name), reason in reasons.items():
-        subject = known.get((file, _plain_name(name))) or Subject(file, -1, name)
-        if not report.skip_reasons.get(subject, "").startswith(_CHOSEN):
-            report.partial[subject] = reason
+        report.partial[known.get((file, _plain_name(name))) or Subject(file, -1, name)] = reason
     if any("--allow-remote" in reason for reason in reasons.values()):
         report.hints.append("To fetch the charts and bases that are not in the checkout, add: --allow-remote")
 
@@ -63,15 +61,12 @@ def _plain_message(message: str, revisions: tuple[str, ...]) -> str:
 
 def exclusion_hint(report: Report, inputs: Iterable[Input]) -> list[str]:
     """Return the setting that would leave out the invalid files which look like tests or templates, or are unlisted."""
-    errors = [
-        it for it in report.findings if it.severity is Severity.ERROR and not it.message.startswith("not checked")
-    ]
+    errors = [it for it in report.findings if it.severity is Severity.ERROR and "not checked:" not in it.message]
     with_objects = {it.file for it in errors if it.subject.name and "(rendered from" not in it.subject.name}
     patterns, invalid = set(), {it.file for it in errors}
     for file, item in inputs:
-        if (file in with_objects or (file in invalid and isinstance(item, DocumentSyntaxError))) and files.is_file(
-            Path(file)
-        ):
+        is_invalid = file in (invalid if isinstance(item, DocumentSyntaxError) else with_objects)
+        if is_invalid and files.is_file(Path(file)):
             is_unlisted = isinstance(item, Document) and item.origin.overlay.is_left_out
             if directory := exclusions.test_directory(file):
                 patterns.add(directory)

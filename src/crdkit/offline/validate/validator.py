@@ -299,9 +299,8 @@ class _Validator:
         """Return whether the user has not said how an object is deployed, and ``kubectl apply`` would fail."""
         manifest, settings = step.document.value, self._settings
         options = updates.settings(step.document, "argocd.argoproj.io/sync-options")
-        is_client_side = step.document.origin.tool in (Tool.UNKNOWN, Tool.ARGO_CD) and options.isdisjoint(
-            _NOT_CLIENT_SIDE
-        )
+        tool = step.document.origin.tool
+        is_client_side = tool in (Tool.UNKNOWN, Tool.ARGO_CD) and options.isdisjoint(_NOT_CLIENT_SIDE)
         if settings.deployer.method is not Method.CREATE_OR_UPDATE or not is_client_side:
             return False
         text = json.encode(manifest)
@@ -386,11 +385,9 @@ class _Validator:
 
     async def _store_old(self, step: Step, existing: Document) -> str:
         """Store the object that a manifest updates. Return an error message, or "" on success."""
-        new_api_version, name = (
-            string_at(step.document.value, "apiVersion"),
-            string_at(existing.value, "spec", "storageClassName"),
-        )
-        storage_class = self._inputs.get(ObjectKey(_STORAGE_CLASS, "", name))
+        new_api_version = string_at(step.document.value, "apiVersion")
+        class_name = string_at(existing.value, "spec", "storageClassName")
+        storage_class = self._inputs.get(ObjectKey(_STORAGE_CLASS, "", class_name))
         can_grow = storage_class is None or storage_class.document.value.get("allowVolumeExpansion") is True
         old = updates.expanded(existing.value, step.document.value) if can_grow else existing.value
         if _missing_identity_field(old) or not self._cluster.find(step.document.value):
