@@ -239,6 +239,7 @@ def test_a_release_is_compared_with_its_earlier_values_even_if_it_moves() -> Non
         ({"k/kustomization.yaml": {"resources": ["a.yaml"]}}, {"k/a.yaml": SETTINGS}, ["."]),
         (chart(), {"c/ci/a.yaml": "port: 81"}, ["c", "--helm-values", "ci/*.yaml"]),
         (chart(template='{{ fail "a" }}'), chart(), ["."]),
+        (chart(), chart(template='{{ if .Release.IsUpgrade }}{{ fail "no password" }}{{ end }}' + SERVICE), ["."]),
         ({"x/a.yaml": job("a"), "y/a.yaml": job("b")}, {"z/a.yaml": job("c")}, ["."]),
         (
             chart(template=json.dumps(deployment(app="{{ .Values.protocol }}"))),

@@ -177,10 +177,9 @@ def remote(tree: Tree, repository: str, name: str, version: str, *, is_insecure:
             arguments = [f"--repo={repository}", *arguments[:2], name]
         elif version.startswith("sha256:"):
             arguments = ["--", f"{place}@{version}"]
+        arguments = ["--plain-http", *arguments] if is_insecure or _LOOPBACK.match(place) else arguments
         try:
-            tree.charts[key] = _cached(
-                key, ["--plain-http"] * (is_insecure or bool(_LOOPBACK.match(place))) + arguments
-            )
+            tree.charts[key] = _cached(key, arguments)
         except (DocumentError, OSError) as error:
             tree.charts[key] = str(error)
     if isinstance(result := tree.charts[key], Path):

@@ -23,6 +23,7 @@ from crdkit.meta.records import record
 from crdkit.meta.values import string_at
 from crdkit.scheme.kinds import all_kinds
 
+ONLY_AS_INSTALL: Final = "rendered as an install, not an upgrade"
 _SOURCE: Final = re.compile(rb"^# Source: [^/\n]+/(.+?)\r?$", re.MULTILINE)
 _API_NAME: Final = re.compile(rb'"(([a-z0-9-]++(?>\.[a-z0-9-]++)++)/v[0-9][\w/]*+)')
 _LOOKUP: Final = re.compile(rb"\blookup(?=\s++[\"$.(])")
@@ -115,7 +116,7 @@ class Rendering:
             try:  # Helm has no flag for the revision, which is often in the name of a Job.
                 rendered = self._template("--is-upgrade", rewrite=lambda text: _REVISION.sub(b"999", text))
             except DocumentError as error:
-                raise Incomplete(f"rendered as an install, not an upgrade: {error}", installed) from error
+                raise Incomplete(f"{ONLY_AS_INSTALL}: {error}", installed) from error
             upgraded = {object_key(document.value): document.value for document in rendered}
             others = [replace(it, is_kept=True) for it in installed if upgraded.get(object_key(it.value)) != it.value]
             rendered = others + rendered

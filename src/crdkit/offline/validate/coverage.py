@@ -10,9 +10,11 @@ from typing import Final
 
 from crdkit.manifests import documents, exclusions, files
 from crdkit.manifests.documents import Document, DocumentSyntaxError, Input
+from crdkit.manifests.renderers.helm_template import ONLY_AS_INSTALL
 from crdkit.report.findings import Finding, Report, Severity, Subject
 
-_CHOSEN: Final = ("--skip-kind", "cases for crdkit test")
+_TOLERATED: Final = ("--skip-kind", "cases for crdkit test", ONLY_AS_INSTALL)
+"""What the user chose to skip, and what would be checked in full without a base."""
 _MAX_PATTERNS: Final = 5
 _NOT_FOR_A_CLUSTER: Final = re.compile(rb"\{\{|\{%|^status:|[{,] ?status:", re.MULTILINE)
 """Marks a template or an assertion."""
@@ -32,11 +34,11 @@ def _plain_name(name: str) -> str:
 
 
 def as_errors(report: Report) -> list[Finding]:
-    """Return an error for each object that was skipped or checked only in part, unless the user chose to skip it."""
+    """Return an error for each object that was skipped or checked only in part, unless that is tolerated."""
     reasons = report.skip_reasons | report.partial
     reasons |= {Subject(file, -1): reason for file, reason in report.files.items() if reason == files.OUTSIDE}
-    unchosen = ((subject, reason) for subject, reason in reasons.items() if not reason.startswith(_CHOSEN))
-    return [Finding(subject, 1, Severity.ERROR, "", f"not checked: {reason}") for subject, reason in unchosen]
+    failing = ((subject, reason) for subject, reason in reasons.items() if not reason.startswith(_TOLERATED))
+    return [Finding(subject, 1, Severity.ERROR, "", f"not checked: {reason}") for subject, reason in failing]
 
 
 def excuse(report: Report, revisions: tuple[str, ...]) -> None:
