@@ -226,6 +226,7 @@ async def test_managed_fields_can_be_reset(api: Api) -> None:
 
 async def test_apiserver_owns_crd_status(api: Api) -> None:
     found = managers(await api.request("get", f"kilns.{GROUP}", of=CRDS))
+    found.sort(key=lambda one: one["manager"])  # The server sorts by time first, and a second may have passed.
     assert [(one["manager"], one["operation"], one.get("subresource")) for one in found] == [
         ("kube-apiserver", "Update", "status"),
         ("unknown", "Update", None),

@@ -27,7 +27,7 @@ from tests.manifests.repository import (
 from tests.offline.crontabs import crontab, make_crd, version
 
 __all__ = ["project"]
-pytestmark = [needs_helm, needs_kustomize]
+pytestmark = [needs_helm, needs_kustomize, pytest.mark.slow]
 SETTINGS = config_map("settings")
 
 

@@ -7,6 +7,7 @@ import os
 import re
 import tarfile
 from collections.abc import Iterator
+from functools import lru_cache
 from typing import Final
 from urllib.parse import unquote, urljoin, urlsplit
 
@@ -21,11 +22,18 @@ _LOOPBACK: Final = re.compile(r"localhost|127\..*+|[^:]*+:.*+")
 _MAX_NESTING: Final = 5
 
 
+@lru_cache(maxsize=16)
 def unsafe_reference(chart: Chart, *, allow_remote: bool) -> str:
     """Return a reference to a local file or, unless ``allow_remote``, to this machine, or else an empty string."""
-    paths = [it for _, part in chart.parts for file in part.files for it in (file, *file.rglob("*")) if it.is_file()]
+    paths = [
+        it for _, part in chart.parts for file in part.files for it in (file.rglob("*") if file.is_dir() else [file])
+    ]
     try:
-        contents = ((path.name, documents.read_bytes(str(path))) for path in paths if path.name.endswith(_NAMES))
+        contents = (
+            (path.name, documents.read_bytes(str(path)))
+            for path in paths
+            if path.name.endswith(_NAMES) and path.is_file()
+        )
         for schema in (each for name, data in contents for each in _schemas(name, data, _MAX_NESTING)):
             for path, value in causes.scalars(json.decode(schema)):
                 if path and path[-1] in _REFERENCES and _is_unsafe(str(value), allow_remote=allow_remote):

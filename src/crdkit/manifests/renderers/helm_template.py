@@ -61,7 +61,10 @@ class Rendering:
         self._templates, self._is_deployed = release.chart.templates, bool(release.name or release.chart.dependencies)
         self._quoted = {api.decode(): group.decode() for api, group in _API_NAME.findall(self._templates)}
         """The APIs that the templates may look for, each with its group."""
-        self._flags = [f"--kube-version={tree.options.kube}.0"]
+        self._unsafe_reference = chart_schemas.unsafe_reference(release.chart, allow_remote=tree.options.allow_remote)
+        self._flags = [f"--kube-version={tree.options.kube}.0"] + ["--skip-schema-validation"] * bool(
+            self._unsafe_reference
+        )
         self._apis = {f"{it.api_version}/{it.kind}" for it in all_kinds(tree.options.kube)}
 
     def _known_apis(self) -> Iterator[str]:
@@ -87,10 +90,8 @@ class Rendering:
 
     def run(self) -> list[Document]:
         """Return the objects, whose files are paths in the chart. Raises `DocumentError` or `Incomplete`."""
-        release, allow_remote = self._release, self._options.allow_remote
+        release, reference = self._release, self._unsafe_reference
         self._apis.update(self._known_apis())
-        if reference := chart_schemas.unsafe_reference(release.chart, allow_remote=allow_remote):
-            self._flags.append("--skip-schema-validation")
         try:
             rendered = self._template()
             # A chart that finds no version of an API falls back on the oldest, but the cluster must have some version.
