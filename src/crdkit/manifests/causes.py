@@ -10,7 +10,7 @@ from crdkit.gocompat import json
 from crdkit.manifests.documents import Document
 from crdkit.meta.types import Json
 
-_QUOTED: Final = re.compile(r'(?:value|found): "?([^"]*?)"?(?::|$)|unknown field "(?:[^".]*+\.)*+([^"]*+)"')
+_QUOTED: Final = re.compile(r'(?:value|found): "?([^"]*?)"?(?::|$)|unknown field "(?>[^".]*+\.)*+([^"]*+)"')
 _WORD: Final = re.compile(r"[A-Za-z][a-z]*+")
 _MIN_DISTINCT_LENGTH: Final = 3
 """Shorter values, such as 0, are equal by chance."""
