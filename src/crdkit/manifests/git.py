@@ -30,7 +30,7 @@ def is_revision_path(source: str) -> bool:
     revision, colon, _ = source.partition(":")
     if not colon or sources.is_remote(source) or Path(source).drive or source.startswith(("/", "./", "../")):
         return False
-    if os.path.lexists(source) and _is_revision(revision):
+    if os.path.lexists(source) and _commit(revision):
         raise _ambiguous(source)
     return not os.path.lexists(source)
 
@@ -44,10 +44,10 @@ def with_paths(source: str, paths: Sequence[str], *, is_base: bool = False) -> l
     if ":" in source or source == documents.STDIN or set(source) & set("*?["):
         return [source]
     if os.path.lexists(source):
-        if _is_revision(source):
+        if _commit(source):
             raise _ambiguous(source)
         return [source]
-    if not _is_revision(source):
+    if not _commit(source):
         raise NoInput(
             f"{source} does not exist as a path or as a git revision; if it is a branch or tag, fetch it first"
         )
@@ -55,7 +55,7 @@ def with_paths(source: str, paths: Sequence[str], *, is_base: bool = False) -> l
         raise NoInput(
             f"the git revision {source} needs a path, but {other} is not one; correct it or use {source}:PATH"
         )
-    if is_base and not _is_revision(f"refs/tags/{source}") and _merge_base(source) != _commit(source):
+    if is_base and not _commit(f"refs/tags/{source}") and _merge_base(source) != _commit(source):
         source += _MERGE_BASE
     return [f"{source}:./{Path(files.relative_path(path)).as_posix()}".removesuffix("/.") for path in paths]
 
@@ -123,10 +123,6 @@ def _write(source: str, blobs: list[_Blob], directory: Path) -> bytes:
         else:
             target.write_bytes(content)
     return stream.getvalue()
-
-
-def _is_revision(name: str) -> bool:
-    return bool(_commit(name))
 
 
 def _commit(name: str) -> str:

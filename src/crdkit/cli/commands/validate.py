@@ -22,6 +22,7 @@ from crdkit.report.findings import Report, Severity
 @record(kw_only=True)
 class _Options:
     paths: tuple[str, ...]
+    fail_on_unchecked: bool
     reading: ReadOptions
     crds: tuple[str, ...]
     against: tuple[str, ...]
@@ -98,15 +99,7 @@ class _Options:
 @options.verbose
 @inputs.read_options
 @reporting.input_errors()
-def validate(
-    *,
-    fail_on: str,
-    fail_on_unchecked: bool,
-    output: str,
-    verbose: bool,
-    baseline: reporting.BaselineFiles,
-    **values: Any,
-) -> None:
+def validate(*, fail_on: str, output: str, verbose: bool, baseline: reporting.BaselineFiles, **values: Any) -> None:
     """Validate built-in objects, CRDs and custom resources as the API server would.
 
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, REVISION:PATH, or - for
@@ -116,8 +109,8 @@ def validate(
     Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if nothing could be checked.
     """
     with reporting.progress() as progress:
-        report, manifests = _run(_Options(**values), progress)
-    report.findings += coverage.as_errors(report) if fail_on_unchecked else []
+        report, manifests = _run(given := _Options(**values), progress)
+    report.findings += coverage.as_errors(report) if given.fail_on_unchecked else []
     baseline.apply(report)
     report.hints += coverage.exclusion_hint(report, manifests.inputs)
     hint = "the input contains no objects"
@@ -146,11 +139,9 @@ def _run(given: _Options, progress: reporting.ProgressBar) -> tuple[Report, load
     for kube in sorted(set(given.kube_versions)):
         can_read_again = documents.STDIN not in (*given.paths, *earlier)
         if not reports or (can_read_again and (manifests.depends_on_version or old.depends_on_version)):
-            reading = replace(given.reading, kube=kube, follow_releases=True)
-            manifests = inputs.load(
-                given.paths, replace(reading, is_update=bool(given.against)), progress, library.apis
-            )
-            old = loading.load(earlier, replace(reading, is_base=True), progress, library.apis)
+            reading = replace(given.reading, kube=kube, follow_releases=True, is_update=bool(given.against))
+            manifests = inputs.load(given.paths, reading, progress, library.apis)
+            old = loading.load(earlier, replace(reading, is_update=False, is_base=True), progress, library.apis)
             old.inputs += [item for source in clusters for item in live.read_existing(source, manifests.inputs)]
         reports[kube] = validator.validate(
             manifests.inputs, replace(settings, kube=kube), against=old.inputs, library=library, progress=progress

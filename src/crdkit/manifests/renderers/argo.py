@@ -9,7 +9,6 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from fnmatch import fnmatchcase
-from functools import partial
 from itertools import takewhile
 from pathlib import Path
 from typing import Final
@@ -91,11 +90,10 @@ class Applications(Releases):
         if source.repository.doubt:
             raise Incomplete(source.repository.doubt)
         origin = origin._replace(substitution=Substitution.POSSIBLE)
-        builds = (
-            self._kustomize(source, origin, found[0])
-            if found and not is_directory
-            else self._directory(source, origin, directory)
-        )
+        if found and not is_directory:
+            builds = self._kustomize(source, origin, found[0])
+        else:
+            builds = self._directory(source, origin, directory)
         yield from (replace(build, post_build=source.place) for build in builds)
 
     def _helm(self, source: _Source, origin: Origin, chart: charts.Chart, root: Path, doubt: str) -> Build:
@@ -120,16 +118,11 @@ class Applications(Releases):
             text = text if text.startswith("{") and text.endswith("}") else re.sub(r"(?<!\\),", r"\\,", text)
             flags.append(f"--set{'-string' * (value_at(parameter, 'forceString') is True)}={name}={text}")
         for parameter in items_at(helm, "fileParameters"):
-            name, (path, checkout) = (
-                string_at(parameter, "name"),
-                source.resolve(string_at(parameter, "path"), chart, root),
-            )
-            if (
-                not (checkout.contains(path) and files.is_file(path))
-                or set(name) & set(",=")
-                or set(path.as_posix()) & set(",\\$[")
-            ):
-                raise NoInput(f"the file {path.name} is not in the checkout")  # Those characters could name another.
+            name = string_at(parameter, "name")
+            path, checkout = source.resolve(string_at(parameter, "path"), chart, root)
+            could_name_another = set(name) & set(",=") or set(path.as_posix()) & set(",\\$[")
+            if could_name_another or not (checkout.contains(path) and files.is_file(path)):
+                raise NoInput(f"the file {path.name} is not in the checkout")
             flags.append(f"--set-file={name}={path.as_posix()}")
         name = string_at(helm, "releaseName") or source.name or "a"
         release = Release(chart=chart, name=name, values=values, flags=flags, doubt=doubt, is_installed_by_helm=False)
@@ -154,10 +147,9 @@ class Applications(Releases):
         content = {"resources": [str(file.parent)]} | flux.transformations(options, file.parent)
         content |= {name: it for name in ("namespace", "commonAnnotations") if (it := value_at(options, name))}
         if labels := value_at(options, "commonLabels"):
-            selects, templates = (
-                value_at(options, it) is True for it in ("labelWithoutSelector", "labelIncludeTemplates")
-            )
-            content["labels"] = [{"pairs": labels, "includeSelectors": not selects, "includeTemplates": templates}]
+            selects = value_at(options, "labelWithoutSelector") is not True
+            templates = value_at(options, "labelIncludeTemplates") is True
+            content["labels"] = [{"pairs": labels, "includeSelectors": selects, "includeTemplates": templates}]
         content["images"] = [_image(each) for each in items_at(options, "images") if isinstance(each, str)]
         content["replicas"] = [_replicas(each) for each in items_at(options, "replicas") if isinstance(each, dict)]
         self._replaced.add(self.tree.name(file.parent))
@@ -233,8 +225,9 @@ class _Source:
 
     def place(self, inputs: list[Input]) -> list[Input]:
         """Put the objects without a namespace into that of the destination."""
-        place = partial(in_namespace, namespace=self.namespace)
-        return [Input(file, place(it) if isinstance(it, Document) else it) for file, it in inputs]
+        return [
+            Input(file, in_namespace(it, self.namespace) if isinstance(it, Document) else it) for file, it in inputs
+        ]
 
 
 def _matching(directory: Path, pattern: Path) -> list[Path]:

@@ -8,6 +8,7 @@ import re
 import tarfile
 from collections.abc import Iterator
 from functools import lru_cache
+from pathlib import Path
 from typing import Final
 from urllib.parse import unquote, urljoin, urlsplit
 
@@ -25,19 +26,14 @@ _MAX_NESTING: Final = 5
 @lru_cache(maxsize=16)
 def unsafe_reference(chart: Chart, *, allow_remote: bool) -> str:
     """Return a reference to a local file or, unless ``allow_remote``, to this machine, or else an empty string."""
-    paths = [
-        it for _, part in chart.parts for file in part.files for it in (file.rglob("*") if file.is_dir() else [file])
-    ]
+    own = (file for _, part in chart.parts for file in part.files)
+    paths = [it for file in own for it in (file.rglob("*") if file.is_dir() else [file]) if it.name.endswith(_NAMES)]
     try:
-        contents = (
-            (path.name, documents.read_bytes(str(path)))
-            for path in paths
-            if path.name.endswith(_NAMES) and path.is_file()
-        )
-        for schema in (each for name, data in contents for each in _schemas(name, data, _MAX_NESTING)):
-            for path, value in causes.scalars(json.decode(schema)):
-                if path and path[-1] in _REFERENCES and _is_unsafe(str(value), allow_remote=allow_remote):
-                    return str(value)
+        for file in filter(Path.is_file, paths):
+            for schema in _schemas(file.name, documents.read_bytes(str(file)), _MAX_NESTING):
+                for path, value in causes.scalars(json.decode(schema)):
+                    if path and path[-1] in _REFERENCES and _is_unsafe(str(value), allow_remote=allow_remote):
+                        return str(value)
     except (ValueError, OSError, EOFError, tarfile.TarError) as error:
         return f"unreadable: {error}"
     return ""
@@ -52,12 +48,9 @@ def _schemas(name: str, data: bytes, depth: int) -> Iterator[bytes]:
         for member in archive:
             if not depth or member.offset_data + member.size > documents.MAX_BYTES:
                 raise ValueError(f"{name} is too large")
-            if (
-                member.isfile()
-                and os.path.normpath(member.name).endswith(_NAMES)
-                and (file := archive.extractfile(member))
-            ):
-                yield from _schemas(os.path.normpath(member.name), file.read(), depth - 1)
+            inner = os.path.normpath(member.name)
+            if member.isfile() and inner.endswith(_NAMES) and (file := archive.extractfile(member)):
+                yield from _schemas(inner, file.read(), depth - 1)
 
 
 def _is_unsafe(reference: str, *, allow_remote: bool) -> bool:

@@ -135,19 +135,15 @@ class Chart:
         ignored = GitIgnoreSpec.from_lines([*patterns, ".git", "/requirements.yaml", "/requirements.lock"])
 
         def ignore(parent: str, names: list[str]) -> list[str]:
-            paths = {name: Path(parent, name) for name in names}
-            return [
-                name
-                for name, it in paths.items()
-                if ignored.match_file(it.relative_to(self.directory).as_posix() + "/" * it.is_dir())
-            ]
+            place = Path(parent).relative_to(self.directory)
+            paths = {name: (place / name).as_posix() + "/" * Path(parent, name).is_dir() for name in names}
+            return [name for name, path in paths.items() if ignored.match_file(path)]
 
         shutil.copytree(self.directory, target, ignore=ignore)
         kept = [entry for entry in self._declared() if string_at(entry, "name") not in self.missing]
         is_changed = kept != items_at(self.metadata, "dependencies")
-        (target / CHART).write_bytes(
-            json.encode(self.metadata | {"dependencies": kept}) if is_changed else self._tree.content(self.file)
-        )
+        text = json.encode(self.metadata | {"dependencies": kept}) if is_changed else self._tree.content(self.file)
+        (target / CHART).write_bytes(text)
 
 
 def local(tree: Tree, directory: Path, checkout: files.Checkout) -> Chart:

@@ -109,11 +109,9 @@ class Flux(Renderer):
         self._requested.append(request)
         resources = [str(path.parent if kustomize.is_kustomization(tree, path) else path) for path in entries]
         content = {"resources": resources} | transformations(value["spec"], directory)
-        ancestors = (*parent.ancestors, directory)
+        label, ancestors = tree.name(directory), (*parent.ancestors, directory)
         options = ("Force=true",) if value["spec"].get("force") is True else ()
-        origin = Origin(
-            tree.name(directory), overlay, Substitution.POST_BUILD, ancestors, Tool.KUSTOMIZE_CONTROLLER, options
-        )
+        origin = Origin(label, overlay, Substitution.POST_BUILD, ancestors, Tool.KUSTOMIZE_CONTROLLER, options)
         build = kustomize.prepare(tree, kustomize.Sources(tree, entries[0], content), origin, _NO_LIMITS)
         yield replace(build, owner=document, post_build=partial(self._substitute, value, overlay))
 
@@ -172,7 +170,7 @@ class Flux(Renderer):
                     found |= _agreed(map(data, sources))
                     break
             else:
-                if not (isinstance(reference, dict) and reference.get("optional") is True):
+                if value_at(reference, "optional") is not True:
                     found = {OTHERS: UNKNOWN}  # The cluster has this source, and it can override any earlier value.
         found |= _strings(post_build.get("substitute"))
         # The value of an encrypted or unresolved entry is unknown, but it still overrides earlier ones.

@@ -107,6 +107,7 @@ class Helm(Renderer):
             os.path.relpath(file, directory if directory in file.parents else tree.working_directory) for file in values
         )
         label = tree.name(directory) + (f" with {names}" if values else "")
+        prefix = f"with {names}: " if names else ""
         flags = ["--include-crds", *(f"--values={file}" for file in values), *tree.options.helm_option]
         rendering, sources = Rendering(tree, Release(chart=chart, flags=flags)), [directory / "values.yaml", *values]
         reason = next(iter(chart.missing.values()), "")
@@ -118,9 +119,7 @@ class Helm(Renderer):
             origin=Origin(label, tree.overlay(directory)._replace(variant=names), Substitution.NEVER, tool=Tool.CHART),
             run=rendering.run,
             trace=partial(self._trace, chart, [file for file in sources if file.is_file()]),
-            locate=lambda error: Input(
-                tree.name(chart.file), DocumentError(f"with {names}: " * bool(names) + str(error), 1)
-            ),
+            locate=lambda error: Input(tree.name(chart.file), DocumentError(prefix + str(error), 1)),
             warnings=[warning] if reason else [],
             unchecked=reason,
             has_crds=chart.has_crds,

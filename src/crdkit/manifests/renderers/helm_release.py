@@ -83,13 +83,14 @@ class HelmReleases(Releases):
             repository, _, name = string_at(spec, "url").rstrip("/").rpartition("/")
             versions = (string_at(spec, "ref", field) for field in ("digest", "semver", "tag"))
             version = next(filter(None, versions), "").removeprefix("latest")
-            return Release(chart=charts.remote(tree, repository, name, version, is_insecure=_is_insecure(spec)))
+            chart = charts.remote(tree, repository, name, version, is_insecure=value_at(spec, "insecure") is True)
+            return Release(chart=chart)
         if not name:
             raise Incomplete("release without a Helm, OCI or git source")
         if kind == "HelmRepository":
             source = self._source(holder, spec["sourceRef"]).value.get("spec")
             url, version = string_at(source, "url"), string_at(spec, "version")
-            chart = charts.remote(tree, url, name, version, is_insecure=_is_insecure(source))
+            chart = charts.remote(tree, url, name, version, is_insecure=value_at(source, "insecure") is True)
             root = chart.directory
         else:
             origin = flux.repository(tree, holder, spec.get("sourceRef"))
@@ -108,9 +109,8 @@ class HelmReleases(Releases):
         key = string_at(reference, "valuesKey") or "values.yaml"
         source = flux.find_object(self.tree, release, reference)
         overlays = {it.origin.overlay for it in (source or release, release)}
-        source = (
-            source if len(overlays) == 1 or any(it.is_plain for it in overlays) else None
-        )  # It is another cluster's.
+        if len(overlays) > 1 and not any(it.is_plain for it in overlays):  # It is another cluster's.
+            source = None
         text = flux.data(source.value).get(key) if source else UNKNOWN
         if text is None:
             raise NoInput(f"valuesFrom: {reference['kind']} {name} has no key {key}")
@@ -137,10 +137,6 @@ class HelmReleases(Releases):
         found = [it for it in nearby if tree.content(it) == text] or [it for it in nearby if it.name == key][:1]
         values = parse_values(text, tree.name(found[0]) if found else source.file, 1)
         return values if found else [replace(document, source=source.source) for document in values]
-
-
-def _is_insecure(source: Json) -> bool:
-    return value_at(source, "insecure") is True
 
 
 def _post_render(spec: JsonObject, options: ReadOptions, rendered: Sequence[Document]) -> list[Document]:

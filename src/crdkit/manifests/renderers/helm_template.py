@@ -62,9 +62,7 @@ class Rendering:
         self._quoted = {api.decode(): group.decode() for api, group in _API_NAME.findall(self._templates)}
         """The APIs that the templates may look for, each with its group."""
         self._unsafe_reference = chart_schemas.unsafe_reference(release.chart, allow_remote=tree.options.allow_remote)
-        self._flags = [f"--kube-version={tree.options.kube}.0"] + ["--skip-schema-validation"] * bool(
-            self._unsafe_reference
-        )
+        self._flags = ["--skip-schema-validation"] if self._unsafe_reference else []
         self._apis = {f"{it.api_version}/{it.kind}" for it in all_kinds(tree.options.kube)}
 
     def _known_apis(self) -> Iterator[str]:
@@ -169,7 +167,8 @@ class Rendering:
         release, chart = self._release, self._release.chart
         markers = markers or variables.Markers(release.unknown)
         apis = self._apis | {api.rpartition("/")[0] for api in self._apis}
-        flags = [f"--api-versions={','.join(sorted(apis))}", *self._flags, *extra]
+        flags = [f"--api-versions={','.join(sorted(apis))}", f"--kube-version={self._options.kube}.0"]
+        flags += [*self._flags, *extra]
         with tempfile.TemporaryDirectory(prefix="crdkit-") as temporary:
             try:
                 needs_copy = chart.needs_copy or rewrite is not bytes or not release.has_defaults

@@ -212,24 +212,18 @@ def is_kustomization(tree: Tree, path: Path) -> bool:
 def prepare(tree: Tree, sources: Sources, origin: Origin, *flags: str, directory: Path | None = None) -> Build:
     """Return the build of a kustomization, or of the ``directory`` that it only wraps. ``flags`` are for kustomize."""
     file = sources.file
-    if sources.needs_network:
-        tree.skip([file, *sources.others], NEEDS_NETWORK)
-        warning = f"not built, because {sources.remote[0]} {NEEDS_NETWORK}"
-        return Build(
-            file=file,
-            trace=lambda _: (),
-            warnings=[warning],
-            unchecked=f"kustomization needs --allow-remote: {sources.remote[0]}",
-        )
-    is_flux = origin.tool is Tool.KUSTOMIZE_CONTROLLER  # It has no such option.
-    if (
-        sources.has_charts
-        and not is_flux
-        and not any(it.startswith(_ENABLE_HELM) for it in tree.options.kustomize_option)
-    ):
-        reason = f"kustomization needs --kustomize-option={_ENABLE_HELM}"
+
+    def not_built(reason: str, warning: str, unchecked: str) -> Build:
         tree.skip([file, *sources.others], reason)
-        return Build(file=file, trace=lambda _: (), warnings=[f"not built: {reason}"], unchecked=reason)
+        return Build(file=file, trace=lambda _: (), warnings=[warning], unchecked=unchecked)
+
+    if sources.needs_network:
+        warning = f"not built, because {sources.remote[0]} {NEEDS_NETWORK}"
+        return not_built(NEEDS_NETWORK, warning, f"kustomization needs --allow-remote: {sources.remote[0]}")
+    has_helm = any(it.startswith(_ENABLE_HELM) for it in tree.options.kustomize_option)
+    if sources.has_charts and not has_helm and origin.tool is not Tool.KUSTOMIZE_CONTROLLER:  # Flux has no such option.
+        reason = f"kustomization needs --kustomize-option={_ENABLE_HELM}"
+        return not_built(reason, f"not built: {reason}", reason)
     if sources.problems:
         return failed_build(file, sources.files, sources.problems[0])
     build = Build(file=file, sources=sources.files, origin=origin, trace=partial(_trace, tree, sources))
@@ -323,10 +317,8 @@ def _trace(tree: Tree, sources: Sources, rendered: Sequence[Document]) -> Iterat
         originals |= {id(document): original for document, original in _pair(group, written)}
     for document in rendered:
         if original := originals.get(id(document)):
-            is_release = document.value.get("kind") == "HelmRelease"
-            patches = (
-                [it for it in tree.objects(*sources.others) if _is_same(it.value, original.value)] if is_release else []
-            )
+            others = tree.objects(*sources.others) if document.value.get("kind") == "HelmRelease" else []
+            patches = [it for it in others if _is_same(it.value, original.value)]
             yield Input(original.file, replace(original, value=document.value, values=patches))
         else:
             yield at_start_of(tree.name(known.get(document.file, sources.file)), document)

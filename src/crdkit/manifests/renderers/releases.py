@@ -64,11 +64,9 @@ class Releases(Renderer):
 
     def _builds(self, release: Document) -> Iterator[Build]:
         tree, parent, file = self.tree, release.origin, files.locate(release.file)
-        if release.unresolved is None:
-            substituted = variables.substitute(release, tree.options.variables)
-            parent = parent._replace(substitution=Substitution.NEVER) if tree.options.variables else parent
-        else:
-            substituted, parent = release, parent._replace(substitution=Substitution.NEVER)
+        substituted = variables.substitute(release, tree.options.variables) if release.unresolved is None else release
+        if release.unresolved is not None or tree.options.variables:
+            parent = parent._replace(substitution=Substitution.NEVER)
         overlay = tree.overlay(file.parent) if parent.overlay.is_plain else parent.overlay
         label, ancestors = display_name(release.value), (*parent.ancestors, file)
         if file not in parent.ancestors and files.locate(parent.label) not in file.parents:

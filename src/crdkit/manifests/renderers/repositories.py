@@ -35,11 +35,8 @@ class Repository:
         self._may_be_other = bool(is_git and url and remotes) and not self.is_own
         self.is_other = self._may_be_other and name[-1] not in (root.name.lower(), *(it[-1] for it in remotes))
         """Whether it is neither the checkout nor, by its name, a fork or a mirror of it."""
-        is_usual = revision.removeprefix("refs/heads/") in (
-            *_USUAL_BRANCHES,
-            *_git(root, "branch", "--all", _OWN_BRANCHES),
-        )
-        self.doubt = "" if is_usual else f"from another revision: {revision}"
+        usual = (*_USUAL_BRANCHES, *_git(root, "branch", "--all", _OWN_BRANCHES))
+        self.doubt = "" if revision.removeprefix("refs/heads/") in usual else f"from another revision: {revision}"
         """Why its files may differ from those of the checkout."""
 
     def find(self, path: str) -> tuple[Path, Path]:
