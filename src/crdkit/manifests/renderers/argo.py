@@ -135,7 +135,8 @@ class Applications(Releases):
             return parse_values(sources.download(name), name, 1)
         path, checkout = source.resolve(name, chart, root)
         fixed = Path(*takewhile(_GLOB.isdisjoint, path.parts))
-        paths = _matching(fixed, path.relative_to(fixed)) if fixed != path and checkout.contains(fixed) else [path]
+        is_pattern = fixed != path and checkout.contains(fixed)
+        paths = (is_pattern and _matching(fixed, path.relative_to(fixed))) or [path]
         if value_at(source.spec, "helm", "ignoreMissingValueFiles") is True:
             paths = list(filter(files.is_file, paths))
         return [document for each in paths for document in self.read_values(each, checkout)]
@@ -234,8 +235,11 @@ def _matching(directory: Path, pattern: Path) -> list[Path]:
     """Return the files that a glob pattern matches, each directory's own first, without following links."""
     from pathspec import GitIgnoreSpec  # noqa: PLC0415 (patterns are rare)
 
-    spec = GitIgnoreSpec.from_lines([f"/{pattern.as_posix()}"])
-    found = (path for path in directory.rglob("*") if spec.match_file(path.relative_to(directory)) and path.is_file())
+    try:
+        spec = GitIgnoreSpec.from_lines([f"/{pattern.as_posix()}"])
+        found = [it for it in directory.rglob("*") if spec.match_file(it.relative_to(directory)) and it.is_file()]
+    except (ValueError, OSError, re.error):  # The pattern is malformed or too long.
+        return []
     return sorted(found, key=lambda path: (path.parent.parts, path.name))
 
 
