@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import shutil
+import tarfile
+import zlib
 from pathlib import Path
 
 import pytest
@@ -116,6 +118,16 @@ def test_a_schema_reads_no_file_and_no_local_server(repository: Repository, form
         shutil.move(shutil.make_archive("top/charts/c", "gztar", base_dir="c"), "top/charts/c-1.0.0.tgz")
     assert outcome("top" if is_packaged else "c").startswith("the chart's schema is not used")
     assert not repository.requests
+
+
+def test_a_damaged_dependency_is_an_error() -> None:
+    umbrella("")
+    member, compressor = tarfile.TarInfo("c/values.schema.json"), zlib.compressobj(wbits=31)
+    member.size = 300_000
+    start = compressor.compress(member.tobuf() + b" " * 200_000) + compressor.flush(zlib.Z_FULL_FLUSH)
+    Path("top/charts").mkdir()
+    Path("top/charts/c-1.0.0.tgz").write_bytes(start + b"\xff" * 50)
+    assert "'helm template' failed" in outcome("top")
 
 
 @pytest.mark.parametrize("is_in_index", [False, True])

@@ -6,6 +6,7 @@ import io
 import os
 import re
 import tarfile
+import zlib
 from collections.abc import Iterator
 from functools import lru_cache
 from pathlib import Path
@@ -34,7 +35,7 @@ def unsafe_reference(chart: Chart, *, allow_remote: bool) -> str:
                 for path, value in causes.scalars(json.decode(schema)):
                     if path and path[-1] in _REFERENCES and _is_unsafe(str(value), allow_remote=allow_remote):
                         return str(value)
-    except (ValueError, OSError, EOFError, tarfile.TarError) as error:
+    except (ValueError, OSError, EOFError, tarfile.TarError, zlib.error) as error:
         return f"unreadable: {error}"
     return ""
 
