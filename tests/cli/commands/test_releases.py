@@ -281,6 +281,15 @@ def test_a_branch_is_compared_with_the_merge_base_and_a_tag_with_itself() -> Non
         assert run(".", "--against", base)[0] == crdkit("diff", base, "crd").exit_code == status
 
 
+@pytest.mark.parametrize(("directory", "status"), [("k", 0), ("other", 1)])
+def test_diff_doubts_a_removal_only_where_nothing_is_rendered(directory: str, status: int) -> None:
+    other = make_crd(names={"kind": "Other", "plural": "others"}) | {"metadata": {"name": "others.example.com"}}
+    write({"a.yaml": other, "k/a.yaml": make_crd(), "k/kustomization.yaml": {"resources": ["a.yaml"]}})
+    commit()
+    write({"k/a.yaml": SETTINGS, f"{directory}/kustomization.yaml": {"resources": ["https://example.com/a"]}})
+    assert crdkit("diff", "HEAD", ".").exit_code == status
+
+
 @pytest.mark.parametrize("old", [None, "kind: [", SETTINGS, make_crd(scope="Wrong")])
 def test_diff_takes_what_the_base_lacks_as_new(old: object) -> None:
     write({"crd/a.yaml": old} if old else {"README": ""})

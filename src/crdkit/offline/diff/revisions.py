@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
+from pathlib import Path
 
-from crdkit.manifests import git, loading, sources
+from crdkit.manifests import files, git, loading, sources
 from crdkit.manifests.documents import Document, NoInput, parsed
 from crdkit.manifests.options import ReadOptions
 from crdkit.meta.types import Json, JsonObject
@@ -101,7 +102,9 @@ def compared_names(old: Revision, new: Revision) -> list[str]:
 def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: bool = False) -> list[Change]:
     """Return the changes to one CRD, which may have been added or removed. Raises `NoInput` if it is invalid."""
     if name not in new.documents:
-        if {it for _, it in new.manifests.warnings} - {it for _, it in old.manifests.warnings}:
+        known, directory = {it for _, it in old.manifests.warnings}, old.documents[name].origin.overlay.path
+        unrendered = (Path(files.relative_path(file)) for file, it in new.manifests.warnings if it not in known)
+        if directory and any(file.parent == Path(directory) for file in unrendered):
             return [Change(name, None, ".", Verdict.REVIEW, "CRD removed, or in a part that is not rendered")]
         return [Change(name, None, ".", Verdict.BREAKING, "CRD removed")]
     crd = new.load(name)
