@@ -36,7 +36,7 @@ class Substitution(enum.Enum):
 
 
 class Tool(enum.Enum):
-    """What deploys an object. A ``CHART`` may be installed by Helm or by Argo CD."""
+    """The tool that deploys an object. A ``CHART`` may be installed by Helm or by Argo CD."""
 
     UNKNOWN = enum.auto()
     CHART = enum.auto()

@@ -1,4 +1,4 @@
-"""What Flux HelmReleases and Argo CD Applications have in common: each is an object that deploys others."""
+"""Provides the base class for the renderers of Flux HelmReleases and Argo CD Applications."""
 
 from __future__ import annotations
 

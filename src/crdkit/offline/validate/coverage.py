@@ -14,7 +14,7 @@ from crdkit.manifests.renderers.helm_template import ONLY_AS_INSTALL
 from crdkit.report.findings import Finding, Report, Severity, Subject
 
 _TOLERATED: Final = ("--skip-kind", "cases for crdkit test", ONLY_AS_INSTALL)
-"""What the user chose to skip, and what would be checked in full without a base."""
+"""The reasons that do not fail a run: the user chose them, or they arise only with a base."""
 _MAX_PATTERNS: Final = 5
 _NOT_FOR_A_CLUSTER: Final = re.compile(rb"\{\{|\{%|^status:|[{,] ?status:", re.MULTILINE)
 """Marks a template or an assertion."""
