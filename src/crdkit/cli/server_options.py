@@ -28,6 +28,8 @@ if TYPE_CHECKING:
     from crdkit.server.http.tls import ServingCertificate
     from crdkit.server.observability.audit_policy import AuditPolicy
     from crdkit.server.settings import Settings
+    from crdkit.server.simulated_components import SimulatedComponents
+    from crdkit.simulation.programs.options import Programs
 
 NETWORK: Final = "Network"
 STORAGE: Final = "Storage"
@@ -302,8 +304,11 @@ def _check_combinations(flags: ServerFlags) -> None:
         raise click.UsageError("--http cannot be used with --tls-cert-file or --client-ca-file")
 
 
-def settings(flags: ServerFlags, directory: Path) -> Settings:
-    """Return the settings that the options describe, for a server that keeps its files in ``directory``."""
+def settings(flags: ServerFlags, directory: Path, programs: Programs | None = None) -> Settings:
+    """Return the settings that the options describe, for a server that keeps its files in ``directory``.
+
+    If it simulates a cluster, ``programs`` run in place of containers.
+    """
     shared_directory = bool(flags.memory or flags.etcd) and not _try_lock(directory)
     certificate = _certificate(flags, directory)  # first, so that it is generated during the imports below
     from crdkit.auth.authentication import TokenFileError, read_token_file
@@ -332,8 +337,7 @@ def settings(flags: ServerFlags, directory: Path) -> Settings:
         event_ttl=_event_ttl(flags.event_ttl),
         kube=flags.kube_version,
         controllers=not flags.etcd_shared if flags.controllers is None else flags.controllers,
-        simulate=flags.simulate,
-        simulation_rules=flags.simulation_rules,
+        components=_simulated_components(flags, programs),
         publish_root_ca=flags.publish_root_ca,
         services=replace(services, skip_unresolved=flags.skip_unresolved_webhooks),
         cluster=flags.cluster,
@@ -343,6 +347,14 @@ def settings(flags: ServerFlags, directory: Path) -> Settings:
         audit_log=flags.audit_log_path,
         audit_policy=flags.audit_policy_file,
     )
+
+
+def _simulated_components(flags: ServerFlags, programs: Programs | None) -> SimulatedComponents | None:
+    if not flags.simulate:
+        return None
+    from crdkit.server.simulated_components import SimulatedComponents
+
+    return SimulatedComponents(flags.simulation_rules, programs)
 
 
 def _event_ttl(value: str) -> float:

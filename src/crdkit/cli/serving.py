@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from crdkit.console.watched_files import WatchedFiles
     from crdkit.server.run import Address
     from crdkit.server.settings import Settings
+    from crdkit.simulation.programs.options import Programs
 
 DEFAULT_PORT: Final = 6443
 ui_port: Final = click.option(
@@ -29,7 +30,9 @@ ui_port: Final = click.option(
 
 
 @contextlib.contextmanager
-def configured(flags: server_options.ServerFlags, *, temporary: bool = False) -> Iterator[Settings]:
+def configured(
+    flags: server_options.ServerFlags, *, temporary: bool = False, programs: Programs | None = None
+) -> Iterator[Settings]:
     """Provide the settings for the server that a ``with`` block runs, and report its errors in one line.
 
     Unless the options say otherwise, a ``temporary`` server takes a free port and leaves no objects or files behind.
@@ -43,7 +46,7 @@ def configured(flags: server_options.ServerFlags, *, temporary: bool = False) ->
             directory = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="crdkit-")))
         else:  # --memory has its own default, so that it does not overwrite the kubeconfig of a persistent server.
             directory = flags.data_dir or default_data_directory() / ("memory" if flags.memory else "")
-        yield server_options.settings(flags, directory.absolute())
+        yield server_options.settings(flags, directory.absolute(), programs)
 
 
 @contextlib.contextmanager

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import base64
 import contextlib
 import os
 from pathlib import Path
 
+from crdkit.gocompat import json
 from crdkit.server.directories import write_private
-from crdkit.supervision.environment import encode_kubeconfig
 
 
 def load_or_create_token(path: Path) -> str:
@@ -18,6 +19,22 @@ def load_or_create_token(path: Path) -> str:
     token = os.urandom(24).hex()
     write_private(path, f"{token}\n".encode())
     return token
+
+
+def encode_kubeconfig(url: str, token: str, ca_bundle: bytes | None, user: str, namespace: str) -> bytes:
+    """Return a kubeconfig with one cluster and one user, as JSON."""
+    cluster = {"server": url}
+    if ca_bundle is not None:
+        cluster["certificate-authority-data"] = base64.b64encode(ca_bundle).decode()
+    config = {
+        "apiVersion": "v1",
+        "kind": "Config",
+        "clusters": [{"name": "crdkit", "cluster": cluster}],
+        "users": [{"name": user, "user": {"token": token}}],
+        "contexts": [{"name": "crdkit", "context": {"cluster": "crdkit", "user": user, "namespace": namespace}}],
+        "current-context": "crdkit",
+    }
+    return json.encode(config) + b"\n"
 
 
 def write(

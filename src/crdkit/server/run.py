@@ -44,11 +44,10 @@ from crdkit.webhooks.client import HttpCaller
 from crdkit.webhooks.client_config import Service
 
 if TYPE_CHECKING:
+    from crdkit.server.cluster_components import Routes
     from crdkit.server.observability.access_log import AccessLog
     from crdkit.server.observability.audit_log import AuditLog
-    from crdkit.server.streaming.pods import PodStreams
     from crdkit.server.test_hooks.handler import HooksHandler
-    from crdkit.simulation.simulation import Checkpoint, Simulation
     from crdkit.storage.etcd.driver import EtcdDriver
 
 ADMIN: Final = User("admin", (MASTERS,), "admin")
@@ -64,10 +63,10 @@ class Address:
 
 
 class Snapshot(NamedTuple):
-    """The stored objects of a server at one moment, and the clock and rules of its simulation."""
+    """The stored objects of a server at one moment, and a function that restores its cluster components."""
 
     entries: Sequence[Entry]
-    simulation: Checkpoint | None
+    restore_components: Callable[[], None] | None
 
 
 class Server:
@@ -90,8 +89,8 @@ class Server:
         self._settings, self._filters, self._wrap_caller = settings, filters, wrap_caller
         self.hooks = _create_hooks() if settings.fault_injection else None
         self._logs: dict[str, AccessLog | AuditLog] = {}
-        self.simulation = _create_simulation(settings) if settings.simulate else None
-        self._streams: PodStreams | None = None
+        self._components = settings.components
+        self._routes: Routes | None = None
         self._controllers: ControllerSet | ElectedControllers | None = None
         self._backend = AsyncExitStack()
 
@@ -111,7 +110,7 @@ class Server:
 
                 audit_log = self._logs["audit"] = AuditLog(settings.audit_log, settings.audit_policy)
                 self._filters = (audit_log.collect_bodies, *self._filters)
-            with self.simulation.clock.active() if self.simulation else nullcontext():
+            with self._components.use_clock() if self._components else nullcontext():
                 await self._open(*sock.getsockname()[:2])
             self._listener = Listener(self.application, sock, self._tls)
             ca_bundle = settings.certificate.ca_bundle() if settings.certificate else None
@@ -130,7 +129,7 @@ class Server:
         """Return everything in storage, once the controllers have caught up."""
         if isinstance(self._controllers, ControllerSet):
             await self._controllers.drain()
-        return Snapshot(self._cache.list("").entries, self.simulation.checkpoint() if self.simulation else None)
+        return Snapshot(self._cache.list("").entries, self._components.checkpoint() if self._components else None)
 
     async def roll_back(self, snapshot: Snapshot) -> None:
         """Reset storage to the contents that an earlier call to `snapshot` returned, for example between tests.
@@ -143,15 +142,15 @@ class Server:
         # The token signing key is generated on first use, so it may be newer than the snapshot.
         keys = [entry for entry in self._cache.list(STORAGE_PREFIX).entries if entry not in snapshot.entries]
         await self._cache.roll_back([*snapshot.entries, *keys])
-        if self.simulation and snapshot.simulation:
-            self.simulation.roll_back(snapshot.simulation)
+        if snapshot.restore_components:
+            snapshot.restore_components()
         await self._start_controllers()
         self.application = self._listener.app = self._new_application()
 
     def _end_streams(self) -> None:
         self.application.stop()
-        if self._streams is not None:
-            self._streams.stop()
+        if self._routes is not None:
+            self._routes.end_streams()
 
     async def _open(self, ip: str, port: int) -> None:
         settings, on_close = self._settings, self._backend.push_async_callback
@@ -163,13 +162,11 @@ class Server:
         authenticator = self._create_authenticator()
         rules = RuleResolver(self._cache)
         authorizer: Authorizer = RbacAuthorizer(rules) if settings.rbac else AlwaysAllow()
-        resolve = self.simulation.resolve if self.simulation else None
+        resolve = self._components.resolve if self._components else None
         caller: Caller = (http_caller := HttpCaller(settings.services, self._has_service, resolve))
         on_close(http_caller.close)
-        if settings.simulate:
-            from crdkit.simulation.cert_manager.controllers import AdmittingCaller
-
-            caller = AdmittingCaller(caller, settings.services)
+        if self._components:
+            caller = self._components.wrap_caller(caller, settings.services)
         self.registry = Registry(
             self._cache,
             settings.kube,
@@ -182,9 +179,8 @@ class Server:
         await self.registry.start(self._crd_controllers)
         on_close(self.registry.stop)
         await publish_address(self._cache, self.registry.builtin(), tls.WILDCARD_HOSTS.get(ip, ip), port)
-        if settings.programs:
-            settings.programs.api = tls.WILDCARD_HOSTS.get(ip, ip), port
-            settings.programs.directory = settings.directory
+        if self._components:
+            self._components.connect(tls.WILDCARD_HOSTS.get(ip, ip), port, settings.directory)
         if settings.client_ca_file is not None:
             ca_bundle = settings.client_ca_file.read_text(encoding="utf-8", errors="replace")
             from crdkit.resources.bootstrap.client_ca import publish_client_ca
@@ -199,7 +195,7 @@ class Server:
         return self._cache.get(f"{find_kind('v1', 'Service').prefix}{service.namespace}/{service.name}") is not None
 
     async def _start_controllers(self) -> None:
-        if not (self._settings.controllers or self.simulation):
+        if not (self._settings.controllers or self._components):
             return
         if isinstance(self._driver, SharedDriver):
             self._controllers = ElectedControllers(
@@ -210,12 +206,15 @@ class Server:
         await self._controllers.start()
 
     def _new_controllers(self) -> ControllerSet:
-        settings, built_in = self._settings, ControllerSet()
-        if settings.controllers:
+        built_in = ControllerSet()
+        if self._settings.controllers:
             built_in = ControllerManager(
-                self.registry, grace=settings.namespace_grace, root_ca=self._root_ca(), has_kubelet=settings.simulate
+                self.registry,
+                grace=self._settings.namespace_grace,
+                root_ca=self._root_ca(),
+                has_kubelet=self._components is not None,
             )
-        return self.simulation.around(self.registry, built_in) if self.simulation else built_in
+        return self._components.controllers(self.registry, built_in) if self._components else built_in
 
     async def _stop_controllers(self) -> None:
         if self._controllers is not None:
@@ -282,14 +281,10 @@ class Server:
             handlers.append(self.hooks)
             observers.append(self.hooks.recorder)
             filters.append(self.hooks.injector)
-        if self.simulation is not None:
-            from crdkit.server.streaming.pods import PodStreams
-            from crdkit.server.test_hooks.cert_manager import replace_simulated_crds
-            from crdkit.server.test_hooks.simulation import SimulationHandler
-
-            handlers.insert(0, SimulationHandler(self.simulation))
-            self._streams = PodStreams(self.simulation, authorizer)
-            filters += [self._streams, partial(replace_simulated_crds, registry)]
+        if self._components:
+            self._routes = self._components.routes(registry, authorizer)
+            handlers = [*self._routes.handlers, *handlers]
+            filters += self._routes.filters
         return Application(
             registry, authenticator, authorizer, path_handlers=handlers, observers=observers, extra_filters=filters
         )
@@ -309,16 +304,6 @@ def _create_hooks() -> HooksHandler:
     from crdkit.server.test_hooks.handler import HooksHandler
 
     return HooksHandler()
-
-
-def _create_simulation(settings: Settings) -> Simulation:
-    from crdkit.server.test_hooks.simulation import load_rules
-    from crdkit.simulation.simulation import Simulation
-
-    simulation = Simulation(settings.programs)
-    if settings.simulation_rules:
-        load_rules(simulation, settings.simulation_rules)
-    return simulation
 
 
 def _address(settings: Settings, port: int) -> Address:

@@ -17,8 +17,8 @@ from crdkit.storage.etcd.settings import EtcdSettings
 from crdkit.webhooks.services import ServiceResolver
 
 if TYPE_CHECKING:
+    from crdkit.server.cluster_components import ClusterComponents
     from crdkit.server.observability.audit_policy import AuditPolicy
-    from crdkit.simulation.programs.options import Programs
 
 LOOPBACK: Final = "127.0.0.1"
 SHUTDOWN_GRACE_SECONDS: Final = 30.0
@@ -51,11 +51,8 @@ class Settings:
     """Enables or disables optional built-in APIs."""
     cluster: ClusterOptions = DEFAULT_OPTIONS
     controllers: bool = True
-    simulate: bool = False
-    """Whether to simulate a cluster. Without ``controllers``, only its kubelet and provisioners run."""
-    simulation_rules: Path | None = None
-    programs: Programs | None = None
-    """The programs that run in place of containers."""
+    components: ClusterComponents | None = None
+    """The kubelet, the scheduler and the workload controllers, if the server has any."""
     publish_root_ca: bool = True
     namespace_grace: float = DELETION_GRACE_SECONDS
     """Seconds before a deleted namespace is emptied."""

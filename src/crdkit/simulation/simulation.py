@@ -39,7 +39,6 @@ from crdkit.simulation.scheduler.scheduler import Scheduler
 if TYPE_CHECKING:
     from crdkit.simulation.programs.kubelet import ProgramKubelet
     from crdkit.simulation.programs.options import Programs
-    from crdkit.webhooks.client_config import Service
 
 SETTLE_SECONDS: Final = 30
 _CONTROL_PLANE: Final = (
@@ -86,19 +85,11 @@ class Simulation:
         self.running: SimulatedCluster | None = None
         self._advancing = asyncio.Lock()
 
-    def around(self, registry: Registry, built_in: ControllerSet) -> SimulatedCluster:
-        """Return the controllers of the simulation, together with a server's ``built_in`` ones."""
-        return SimulatedCluster(self, registry, built_in.controllers)
-
     def cluster(self) -> SimulatedCluster:
         """Return the running controllers. Raises `ValueError` if another server on the same etcd runs them."""
         if self.running is None:
             raise ValueError("the simulation runs on the server that is the elected leader, not on this one")
         return self.running
-
-    async def resolve(self, service: Service) -> str | None:
-        """Return the ``host:port`` of a program behind a Service, or None if it has none. Raises `LookupError`."""
-        return await it.services.resolve(service) if (it := self.running and self.running.programs) else None
 
     async def wait_for_webhooks(self) -> list[str]:
         """Wait while programs that serve webhooks are starting. Return a line for each Service that did not start."""

@@ -1,33 +1,14 @@
-"""The kubeconfig and the environment variables that point a program's Kubernetes clients at one server."""
+"""The environment variables that point a program's Kubernetes clients at one server."""
 
 from __future__ import annotations
 
-import base64
 import os
 from pathlib import Path
 from typing import Final
 
-from crdkit.gocompat import json
-
 _OVERRIDING_VARIABLES: Final = ("KUBERNETES_SERVICE_", "KUBERNETES_MASTER", "HELM_KUBE", "HELM_NAMESPACE")
 """Prefixes of the environment variables that take precedence over a kubeconfig."""
 _PYTHON_SITE: Final = str(Path(__file__).with_name("python_site"))
-
-
-def encode_kubeconfig(url: str, token: str, ca_bundle: bytes | None, user: str, namespace: str) -> bytes:
-    """Return a kubeconfig with one cluster and one user, as JSON."""
-    cluster = {"server": url}
-    if ca_bundle is not None:
-        cluster["certificate-authority-data"] = base64.b64encode(ca_bundle).decode()
-    config = {
-        "apiVersion": "v1",
-        "kind": "Config",
-        "clusters": [{"name": "crdkit", "cluster": cluster}],
-        "users": [{"name": user, "user": {"token": token}}],
-        "contexts": [{"name": "crdkit", "context": {"cluster": "crdkit", "user": user, "namespace": namespace}}],
-        "current-context": "crdkit",
-    }
-    return json.encode(config) + b"\n"
 
 
 def client_environment(kubeconfig: Path, cache: Path, *, patch_python: bool = True) -> dict[str, str]:

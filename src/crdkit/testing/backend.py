@@ -8,7 +8,7 @@ import threading
 from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
 from functools import partial
-from typing import Any, Final, NamedTuple, ParamSpec, TypeVar
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, ParamSpec, TypeVar
 
 from crdkit.gocompat import json
 from crdkit.meta.status import StatusError, failure
@@ -20,6 +20,9 @@ from crdkit.server.process import new_event_loop
 from crdkit.server.run import Address, Server, Snapshot
 from crdkit.server.settings import Settings
 from crdkit.testing.webhook_router import Route, WebhookRouter
+
+if TYPE_CHECKING:
+    from crdkit.simulation.simulation import Simulation
 
 logger = logging.getLogger(__name__)
 
@@ -51,8 +54,9 @@ class Backend:
     The ``async`` methods must run in that thread, so call them through `run`.
     """
 
-    def __init__(self, settings: Settings) -> None:
+    def __init__(self, settings: Settings, simulation: Simulation | None) -> None:
         self.settings = settings
+        self.simulation = simulation
         self.webhook_routes: dict[str, Route] = {}
         self.last_applied: dict[str, JsonObject] = {}
         """The last applied configuration by UID. kubectl uses an annotation, which is too small for large CRDs."""
@@ -103,7 +107,7 @@ class Backend:
 
     async def checkpoint(self) -> None:
         """Make the current state the one that `reset` returns to, after programs have set up their webhooks."""
-        self._absent_webhooks = await self.server.simulation.wait_for_webhooks() if self.server.simulation else []
+        self._absent_webhooks = await self.simulation.wait_for_webhooks() if self.simulation else []
         self._checkpoint = _Checkpoint(await self.server.snapshot(), dict(self.webhook_routes), dict(self.last_applied))
 
     async def reset(self) -> None:
@@ -122,7 +126,7 @@ class Backend:
         self.webhook_routes.update(self._checkpoint.webhook_routes)
         self.last_applied = dict(self._checkpoint.last_applied)
         self.recorder.clear()
-        for line in await self.server.simulation.wait_for_webhooks() if self.server.simulation else ():
+        for line in await self.simulation.wait_for_webhooks() if self.simulation else ():
             if line not in self._absent_webhooks:
                 logger.warning("%s", line)
 

@@ -87,7 +87,7 @@ class Client:
         Raises `ManifestError` for unreadable input, before anything is applied. Raises `Rejected` at the first
         object that the server rejects; earlier objects stay applied.
         """
-        kube, simulation = self._backend.settings.kube, self._backend.server.simulation
+        kube, simulation = self._backend.settings.kube, self._backend.simulation
         objects = manifests.read(manifest, kube, options or {}, strict=strict)
         if not (simulation and simulation.programs):
             return self._apply_all(objects, namespace, strict=strict)

@@ -36,8 +36,8 @@ class Monitor:
     """Follows a server that simulates a cluster. Create it with ``server.monitor()``, and call `poll` regularly."""
 
     def __init__(self, backend: Backend) -> None:
-        assert backend.server.simulation is not None
-        self._backend, self._simulation = backend, backend.server.simulation
+        assert backend.simulation is not None
+        self._backend, self._simulation = backend, backend.simulation
         self._cache = backend.server.registry.cache
         self._changes: list[tuple[str, bytes]] = []
         backend.call(self._subscribe)

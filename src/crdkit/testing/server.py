@@ -8,6 +8,7 @@ import tempfile
 import warnings
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack
+from dataclasses import replace
 from functools import partial, wraps
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ParamSpec, Self, TypeVar
@@ -113,6 +114,8 @@ class Server(RecordingClient):
         self.timeout, self.simulates = timeout, simulate or bool(simulation_rules or exec)
         self.aio = AsyncMethods(self)
         self._tls = tls
+        self._rules = Path(simulation_rules) if simulation_rules else None
+        self._programs = Programs.parse(exec, exec_allow) if exec else None
         self._cleanup = ExitStack()
         self._create_settings = partial(
             Settings,
@@ -121,9 +124,6 @@ class Server(RecordingClient):
             tokens=dict(tokens or {}),
             kube=configure(kube, [feature_gates], [runtime_config], warnings.warn),
             controllers=controllers,
-            simulate=self.simulates,
-            simulation_rules=Path(simulation_rules) if simulation_rules else None,
-            programs=Programs.parse(exec, exec_allow) if exec else None,
             services=ServiceResolver(skip_unresolved=skip_unresolved_webhooks),
             cluster=cluster,
             namespace_grace=0,
@@ -141,9 +141,7 @@ class Server(RecordingClient):
             # Each server has its own certificate, so that parallel test runs share no files.
             certificates.generate(directory / CERTIFICATES, ["localhost", LOOPBACK, "::1"])
             certificate = GeneratedCertificate(directory / CERTIFICATES, LOOPBACK)
-            backend = Backend(
-                self._create_settings(directory=directory, certificate=certificate if self._tls else None)
-            )
+            backend = self._start_backend(directory, certificate)
             cleanup.callback(backend.stop)
             self._backend, self._cleanup = backend, cleanup.pop_all()
         self.url, self.token, self.kubeconfig = (
@@ -156,10 +154,19 @@ class Server(RecordingClient):
         self.webhooks = Webhooks(self, backend.webhook_routes, directory / CERTIFICATES)
         return self
 
+    def _start_backend(self, directory: Path, certificate: GeneratedCertificate) -> Backend:
+        settings = self._create_settings(directory=directory, certificate=certificate if self._tls else None)
+        if not self.simulates:
+            return Backend(settings, None)
+        from crdkit.server.simulated_components import SimulatedComponents  # noqa: PLC0415 (off by default)
+
+        components = SimulatedComponents(self._rules, self._programs)
+        return Backend(replace(settings, components=components), components.simulation)
+
     @property
     def simulation(self) -> Simulation:
         """Advances the clock, and arranges how pods behave. Raises `RuntimeError` without ``simulate``."""
-        if self._backend.server.simulation is None:
+        if self._backend.simulation is None:
             raise RuntimeError("the server simulates no cluster: set crdkit_simulate = true, or pass simulate=True")
         from crdkit.testing.simulation import Simulation  # noqa: PLC0415 (off by default)
 

@@ -104,8 +104,8 @@ class Simulation:
     """
 
     def __init__(self, backend: Backend) -> None:
-        assert backend.server.simulation is not None
-        self._backend, self._simulation = backend, backend.server.simulation
+        assert backend.simulation is not None
+        self._backend, self._simulation = backend, backend.simulation
 
     def now(self) -> datetime:
         """Return the time on the server's clock, in UTC."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import Sequence
-from dataclasses import replace
 from pathlib import Path
+from typing import TYPE_CHECKING, cast
 
 import click
 
@@ -25,6 +25,10 @@ from crdkit.simulation.programs.options import Programs
 from crdkit.supervision.command import Command, forwarded_signals
 from crdkit.supervision.environment import client_environment
 from crdkit.supervision.python_site.sitecustomize import write_service_account
+
+if TYPE_CHECKING:
+    from crdkit.server.simulated_components import SimulatedComponents
+    from crdkit.simulation.simulation import Simulation
 
 
 @click.command(
@@ -83,17 +87,19 @@ def run(  # noqa: PLR0913 (one parameter per option)
             from crdkit.envtest.kind import install  # noqa: PLC0415 (it imports the simulation)
 
             await install(server.registry, address.kubeconfig)
-        if manifests and not await _install(server, manifests):
-            return await _summarize(server, reporting.EXIT_CANNOT_RUN)
+        if manifests and not await _install(server, simulation, manifests):
+            return await _summarize(simulation, reporting.EXIT_CANNOT_RUN)
         with _start(command, address.kubeconfig, in_cluster, is_temporary=not flags.data_dir) as child:
             # The server keeps running after a signal, so that the command can clean up.
             for number in forwarded_signals():
                 asyncio.get_running_loop().add_signal_handler(number, child.forward, number)
             status = await asyncio.to_thread(child.wait)
-        return await _summarize(server, status)
+        return await _summarize(simulation, status)
 
-    with serving.configured(flags, temporary=True) as settings:
-        status = process.run_job(replace(settings, programs=programs), job)
+    with serving.configured(flags, temporary=True, programs=programs) as settings:
+        components = cast("SimulatedComponents | None", settings.components)
+        simulation = components.simulation if components else None
+        status = process.run_job(settings, job)
     if status is None:
         raise click.Abort
     raise SystemExit(status)
@@ -110,9 +116,9 @@ def _read(paths: Sequence[str], reading: ReadOptions) -> Sequence[Input]:
     ]
 
 
-async def _summarize(server: Server, status: int) -> int:
+async def _summarize(simulation: Simulation | None, status: int) -> int:
     """Report what was not simulated and what the programs in pods last wrote, and return the exit status."""
-    if (simulation := server.simulation) and simulation.running:
+    if simulation and simulation.running:
         for output in simulation.last_output(running=status not in (0, 126, 127)):
             reporting.warn(f"crdkit run: {output}")
         for gap in await simulation.running.gaps():
@@ -120,13 +126,13 @@ async def _summarize(server: Server, status: int) -> int:
     return status
 
 
-async def _install(server: Server, manifests: Sequence[Input]) -> bool:
+async def _install(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> bool:
     """Apply the manifests, and return whether every object was stored.
 
     An operator's custom resources wait until it serves its webhooks, which would otherwise never see them.
     """
     applier = Applier(server.registry, FieldValidation.STRICT, webhooks=True)
-    if not (server.simulation and server.simulation.programs):
+    if not (simulation and simulation.programs):
         return await _apply(applier, manifests)
     kube = server.registry.kube
     first = [
@@ -134,7 +140,7 @@ async def _install(server: Server, manifests: Sequence[Input]) -> bool:
     ]
     if not await _apply(applier, first):
         return False
-    for failure in await server.simulation.wait_for_webhooks():
+    for failure in await simulation.wait_for_webhooks():
         reporting.warn(f"crdkit run: warning: {failure}")
     return len(first) == len(manifests) or await _apply(applier, manifests)
 

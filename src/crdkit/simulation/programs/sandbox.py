@@ -14,12 +14,13 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.meta.types import JsonObject
+from crdkit.server.kubeconfig import encode_kubeconfig
 from crdkit.simulation.kubelet.pod_status import State
 from crdkit.simulation.objects import name_of, uid_of
 from crdkit.simulation.programs import volumes
 from crdkit.simulation.programs.process import Process
 from crdkit.simulation.programs.variables import LOADS_CODE, Sources, expand
-from crdkit.supervision.environment import client_environment, encode_kubeconfig
+from crdkit.supervision.environment import client_environment
 from crdkit.supervision.isolation import SERVICE_ACCOUNT, Mount, isolated
 from crdkit.supervision.network import LOOPBACK, Dial, Network
 
