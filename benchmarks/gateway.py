@@ -11,10 +11,10 @@ from typing import Any, Final
 import yaml
 
 from benchmarks.results import Row, Skipped
-from crdkit.crd import preparing, validation
-from crdkit.meta.types import JsonObject
-from crdkit.meta.version import DEFAULT
-from crdkit.resources.apiextensions.crd_resource import decode_crd
+from crdkit.apiextensions.crd import preparing, validation
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.apiserver.resources.apiextensions.crd_resource import decode_crd
 
 SHARED: Final = Path(os.environ.get("SHARED", Path(__file__).resolve().parents[2] / "shared"))
 CRD_DIRECTORY: Final = SHARED / "crds" / "gateway-api" / "crds"

@@ -47,7 +47,7 @@ def measure(seconds: float) -> Iterator[Row]:
     yield Row("CRD to first object", statistics.median(first), "ms", goal=30)
     yield Row("memory when idle", memory, "MiB", goal=60)
     yield Row("import crdkit", _import_time("crdkit", starts), "ms")
-    yield Row("import the server", _import_time("crdkit.server.process", starts), "ms")
+    yield Row("import the server", _import_time("crdkit.apiserver.process", starts), "ms")
 
 
 def _first_object(server: ServerProcess) -> float:

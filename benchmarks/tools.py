@@ -14,8 +14,8 @@ import yaml
 
 from benchmarks import gateway, parcels
 from benchmarks.results import Row, Skipped, microseconds
-from crdkit.manifests.documents import Input, read_file, scan_bytes
-from crdkit.offline.validate.validator import Settings, validate
+from crdkit.checkers.manifests.documents import Input, read_file, scan_bytes
+from crdkit.checkers.validate.validator import Settings, validate
 from crdkit.testing import Server
 
 OBJECTS: Final = 1000

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Write the tables of built-in types and feature gates in src/crdkit/scheme/data.
+"""Write the tables of built-in types and feature gates in src/crdkit/apimachinery/scheme/data.
 
 The input is what extract_kubernetes.py wrote to scripts/data for each supported Kubernetes version.
 docs/development/built-in-types.md describes the output.
@@ -17,9 +17,9 @@ from dataclasses import dataclass
 from difflib import SequenceMatcher
 from pathlib import Path
 
-from crdkit.meta.version import SUPPORTED, KubeVersion
-from crdkit.scheme.table_files import DATA_DIRECTORY, parse_entries
-from crdkit.scheme.types import PRIMITIVES, type_name_for_kind
+from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
+from crdkit.apimachinery.scheme.table_files import DATA_DIRECTORY, parse_entries
+from crdkit.apimachinery.scheme.types import PRIMITIVES, type_name_for_kind
 
 Types = dict[str, list[str]]
 """The rows of each type, by names such as ``core.v1.Pod``."""

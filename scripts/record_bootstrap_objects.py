@@ -11,11 +11,11 @@ import json
 import sys
 from pathlib import Path
 
-from crdkit.meta.version import DEFAULT
-from crdkit.scheme.decoding import normalize
-from crdkit.scheme.types import type_name_for_kind
+from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.apimachinery.scheme.decoding import normalize
+from crdkit.apimachinery.scheme.types import type_name_for_kind
 
-OUTPUT = Path(__file__).parents[1] / "src/crdkit/resources/bootstrap/recorded.jsonl"
+OUTPUT = Path(__file__).parents[1] / "src/crdkit/apiserver/resources/bootstrap/recorded.jsonl"
 SERVER_MANAGERS = ("kube-apiserver", "api-priority-and-fairness")
 # The compatibility recordings of 1.33 and 1.36 show these in system:discovery.
 DISCOVERY_URLS = {"/.well-known", "/.well-known/*"}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from benchmarks import parcels
-from crdkit.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import JsonObject
 
 NAMESPACE: Final = "crdkit-bench"
 _DESCRIPTION: Final = "Overrides the carrier's default for this leg of the route. It is ignored after the first pickup."

@@ -13,9 +13,9 @@ from benchmarks.compare import manifests
 from benchmarks.compare.manifests import NAMESPACE, collection
 from benchmarks.compare.target import Call
 from benchmarks.compare.turns import Runner
-from crdkit.crd import conditions
-from crdkit.meta.types import JsonObject
-from crdkit.scheme.protobuf import envelope
+from crdkit.apiextensions.crd import conditions
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.protobuf import envelope
 
 _PROTOBUF: Final = "application/vnd.kubernetes.protobuf"
 _TABLE: Final = "application/json;as=Table;v=v1;g=meta.k8s.io"

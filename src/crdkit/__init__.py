@@ -16,10 +16,10 @@ import importlib
 from typing import TYPE_CHECKING, Any, Final
 
 if TYPE_CHECKING:
-    from crdkit.meta.errors import ConversionFailed
-    from crdkit.meta.version import KubeVersion
-    from crdkit.offline.dry_run.crd import CRD, InvalidCRD, NeedsWebhook, load
-    from crdkit.offline.dry_run.result import ValidationError, ValidationResult
+    from crdkit.apimachinery.meta.errors import ConversionFailed
+    from crdkit.apimachinery.meta.version import KubeVersion
+    from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, NeedsWebhook, load
+    from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 
 __all__ = [
     "CRD",
@@ -33,14 +33,14 @@ __all__ = [
 ]
 
 _MODULES: Final = {
-    "ConversionFailed": "crdkit.meta.errors",
-    "CRD": "crdkit.offline.dry_run.crd",
-    "InvalidCRD": "crdkit.offline.dry_run.crd",
-    "KubeVersion": "crdkit.meta.version",
-    "NeedsWebhook": "crdkit.offline.dry_run.crd",
-    "ValidationError": "crdkit.offline.dry_run.result",
-    "ValidationResult": "crdkit.offline.dry_run.result",
-    "load": "crdkit.offline.dry_run.crd",
+    "ConversionFailed": "crdkit.apimachinery.meta.errors",
+    "CRD": "crdkit.checkers.dry_run.crd",
+    "InvalidCRD": "crdkit.checkers.dry_run.crd",
+    "KubeVersion": "crdkit.apimachinery.meta.version",
+    "NeedsWebhook": "crdkit.checkers.dry_run.crd",
+    "ValidationError": "crdkit.checkers.dry_run.result",
+    "ValidationResult": "crdkit.checkers.dry_run.result",
+    "load": "crdkit.checkers.dry_run.crd",
 }
 
 

@@ -6,14 +6,14 @@ from typing import Any
 
 import pytest
 
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.cel.environment import Expression, environment
 from crdkit.cel.errors import CelError, CompileError, EvaluationError
 from crdkit.cel.openapi.adapters import value_adapter
 from crdkit.cel.openapi.decl_types import DeclTypeProvider, schema_decl_type
 from crdkit.cel.types import Type
 from crdkit.cel.values import Value
-from crdkit.meta.types import JsonObject
-from crdkit.meta.version import DEFAULT, KubeVersion
 
 
 def compiled(expression: str, kube: KubeVersion = DEFAULT, **variables: Type) -> Expression:

@@ -7,6 +7,7 @@ from contextlib import suppress
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.cel import macros
 from crdkit.cel.ast import Call, Entry, Ident, ListLiteral, Literal, MapLiteral, Node, Select
 from crdkit.cel.environment import environment
@@ -14,7 +15,6 @@ from crdkit.cel.errors import CelError
 from crdkit.cel.parser.parser import parse
 from crdkit.cel.types import BOOL, DYN, INT, STRING, list_of
 from crdkit.cel.values import Uint
-from crdkit.meta.version import DEFAULT
 from tests.cel.unparser import printed, source
 
 MACROS = {macro.key: macro for macro in (*macros.STANDARD, *macros.OPTIONAL, *macros.TWO_VARIABLES)}

@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+from crdkit.apiserver.storage.errors import StorageError
 from crdkit.cli.main import main
-from crdkit.storage.errors import StorageError
+from tests.apiserver.storage.etcd.test_secured import write_certificates
 from tests.cli.commands.test_serve import get
-from tests.storage.etcd.test_secured import write_certificates
 from tests.support.etcd import Etcd, needs_etcd
 from tests.support.server_process import ServerProcess, server_process
 
@@ -94,9 +94,9 @@ def test_endpoint_without_a_scheme_uses_the_tls_options(etcd: Etcd, tmp_path: Pa
 
 def test_missing_grpc_library_gives_an_install_hint(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "grpc", None)
-    monkeypatch.delitem(sys.modules, "crdkit.storage.etcd.client", raising=False)
+    monkeypatch.delitem(sys.modules, "crdkit.apiserver.storage.etcd.client", raising=False)
     with pytest.raises(StorageError, match=r"pip install '\.\[etcd\]'"):
-        importlib.import_module("crdkit.storage.etcd.client")
+        importlib.import_module("crdkit.apiserver.storage.etcd.client")
 
 
 @pytest.mark.parametrize("endpoints", ["", " ,"])

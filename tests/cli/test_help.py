@@ -12,8 +12,8 @@ import click
 import pytest
 from click.testing import CliRunner
 
+from crdkit.apiserver.directories import default_data_directory
 from crdkit.cli.main import COMMANDS, SUBCOMMANDS, main
-from crdkit.server.directories import default_data_directory
 
 LEAVES = [f"{name} {subcommand}".strip() for name in COMMANDS for subcommand in SUBCOMMANDS.get(name, [""])]
 

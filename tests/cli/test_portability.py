@@ -16,10 +16,10 @@ import click
 import pytest
 from click.testing import CliRunner
 
+from crdkit.apiserver.http import sockets
+from crdkit.checkers.manifests import files
+from crdkit.checkers.report import formats
 from crdkit.cli.main import main
-from crdkit.manifests import files
-from crdkit.report import formats
-from crdkit.server.http import sockets
 from tests.support.waiting import TIMEOUT, wait_until
 
 WINDOWS = SimpleNamespace(platform="win32")
@@ -36,9 +36,9 @@ os.fsync = fsync
 
 from crdkit.cli import shell
 from crdkit.cli.main import main
-from crdkit.server import process
-from crdkit.server.http import sockets
-from crdkit.storage.sqlite import connections
+from crdkit.apiserver import process
+from crdkit.apiserver.http import sockets
+from crdkit.apiserver.storage.sqlite import connections
 
 shell.sys = process.sys = sockets.sys = connections.sys = types.SimpleNamespace(**vars(sys) | {"platform": "win32"})
 main()

@@ -6,7 +6,7 @@ import json
 import pytest
 from playwright.sync_api import expect
 
-from crdkit.gocompat import yaml
+from crdkit.apimachinery.gocompat import yaml
 from tests.console.editors import editor, retype
 from tests.console.ui_process import ui_process
 from tests.support.waiting import wait_until

@@ -109,5 +109,5 @@ def test_start_up_errors(arguments, message) -> None:
 
 
 def test_serve_does_not_import_the_console() -> None:
-    code = "import sys, crdkit.cli.commands.serve, crdkit.server.process; sys.exit('crdkit.console' in sys.modules)"
+    code = "import sys, crdkit.cli.commands.serve, crdkit.apiserver.process; sys.exit('crdkit.console' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0

@@ -8,8 +8,8 @@ import sys
 import psutil
 import pytest
 
+from crdkit.apimachinery.meta.status import StatusError
 from crdkit.console import worker_pool
-from crdkit.meta.status import StatusError
 from tests.support.waiting import TIMEOUT
 
 REQUEST = b'{"tool": "analyze",\n"crd": "", "kubeVersion": "1.36"}'

@@ -8,9 +8,9 @@ from typing import Any
 
 import yaml
 
-from crdkit.meta.version import KubeVersion
-from crdkit.scheme import types
-from crdkit.scheme.kinds import find_kind
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.scheme import types
+from crdkit.apimachinery.scheme.kinds import find_kind
 from tests.differential.histories import NAME, Request, Resource, requests
 
 DATA = yaml.safe_load(Path(__file__).with_suffix(".yaml").read_text())

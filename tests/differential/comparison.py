@@ -9,7 +9,7 @@ from contextlib import closing
 from itertools import islice
 from typing import Any, NamedTuple
 
-from crdkit.scheme.protobuf import envelope
+from crdkit.apimachinery.scheme.protobuf import envelope
 from tests.compat.comparison import Mismatch, Normalizer
 from tests.differential.histories import CRD_NAME, NAME, PROTOBUF, Request
 from tests.differential.servers import Server

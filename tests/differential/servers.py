@@ -10,8 +10,8 @@ from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from crdkit.meta.version import KubeVersion
-from crdkit.scheme.protobuf import envelope
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.scheme.protobuf import envelope
 from tests.compat.client import Client, Response
 from tests.fuzz.target import TOKENS
 from tests.support import etcd

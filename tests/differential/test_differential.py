@@ -2,7 +2,7 @@
 
 from random import Random
 
-from crdkit.meta.version import DEFAULT
+from crdkit.apimachinery.meta.version import DEFAULT
 from tests.differential import builtin, custom
 from tests.differential.comparison import play, shrink
 from tests.differential.histories import NAME, Request

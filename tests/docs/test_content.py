@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 import crdkit.testing
-from crdkit.offline.lint.linter import RULES
+from crdkit.checkers.lint.linter import RULES
 from tests.docs.pages import PAGES, ROOT, code_blocks
 
 

@@ -11,8 +11,8 @@ from typing import Any, Final
 
 import pytest
 
-from crdkit.storage.etcd.driver import EtcdDriver
-from crdkit.storage.types import Change
+from crdkit.apiserver.storage.etcd.driver import EtcdDriver
+from crdkit.apiserver.storage.types import Change
 from tests.support.connection import Connection
 from tests.support.crds import CRDS, build_crd, create_crd
 from tests.support.server_process import ServerProcess, server_process

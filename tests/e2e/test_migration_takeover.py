@@ -15,9 +15,9 @@ from typing import Any, Final
 
 import pytest
 
-from crdkit.storage.etcd.driver import EtcdDriver
-from crdkit.storage.etcd.leader_election import KEY
-from crdkit.storage.types import Change
+from crdkit.apiserver.storage.etcd.driver import EtcdDriver
+from crdkit.apiserver.storage.etcd.leader_election import KEY
+from crdkit.apiserver.storage.types import Change
 from tests.e2e.server_pair import (
     CONNECTION_ERRORS,
     KITE_CRD,

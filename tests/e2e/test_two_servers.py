@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.storage.etcd.driver import EtcdDriver
-from crdkit.storage.types import Change
+from crdkit.apiserver.storage.etcd.driver import EtcdDriver
+from crdkit.apiserver.storage.types import Change
 from tests.e2e.server_pair import (
     KITE_CRD,
     REPLICAS,

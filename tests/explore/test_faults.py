@@ -10,6 +10,9 @@ from typing import Any
 
 import pytest
 
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.checkers.report.progress import NO_PROGRESS
 from crdkit.explore import faults, reference, run, scenario
 from crdkit.explore.cluster import Settings
 from crdkit.explore.comparison import Difference
@@ -17,9 +20,6 @@ from crdkit.explore.explorer import Explorer
 from crdkit.explore.journal import Request, Target
 from crdkit.explore.run import Context, Result
 from crdkit.explore.state import Masks, Snapshot, State, label
-from crdkit.meta.types import JsonObject
-from crdkit.meta.version import DEFAULT
-from crdkit.report.progress import NO_PROGRESS
 from tests.explore.test_explorer import OPERATOR, SCENARIO, WAIT
 
 SETUP = "setup: [{apiVersion: v1, kind: Secret, metadata: {name: old}}]\n"

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.explore.scenario import ExploreError, Scenario, load, previous_setup
-from crdkit.meta.version import DEFAULT
 from crdkit.testing import Server
 from tests.testing.kites import CRD, KITE
 

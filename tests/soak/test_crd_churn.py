@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
-from crdkit.crd.model import CRD, CRDVersion
-from crdkit.registry.encoding.serialization import SerializationCache
-from crdkit.resources.custom.resource import CustomResource
-from crdkit.schema.compiled import CompiledSchema
-from crdkit.schema.structural import Structural
-from crdkit.server.observability.metrics import SWEEP_EVERY
-from crdkit.server.openapi.handler import DocumentSource, EncodedDocument
+from crdkit.apiextensions.crd.model import CRD, CRDVersion
+from crdkit.apiextensions.schema.compiled import CompiledSchema
+from crdkit.apiextensions.schema.structural import Structural
+from crdkit.apiserver.observability.metrics import SWEEP_EVERY
+from crdkit.apiserver.openapi.handler import DocumentSource, EncodedDocument
+from crdkit.apiserver.registry.encoding.serialization import SerializationCache
+from crdkit.apiserver.resources.custom.resource import CustomResource
 from crdkit.testing.server import Server
 from tests.support.crds import CRDS, MERGE
 from tests.support.waiting import wait_until

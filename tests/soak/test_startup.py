@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.storage.sqlite import SqliteDriver
-from crdkit.storage.types import ABSENT
+from crdkit.apiserver.storage.sqlite import SqliteDriver
+from crdkit.apiserver.storage.types import ABSENT
 from tests.support import LONG_SOAK
 from tests.support.server_process import server_process
 

@@ -15,7 +15,7 @@ from typing import Final
 
 import pytest
 
-from crdkit.storage.etcd.settings import Endpoint, EtcdSettings
+from crdkit.apiserver.storage.etcd.settings import Endpoint, EtcdSettings
 from tests.support.waiting import wait_until
 
 PROGRAM: Final = shutil.which("etcd")

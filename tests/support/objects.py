@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from crdkit.resources.registry import Registry
-from tests.registry.conftest import MERGE, Api, ApiResponse, Json
+from crdkit.apiserver.resources.registry import Registry
+from tests.apiserver.registry.conftest import MERGE, Api, ApiResponse, Json
 
 
 def pod_spec(container: Json = None, **spec: Json) -> Json:

@@ -38,7 +38,7 @@ def unrelated():
     assert os.environ.get("KUBECONFIG") == ENVIRONMENT
 
 def test_server_is_not_imported_unless_used():
-    assert "crdkit.server" not in sys.modules
+    assert "crdkit.apiserver" not in sys.modules
     assert RECURSION_LIMIT == 1000
 
 def test_earlier_fixtures_are_redirected(operator, apiserver):

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import httpx2
 import pytest
 
-from crdkit.server.test_hooks import recorder
+from crdkit.apiserver.test_hooks import recorder
 from crdkit.testing import Server, WaitTimeout
 from tests.testing.kites import KITE, KITES, kite
 

@@ -6,7 +6,7 @@ import argparse
 from collections import Counter
 from pathlib import Path
 
-from crdkit.meta.version import DEFAULT, KubeVersion
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from tests.vectors.expressions import differences, expected_result, load
 
 

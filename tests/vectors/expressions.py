@@ -8,13 +8,13 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from crdkit.apimachinery.meta.version import V1_33, KubeVersion
 from crdkit.cel.environment import Environment, Expression, environment
 from crdkit.cel.errors import CelError, CompileError, ProgramError
 from crdkit.cel.openapi.adapters import Adapter, value_adapter, with_resource_fields
 from crdkit.cel.openapi.decl_types import DeclTypeProvider, schema_decl_type
 from crdkit.cel.types import Type, TypeProvider, optional_of
 from crdkit.cel.values import NONE, Optional, Value
-from crdkit.meta.version import V1_33, KubeVersion
 from tests.vectors.rules import rule_differences
 from tests.vectors.tagged import parse_type, tag, untag
 

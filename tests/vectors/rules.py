@@ -6,16 +6,16 @@ import re
 from collections.abc import Iterable
 from typing import Any
 
-from crdkit.meta.errors import FieldError
-from crdkit.meta.paths import ROOT
-from crdkit.meta.version import KubeVersion
-from crdkit.schema.checks import check_schema
-from crdkit.schema.rules.cel_schema import to_cel_schema
-from crdkit.schema.rules.checks import RuleChecker
-from crdkit.schema.rules.compiler import RuleTypes, compile_rule
-from crdkit.schema.rules.costs import max_occurrences
-from crdkit.schema.rules.rule_set import BUDGET, SchemaRules
-from crdkit.schema.structural import build
+from crdkit.apiextensions.schema.checks import check_schema
+from crdkit.apiextensions.schema.rules.cel_schema import to_cel_schema
+from crdkit.apiextensions.schema.rules.checks import RuleChecker
+from crdkit.apiextensions.schema.rules.compiler import RuleTypes, compile_rule
+from crdkit.apiextensions.schema.rules.costs import max_occurrences
+from crdkit.apiextensions.schema.rules.rule_set import BUDGET, SchemaRules
+from crdkit.apiextensions.schema.structural import build
+from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.version import KubeVersion
 
 Result = dict[str, Any]
 _RULE_FIELDS = ("rule", "message", "messageExpression", "reason", "fieldPath", "optionalOldSelf")

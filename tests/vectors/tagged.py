@@ -7,6 +7,7 @@ import json
 import math
 from typing import Any
 
+from crdkit.apimachinery.gocompat.fmt import format_float
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.openapi.adapters import UnstructuredObject
 from crdkit.cel.openapi.unstructured import PreservedUnknown
@@ -31,7 +32,6 @@ from crdkit.cel.types import (
     wrapper_of,
 )  # fmt: skip
 from crdkit.cel.values import LISTS, MAPS, NONE, Duration, Optional, Timestamp, Uint, Value, find, make_map, type_of
-from crdkit.gocompat.fmt import format_float
 
 Tagged = dict[str, Any]
 _NAMED = {

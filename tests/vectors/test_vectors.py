@@ -8,7 +8,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from crdkit.meta.version import DEFAULT, V1_33, V1_36, KubeVersion
+from crdkit.apimachinery.meta.version import DEFAULT, V1_33, V1_36, KubeVersion
 from tests.support.shared_data import SHARED
 from tests.vectors.expressions import differences, load
 

@@ -13,9 +13,9 @@ from typing import Any
 
 import pytest
 
+from crdkit.apiserver.storage.types import Event
 from crdkit.simulation.gaps import COMPLETION
 from crdkit.simulation.objects import POD
-from crdkit.storage.types import Event
 from crdkit.testing import Server
 from tests.support.waiting import wait_until
 from tests.workloads.client import ApiError, Client, Object

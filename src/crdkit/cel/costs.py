@@ -10,9 +10,9 @@ import math
 from collections.abc import Callable, Sequence
 from typing import Any, Final, NamedTuple, Protocol
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.cel.types import Type
 from crdkit.cel.values import Value, size_of
-from crdkit.meta.records import record
 
 MAX_COST: Final = 2**64 - 1
 LIST_COST: Final = 10

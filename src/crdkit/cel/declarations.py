@@ -16,12 +16,12 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import field
 from typing import TypeVar
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.cel.ast import Call, Node
 from crdkit.cel.costs import CONSTANT, Cost, Estimate
 from crdkit.cel.macros import Macro
 from crdkit.cel.types import Type
 from crdkit.cel.values import Value
-from crdkit.meta.records import record
 
 Implementation = Callable[..., Value]
 F = TypeVar("F", bound=Implementation)

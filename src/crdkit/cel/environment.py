@@ -6,6 +6,8 @@ import functools
 from collections.abc import Iterable, Mapping
 from typing import Final
 
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel import stdlib
 from crdkit.cel.ast import Node, free_identifiers
 from crdkit.cel.checker.checker import Checked, Declarations, check
@@ -20,8 +22,6 @@ from crdkit.cel.macros import Macro
 from crdkit.cel.parser.parser import parse
 from crdkit.cel.source import NO_LOCATION, Issue
 from crdkit.cel.types import DYN, NULL, PRIMITIVES, TYPE, Kind, NoTypes, Type, TypeProvider, list_of, map_of
-from crdkit.meta.records import record
-from crdkit.meta.version import KubeVersion
 
 _TYPE_NAMES: Final = {
     **{type_.name: type_ for type_ in (*PRIMITIVES.values(), NULL, TYPE)},

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from crdkit.apimachinery.gocompat.fmt import format_float
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.types import Type
 from crdkit.cel.values import (
@@ -20,7 +21,6 @@ from crdkit.cel.values import (
     Value,
     type_of,
 )
-from crdkit.gocompat.fmt import format_float
 
 _KEY_TYPES: Final = (str, int, Uint, bool, float)
 _GO_NAMES: Final = {

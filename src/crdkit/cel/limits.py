@@ -12,8 +12,8 @@ from contextvars import ContextVar
 from time import monotonic, thread_time
 from typing import Final, TypeVar
 
+from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.cel.errors import CostLimitExceeded
-from crdkit.meta.offload import BudgetExceeded
 
 PER_CALL_LIMIT: Final = 1_000_000
 """kube-apiserver's cost limit for one evaluation."""

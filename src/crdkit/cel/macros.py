@@ -9,6 +9,7 @@ import copy
 from collections.abc import Callable, Sequence
 from typing import Final
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.cel.ast import (
     ACCUMULATOR,
     Call,
@@ -23,7 +24,6 @@ from crdkit.cel.ast import (
     walk,
 )
 from crdkit.cel.values import Value
-from crdkit.meta.records import record
 
 _UNUSED: Final = "#unused"
 _OLD_ACCUMULATOR: Final = "__result__"

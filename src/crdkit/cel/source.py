@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from typing import Final
 
-from crdkit.meta.records import record
+from crdkit.apimachinery.meta.records import record
 
 NO_LOCATION: Final = -1
 """The offset of an issue that has no source location."""

@@ -6,9 +6,9 @@ import re
 from datetime import date
 from typing import Final
 
+from crdkit.apimachinery.gocompat.fmt import format_float
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.values import Duration, Timestamp
-from crdkit.gocompat.fmt import format_float
 
 NANOS: Final = 1_000_000_000
 """Nanoseconds per second."""

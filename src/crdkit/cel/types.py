@@ -11,7 +11,7 @@ from typing import Any, Final, Protocol, runtime_checkable
 
 from typing_extensions import override
 
-from crdkit.meta.records import record
+from crdkit.apimachinery.meta.records import record
 
 
 class Kind(Enum):

@@ -14,10 +14,10 @@ from typing import Any, ClassVar, Final, TypeAlias
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.cel import types
 from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.types import Type
-from crdkit.meta.records import record
 
 Value: TypeAlias = Any
 """Any CEL value."""

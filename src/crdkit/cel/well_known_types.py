@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.cel.time_values import NANOS, checked_timestamp
 from crdkit.cel.types import (
     BOOL,
@@ -22,7 +23,6 @@ from crdkit.cel.types import (
     wrapper_of,
 )
 from crdkit.cel.values import Duration, Uint, Value
-from crdkit.meta.records import record
 
 
 @record

@@ -8,9 +8,9 @@ from typing import Any, Final, TypeVar
 
 import click
 
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.manifests.options import CONFIG_FILE, SHARED_KEYS, as_list, read_config
 from crdkit.cli import options
-from crdkit.manifests.options import CONFIG_FILE, SHARED_KEYS, as_list, read_config
-from crdkit.meta.types import JsonObject
 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 _COMMAND_LINE_ONLY: Final = ("using", "exec", "exec-allow", "write-baseline", "output-dir")

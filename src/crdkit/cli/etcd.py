@@ -9,8 +9,8 @@ from typing import Any, Final
 
 import click
 
+from crdkit.apiserver.storage.etcd.settings import ROOT, BadEndpoint, Endpoint, EtcdSettings
 from crdkit.cli import options
-from crdkit.storage.etcd.settings import ROOT, BadEndpoint, Endpoint, EtcdSettings
 
 _OPTIONS: Final = (
     click.option(

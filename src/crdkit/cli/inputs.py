@@ -12,12 +12,12 @@ from typing import Any, Final
 import click
 from click.core import ParameterSource
 
+from crdkit.checkers.manifests import loading, parallel
+from crdkit.checkers.manifests.documents import NoInput
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.tree import CustomApis
+from crdkit.checkers.report.progress import Progress
 from crdkit.cli import config, options
-from crdkit.manifests import loading, parallel
-from crdkit.manifests.documents import NoInput
-from crdkit.manifests.options import ReadOptions
-from crdkit.manifests.tree import CustomApis
-from crdkit.report.progress import Progress
 
 
 def _check_variables(_ctx: click.Context, _param: click.Parameter, settings: tuple[str, ...]) -> tuple[str, ...]:

@@ -11,8 +11,8 @@ from typing import Final
 import click
 
 from crdkit.cli.commands.serve import serve
-from crdkit.envtest import apiserver_flags, etcd, go_flags
-from crdkit.envtest.stand_in import OLDER_SUITE, StandIn
+from crdkit.testing.envtest import apiserver_flags, etcd, go_flags
+from crdkit.testing.envtest.stand_in import OLDER_SUITE, StandIn
 
 SHUTDOWN_TIMEOUT_SECONDS: Final = 2
 """A pending request must not delay shutdown: envtest fails a suite whose server takes 20 seconds to stop."""

@@ -10,8 +10,8 @@ from typing import Any, Final, TypeVar
 import click
 from click.shell_completion import CompletionItem
 
-from crdkit.meta.version import DEFAULT, SUPPORTED, KubeVersion
-from crdkit.server.directories import STORE, default_data_directory
+from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED, KubeVersion
+from crdkit.apiserver.directories import STORE, default_data_directory
 
 _DATA_DIR_HELP: Final = "Directory for persistent state."
 _Command = TypeVar("_Command", bound=Callable[..., Any])
@@ -121,7 +121,7 @@ kube_versions: Final = _version_option(
 
 def _check_rules(_ctx: click.Context, _option: click.Parameter, path: Path | None) -> Path | None:
     if path is not None:
-        from crdkit.server.test_hooks.simulation import load_rules  # noqa: PLC0415 (start-up time)
+        from crdkit.simulation.control_api import load_rules  # noqa: PLC0415 (start-up time)
         from crdkit.simulation.simulation import Simulation  # noqa: PLC0415
 
         try:
@@ -186,7 +186,7 @@ def gates(command: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def _configure(kube: KubeVersion, feature_gates: Sequence[str], runtime_config: Sequence[str]) -> KubeVersion:
-    from crdkit.scheme.runtime_config import configure  # noqa: PLC0415 (--help must not load the tables)
+    from crdkit.apimachinery.scheme.runtime_config import configure  # noqa: PLC0415 (--help must not load the tables)
 
     report = click.get_current_context().obj or partial(click.echo, err=True)
     try:

@@ -13,14 +13,14 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn
 import click
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.records import record
+from crdkit.checkers.manifests import documents, files
+from crdkit.checkers.manifests.loading import Manifests
+from crdkit.checkers.manifests.renderers import kustomize
+from crdkit.checkers.report import baseline, formats
+from crdkit.checkers.report.findings import Finding, Report, Severity
+from crdkit.checkers.report.progress import Progress
 from crdkit.cli import options
-from crdkit.manifests import documents, files
-from crdkit.manifests.loading import Manifests
-from crdkit.manifests.renderers import kustomize
-from crdkit.meta.records import record
-from crdkit.report import baseline, formats
-from crdkit.report.findings import Finding, Report, Severity
-from crdkit.report.progress import Progress
 
 if TYPE_CHECKING:
     from rich.progress import Progress as Bar

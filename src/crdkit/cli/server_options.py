@@ -15,20 +15,20 @@ from typing import TYPE_CHECKING, Any, Final
 
 import click
 
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.directories import CERTIFICATES
+from crdkit.apiserver.malloc import tune_malloc
+from crdkit.apiserver.registry.cluster_options import ClusterOptions
+from crdkit.apiserver.storage.etcd.settings import EtcdSettings
 from crdkit.cli import options
 from crdkit.cli.etcd import etcd_options
-from crdkit.meta.records import record
-from crdkit.meta.version import KubeVersion
-from crdkit.registry.cluster_options import ClusterOptions
-from crdkit.server.directories import CERTIFICATES
-from crdkit.server.malloc import tune_malloc
-from crdkit.storage.etcd.settings import EtcdSettings
 
 if TYPE_CHECKING:
-    from crdkit.server.http.tls import ServingCertificate
-    from crdkit.server.observability.audit_policy import AuditPolicy
-    from crdkit.server.settings import Settings
-    from crdkit.server.simulated_components import SimulatedComponents
+    from crdkit.apiserver.http.tls import ServingCertificate
+    from crdkit.apiserver.observability.audit_policy import AuditPolicy
+    from crdkit.apiserver.settings import Settings
+    from crdkit.simulation.components import SimulatedComponents
     from crdkit.simulation.programs.options import Programs
 
 NETWORK: Final = "Network"
@@ -59,7 +59,7 @@ def _port_range(value: str) -> range:
 def _audit_policy(_ctx: click.Context, _option: click.Parameter, path: Path | None) -> AuditPolicy | None:
     if path is None:
         return None
-    from crdkit.server.observability.audit_policy import AuditPolicy
+    from crdkit.apiserver.observability.audit_policy import AuditPolicy
 
     try:
         return AuditPolicy.load(path)
@@ -311,10 +311,10 @@ def settings(flags: ServerFlags, directory: Path, programs: Programs | None = No
     """
     shared_directory = bool(flags.memory or flags.etcd) and not _try_lock(directory)
     certificate = _certificate(flags, directory)  # first, so that it is generated during the imports below
-    from crdkit.auth.authentication import TokenFileError, read_token_file
-    from crdkit.resources.admission_plugins.plugins import PluginNameError, check_plugin_names
-    from crdkit.server.settings import Settings
-    from crdkit.webhooks.services import ServiceResolver
+    from crdkit.apiserver.auth.authentication import TokenFileError, read_token_file
+    from crdkit.apiserver.resources.admission_plugins.plugins import PluginNameError, check_plugin_names
+    from crdkit.apiserver.settings import Settings
+    from crdkit.apiserver.webhooks.services import ServiceResolver
 
     try:
         tokens = read_token_file(flags.token_file) if flags.token_file else {}
@@ -352,13 +352,13 @@ def settings(flags: ServerFlags, directory: Path, programs: Programs | None = No
 def _simulated_components(flags: ServerFlags, programs: Programs | None) -> SimulatedComponents | None:
     if not flags.simulate:
         return None
-    from crdkit.server.simulated_components import SimulatedComponents
+    from crdkit.simulation.components import SimulatedComponents
 
     return SimulatedComponents(flags.simulation_rules, programs)
 
 
 def _event_ttl(value: str) -> float:
-    from crdkit.gocompat import duration
+    from crdkit.apimachinery.gocompat import duration
 
     with contextlib.suppress(duration.DurationError):
         if (nanoseconds := duration.parse(value)) >= 0:
@@ -368,8 +368,8 @@ def _event_ttl(value: str) -> float:
 
 def _try_lock(directory: Path) -> bool:
     """Lock the data directory until the command ends. Return False if another server holds the lock."""
-    from crdkit.storage.errors import DirectoryInUse
-    from crdkit.storage.lock import DirectoryLock
+    from crdkit.apiserver.storage.errors import DirectoryInUse
+    from crdkit.apiserver.storage.lock import DirectoryLock
 
     directory.mkdir(mode=0o700, parents=True, exist_ok=True)
     try:
@@ -382,7 +382,7 @@ def _try_lock(directory: Path) -> bool:
 
 
 def _certificate(flags: ServerFlags, directory: Path) -> ServingCertificate | None:
-    from crdkit.server.http.tls import GeneratedCertificate, ProvidedCertificate
+    from crdkit.apiserver.http.tls import GeneratedCertificate, ProvidedCertificate
 
     if flags.http:
         return None

@@ -13,14 +13,14 @@ from typing import TYPE_CHECKING, Final
 
 import click
 
+from crdkit.apiserver.directories import ADMIN_TOKEN, default_data_directory
 from crdkit.cli import server_options
-from crdkit.server.directories import ADMIN_TOKEN, default_data_directory
 
 if TYPE_CHECKING:
+    from crdkit.apiserver.run import Address
+    from crdkit.apiserver.settings import Settings
     from crdkit.console.run import Console
     from crdkit.console.watched_files import WatchedFiles
-    from crdkit.server.run import Address
-    from crdkit.server.settings import Settings
     from crdkit.simulation.programs.options import Programs
 
 DEFAULT_PORT: Final = 6443
@@ -52,7 +52,7 @@ def configured(
 @contextlib.contextmanager
 def _reporting_errors(host_port: str) -> Iterator[None]:
     """Turn storage and system errors into one-line messages."""
-    from crdkit.storage.errors import DirectoryInUse, StorageError
+    from crdkit.apiserver.storage.errors import DirectoryInUse, StorageError
 
     try:
         yield

@@ -6,19 +6,19 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Final
 
-from crdkit.manifests import documents
-from crdkit.manifests.documents import Document, DocumentError, Input
-from crdkit.meta.records import record
-from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
-from crdkit.offline.dry_run.crd import CRD, is_crd
-from crdkit.offline.lint import linter
-from crdkit.offline.rules import costs
-from crdkit.offline.validate.crds import check_crds
-from crdkit.offline.validate.results import parse_finding
-from crdkit.report.findings import Finding, Severity, Subject
-from crdkit.report.formats import finding_json
-from crdkit.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT
+from crdkit.apiextensions.schema.rules.costs import EXPRESSION_LIMIT, SCHEMA_LIMIT
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.dry_run.crd import CRD, is_crd
+from crdkit.checkers.lint import linter
+from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.documents import Document, DocumentError, Input
+from crdkit.checkers.report.findings import Finding, Severity, Subject
+from crdkit.checkers.report.formats import finding_json
+from crdkit.checkers.rules import costs
+from crdkit.checkers.validate.crds import check_crds
+from crdkit.checkers.validate.results import parse_finding
 
 _CRD: Final = Subject("crd", 0)
 _ALL_RULES: Final = frozenset(rule.id for rule in linter.RULES)

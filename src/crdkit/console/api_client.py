@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from crdkit.auth.user import ANONYMOUS
-from crdkit.gocompat import json
-from crdkit.meta.status import StatusError, unauthorized
-from crdkit.meta.types import JsonObject
-from crdkit.registry.request import NO_QUERY
-from crdkit.server.endpoints.messages import JSON, Handler, Headers, HttpRequest, HttpResponse
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.status import StatusError, unauthorized
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.auth.user import ANONYMOUS
+from crdkit.apiserver.endpoints.messages import JSON, Handler, Headers, HttpRequest, HttpResponse
+from crdkit.apiserver.registry.request import NO_QUERY
 
 
 class ApiClient:

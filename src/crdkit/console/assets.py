@@ -6,8 +6,8 @@ import secrets
 from importlib import resources
 from typing import Final
 
+from crdkit.apiserver.endpoints.messages import TEXT, HttpResponse
 from crdkit.console.browser_security import page_policy
-from crdkit.server.endpoints.messages import TEXT, HttpResponse
 
 _CONTENT_TYPES: Final = {
     "css": "text/css; charset=utf-8",

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.meta.status import StatusError, failure
-from crdkit.server.endpoints.messages import HttpRequest
+from crdkit.apimachinery.meta.status import StatusError, failure
+from crdkit.apiserver.endpoints.messages import HttpRequest
 
 RESPONSE_HEADERS: Final = {
     "Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'",

@@ -6,17 +6,17 @@ import asyncio
 from collections.abc import Sequence
 from typing import Final
 
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.status import StatusError, bad_request, failure, unauthorized
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
+from crdkit.apiserver.endpoints.messages import Handler, HttpRequest, HttpResponse
+from crdkit.apiserver.endpoints.responses import error_response
 from crdkit.console.api_client import ApiClient
 from crdkit.console.assets import Assets
 from crdkit.console.browser_security import RESPONSE_HEADERS, check_host_and_origin
 from crdkit.console.sessions import Sessions
 from crdkit.console.worker_pool import WorkerPool
-from crdkit.gocompat import json
-from crdkit.meta.status import StatusError, bad_request, failure, unauthorized
-from crdkit.meta.types import JsonObject
-from crdkit.meta.version import SUPPORTED, KubeVersion
-from crdkit.server.endpoints.messages import Handler, HttpRequest, HttpResponse
-from crdkit.server.endpoints.responses import error_response
 
 _BODY_TIMEOUT_SECONDS: Final = 30
 _USE_TOOLS: Final[JsonObject] = {

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final, TypeAlias
 
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.checkers.dry_run.crd import CRD, NeedsWebhook
+from crdkit.checkers.dry_run.result import ValidationResult
+from crdkit.checkers.dry_run.write import FieldValidation
+from crdkit.checkers.manifests.documents import Document, DocumentError
+from crdkit.checkers.report.findings import Finding, Severity, Subject
+from crdkit.checkers.report.formats import finding_json
+from crdkit.checkers.validate.results import parse_finding, result_findings
 from crdkit.console.analysis import parse_one
-from crdkit.manifests.documents import Document, DocumentError
-from crdkit.meta.types import Json, JsonObject
-from crdkit.offline.dry_run.crd import CRD, NeedsWebhook
-from crdkit.offline.dry_run.result import ValidationResult
-from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.validate.results import parse_finding, result_findings
-from crdkit.report.findings import Finding, Severity, Subject
-from crdkit.report.formats import finding_json
 
 _Path: TypeAlias = tuple[str | int, ...]
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from crdkit.gocompat import yaml
-from crdkit.manifests.documents import Document, Input, ScanResult
-from crdkit.meta.types import JsonObject
-from crdkit.offline.dry_run.crd import is_crd
-from crdkit.report.findings import Report, Subject
-from crdkit.report.formats import finding_json
+from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.dry_run.crd import is_crd
+from crdkit.checkers.manifests.documents import Document, Input, ScanResult
+from crdkit.checkers.report.findings import Report, Subject
+from crdkit.checkers.report.formats import finding_json
 
 
 def describe(report: Report, inputs: Sequence[Input]) -> list[JsonObject]:

@@ -9,20 +9,20 @@ from contextlib import asynccontextmanager
 from functools import partial
 from typing import Final
 
+from crdkit.apiserver.endpoints import asgi
+from crdkit.apiserver.http import sockets
+from crdkit.apiserver.http.listener import Listener
+from crdkit.apiserver.run import Address, Server
+from crdkit.apiserver.settings import LOOPBACK
+from crdkit.checkers.applier import Applier
+from crdkit.checkers.dry_run.write import FieldValidation
+from crdkit.checkers.manifests.documents import NoInput
+from crdkit.checkers.report import formats
+from crdkit.checkers.report.findings import Report
 from crdkit.console import problems
 from crdkit.console.gateway import Gateway
 from crdkit.console.watched_files import WatchedFiles
 from crdkit.console.worker_pool import WorkerPool
-from crdkit.manifests.documents import NoInput
-from crdkit.offline.applier import Applier
-from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.report import formats
-from crdkit.report.findings import Report
-from crdkit.server.endpoints import asgi
-from crdkit.server.http import sockets
-from crdkit.server.http.listener import Listener
-from crdkit.server.run import Address, Server
-from crdkit.server.settings import LOOPBACK
 
 _POLL_SECONDS: Final = 0.5
 

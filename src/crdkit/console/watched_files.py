@@ -7,9 +7,9 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from crdkit.manifests import documents, files, loading
-from crdkit.manifests.options import ReadOptions
-from crdkit.report.progress import NO_PROGRESS, Progress
+from crdkit.checkers.manifests import documents, files, loading
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 
 
 class WatchedFiles:

@@ -12,14 +12,14 @@ import threading
 import time
 from typing import Final, TypeVar
 
+from crdkit.apimachinery.gocompat import json, yaml
+from crdkit.apimachinery.meta.status import failure
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.diff.crds import diff_versions
+from crdkit.checkers.samples.sampler import sample
 from crdkit.console import playground
 from crdkit.console.analysis import analyze
-from crdkit.gocompat import json, yaml
-from crdkit.meta.status import failure
-from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.version import KubeVersion
-from crdkit.offline.diff.crds import diff_versions
-from crdkit.offline.samples.sampler import sample
 
 T = TypeVar("T")
 

@@ -12,8 +12,8 @@ import subprocess
 import sys
 from typing import Final
 
-from crdkit.meta.status import StatusError, failure, internal_error
-from crdkit.server.endpoints.messages import HttpResponse
+from crdkit.apimachinery.meta.status import StatusError, failure, internal_error
+from crdkit.apiserver.endpoints.messages import HttpResponse
 
 WORKERS: Final = 2
 MAX_PENDING: Final = 10

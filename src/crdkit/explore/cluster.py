@@ -9,16 +9,16 @@ from pathlib import Path
 from typing import Final, NamedTuple
 from urllib.parse import urlsplit
 
-from crdkit.auth.user import MASTERS, User
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.apiserver import kubeconfig
+from crdkit.apiserver.auth.user import MASTERS, User
+from crdkit.apiserver.settings import LOOPBACK
 from crdkit.explore.journal import Journal
 from crdkit.explore.scenario import ExploreError, Release, Scenario
 from crdkit.explore.state import Masks
-from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.server import kubeconfig
-from crdkit.server.settings import LOOPBACK
 from crdkit.simulation.programs.options import Programs
-from crdkit.supervision.environment import isolated_environment
-from crdkit.supervision.restartable import RestartableCommand
+from crdkit.simulation.supervision.environment import isolated_environment
+from crdkit.simulation.supervision.restartable import RestartableCommand
 from crdkit.testing import Rejected, Server
 
 _OPERATOR: Final = User("operator", (MASTERS,))

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby, zip_longest
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.values import string_at
 from crdkit.explore.state import Fields, Path, State, finalizers, format_path
-from crdkit.meta.values import string_at
 
 _KEPT_KINDS: Final = (
     "Secret ",

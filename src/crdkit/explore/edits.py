@@ -11,6 +11,12 @@ from collections.abc import Iterator, Sequence
 from itertools import zip_longest
 from typing import Any, Final, NamedTuple
 
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator
+from crdkit.checkers.samples.sampler import Sampler
+from crdkit.checkers.samples.variations import Variation, variations
 from crdkit.explore import reference
 from crdkit.explore.comparison import Difference, complaint, differences, differences_after_change, notes, ready_pods
 from crdkit.explore.journal import rejections
@@ -18,12 +24,6 @@ from crdkit.explore.operator import Crashed
 from crdkit.explore.run import Context, Result, Run, Split
 from crdkit.explore.scenario import ExploreError, Step
 from crdkit.explore.state import State, format_path, label
-from crdkit.manifests.identity import defined_kind, group_kind, needs_operator
-from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
-from crdkit.offline.dry_run.crd import CRD
-from crdkit.offline.samples.sampler import Sampler
-from crdkit.offline.samples.variations import Variation, variations
 from crdkit.testing import Rejected
 
 BATCH: Final = 13

@@ -12,11 +12,11 @@ from contextlib import ExitStack
 from dataclasses import replace
 from typing import Any, Final, NamedTuple
 
+from crdkit.checkers.report.progress import Progress
 from crdkit.explore import drift, edits, faults, reference, upgrade
 from crdkit.explore.run import Context, History, Interrupted, Result, Split
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.state import format_path
-from crdkit.report.progress import Progress
 from crdkit.simulation.simulation import StillBusy
 
 logger = logging.getLogger(__name__)

@@ -8,6 +8,8 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 from typing import Final, NamedTuple
 
+from crdkit.apiserver.test_hooks.faults import Fault
+from crdkit.apiserver.test_hooks.matching import RequestMatcher
 from crdkit.explore.comparison import Difference, major
 from crdkit.explore.journal import Request, Target
 from crdkit.explore.operator import Crashed
@@ -15,8 +17,6 @@ from crdkit.explore.reference import Reference
 from crdkit.explore.run import QUIET_SECONDS, Context, Result, Run
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.state import Masks, State
-from crdkit.server.test_hooks.faults import Fault
-from crdkit.server.test_hooks.matching import RequestMatcher
 
 WATCH_LAG_SECONDS: Final = 1.0
 FAULTS: Final = {

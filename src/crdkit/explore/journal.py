@@ -8,11 +8,11 @@ from collections.abc import Iterable, Iterator
 from functools import cache
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.run import ADMIN
+from crdkit.apiserver.test_hooks.matching import WRITE_VERBS, RequestMatcher
+from crdkit.apiserver.test_hooks.recorder import RecordedRequest
 from crdkit.explore.state import Masks, Snapshot, State, is_derived, is_event_or_lock, label
-from crdkit.meta.types import JsonObject
-from crdkit.server.run import ADMIN
-from crdkit.server.test_hooks.matching import WRITE_VERBS, RequestMatcher
-from crdkit.server.test_hooks.recorder import RecordedRequest
 from crdkit.testing import Rejected, Server
 from crdkit.testing.monitor import Monitor
 

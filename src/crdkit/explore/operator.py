@@ -6,11 +6,11 @@ import time
 from collections.abc import Callable, Iterable
 from typing import Final
 
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.explore.cluster import Cluster
 from crdkit.explore.journal import Request, Target
 from crdkit.explore.scenario import ExploreError, Release, delete
 from crdkit.explore.state import label
-from crdkit.meta.version import KubeVersion
 
 START_SECONDS: Final = 120.0
 _LAUNCH_SECONDS: Final = 10.0

@@ -12,16 +12,16 @@ from html import escape
 from itertools import groupby, zip_longest
 from typing import Final
 
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.report import findings, formats
+from crdkit.checkers.report.formats import abbreviate, counted
 from crdkit.explore import reference
 from crdkit.explore.explorer import KINDS, NOT_RUN, Finding, kind_of, recurrences
 from crdkit.explore.journal import Request
 from crdkit.explore.run import Context, Result
 from crdkit.explore.scenario import Scenario
 from crdkit.explore.state import State, format_path
-from crdkit.gocompat import json
-from crdkit.meta.types import JsonObject
-from crdkit.report import findings, formats
-from crdkit.report.formats import abbreviate, counted
 
 _SHOWN_LINES: Final = 8
 _MAX_TIMELINE: Final = 200

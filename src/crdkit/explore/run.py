@@ -18,7 +18,7 @@ from crdkit.explore.journal import Request, rejections
 from crdkit.explore.operator import Crashed, Operator
 from crdkit.explore.scenario import Condition, ExploreError, Release, Scenario
 from crdkit.explore.state import Masks, State
-from crdkit.supervision.command import Command
+from crdkit.simulation.supervision.command import Command
 from crdkit.testing import Rejected
 
 QUIET_SECONDS: Final = 0.5

@@ -8,12 +8,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from crdkit.gocompat import duration, json, yaml
-from crdkit.manifests import documents, lines
-from crdkit.manifests.identity import defined_kind, group_kind, needs_operator, object_key
-from crdkit.meta.types import JsonObject
-from crdkit.meta.values import string_at
-from crdkit.meta.version import KubeVersion
+from crdkit.apimachinery.gocompat import duration, json, yaml
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.manifests import documents, lines
+from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
 
 _KEYS: Final = dict.fromkeys(("setup", "steps", "rules", "ignore"), list) | {

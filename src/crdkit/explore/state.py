@@ -11,8 +11,8 @@ from fnmatch import fnmatchcase
 from itertools import zip_longest
 from typing import Any, Final, NamedTuple
 
-from crdkit.gocompat import json
-from crdkit.meta.types import JsonObject
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
 
 Path = tuple[str, ...]
 Fields = dict[Path, str]

@@ -7,15 +7,15 @@ from collections.abc import Iterator, Sequence
 from fnmatch import fnmatchcase
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import deep_copy
+from crdkit.checkers.manifests.identity import needs_operator, object_key
+from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore import reference
 from crdkit.explore.comparison import Difference, differences_after_change, major
 from crdkit.explore.run import Context, Result, Run
 from crdkit.explore.scenario import ExploreError, Release, delete
 from crdkit.explore.state import State, format_path, label
-from crdkit.manifests.identity import needs_operator, object_key
-from crdkit.meta.types import JsonObject
-from crdkit.meta.values import deep_copy
-from crdkit.report.formats import abbreviate
 from crdkit.simulation.objects import controller_of
 from crdkit.testing import Rejected
 

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Hashable, Iterator
 from contextlib import contextmanager
 from typing import Final, NamedTuple
 
-from crdkit.meta import time
+from crdkit.apimachinery.meta import time
 
 MAX_OFFSET: Final = 100 * 366 * 86400
 """How many seconds the clock may be ahead of the real time."""

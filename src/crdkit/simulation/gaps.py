@@ -8,8 +8,8 @@ from typing import Final, NamedTuple
 
 from typing_extensions import override
 
-from crdkit.meta.types import JsonObject
-from crdkit.scheme.kinds import BuiltinKind, find_kind
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import BuiltinKind, find_kind
 from crdkit.simulation.objects import (
     CLAIM,
     DEPLOYMENT,

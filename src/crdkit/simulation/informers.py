@@ -9,12 +9,12 @@ from collections.abc import Callable, Hashable, Iterator
 from time import monotonic
 from typing import Final, TypeAlias
 
-from crdkit.gocompat import json
-from crdkit.meta.types import JsonObject
-from crdkit.scheme.kinds import BuiltinKind
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import BuiltinKind
+from crdkit.apiserver.storage.cache import Cache
+from crdkit.apiserver.storage.types import Event, EventKind
 from crdkit.simulation.objects import POD, VOLUME, WORKLOADS, claims_of, controller_of, namespace_of, uid_of
-from crdkit.storage.cache import Cache
-from crdkit.storage.types import Event, EventKind
 
 Handler: TypeAlias = Callable[[JsonObject | None, JsonObject | None], None]
 """Receives an object before and after a change, or None where it did not exist."""

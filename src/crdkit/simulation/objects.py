@@ -10,13 +10,13 @@ from collections.abc import Iterable, Mapping
 from datetime import datetime
 from typing import Final
 
-from crdkit.controllers.events import reference
-from crdkit.gocompat import json
-from crdkit.meta import time
-from crdkit.meta.selectors import structured_selectors
-from crdkit.meta.types import Json, JsonObject
-from crdkit.resources.core.pod.conditions import find_condition, is_finished
-from crdkit.scheme.kinds import find_kind
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta import time
+from crdkit.apimachinery.meta.selectors import structured_selectors
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.scheme.kinds import find_kind
+from crdkit.apiserver.controllers.events import reference
+from crdkit.apiserver.resources.core.pod.conditions import find_condition, is_finished
 
 POD: Final = find_kind("v1", "Pod")
 NODE: Final = find_kind("v1", "Node")

@@ -9,12 +9,12 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
-from crdkit.meta.selectors import structured_selectors
-from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.field_types.resource_lists import milli_value
-from crdkit.resources.core.pod.compute import is_sidecar, pod_requests
-from crdkit.resources.core.pod.conditions import is_finished
-from crdkit.resources.core.volumes.common import storage_class_name
+from crdkit.apimachinery.meta.selectors import structured_selectors
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value
+from crdkit.apiserver.resources.core.pod.compute import is_sidecar, pod_requests
+from crdkit.apiserver.resources.core.pod.conditions import is_finished
+from crdkit.apiserver.resources.core.volumes.common import storage_class_name
 from crdkit.simulation.objects import integer, is_deleted, labels_of, name_of, namespace_of, selects, uid_of
 
 REQUIRED: Final = "requiredDuringSchedulingIgnoredDuringExecution"

@@ -11,14 +11,15 @@ from typing import ClassVar, Final
 
 from typing_extensions import override
 
-from crdkit.auth.user import User
-from crdkit.controllers.client import controller_user, is_concurrent_change
-from crdkit.controllers.controller import Controller
-from crdkit.meta.records import record
-from crdkit.meta.status import StatusError, failure
-from crdkit.meta.types import Json, JsonObject
-from crdkit.resources.registry import Registry
-from crdkit.scheme.kinds import BuiltinKind
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.status import StatusError, failure
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.scheme.kinds import BuiltinKind
+from crdkit.apiserver.auth.user import User
+from crdkit.apiserver.controllers.client import controller_user, is_concurrent_change
+from crdkit.apiserver.controllers.controller import Controller
+from crdkit.apiserver.resources.registry import Registry
+from crdkit.apiserver.storage.types import Event
 from crdkit.simulation.clock import Clock
 from crdkit.simulation.informers import Informers
 from crdkit.simulation.objects import (
@@ -33,7 +34,6 @@ from crdkit.simulation.objects import (
     with_metadata,
 )
 from crdkit.simulation.recorder import NOT_SIMULATED, Recorder
-from crdkit.storage.types import Event
 
 MAX_BYTES_PER_KIND: Final = 32 * 1024 * 1024
 """The simulation creates no more objects of a kind once they take this much storage."""

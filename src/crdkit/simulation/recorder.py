@@ -7,16 +7,16 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.auth.user import User
-from crdkit.controllers.controller import Controller
-from crdkit.controllers.events import new_event
-from crdkit.gocompat.lru import LRUCache
-from crdkit.meta.status import StatusError
-from crdkit.meta.types import JsonObject
-from crdkit.resources.registry import Registry
-from crdkit.scheme.kinds import EVENT
+from crdkit.apimachinery.gocompat.lru import LRUCache
+from crdkit.apimachinery.meta.status import StatusError
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import EVENT
+from crdkit.apiserver.auth.user import User
+from crdkit.apiserver.controllers.controller import Controller
+from crdkit.apiserver.controllers.events import new_event
+from crdkit.apiserver.resources.registry import Registry
+from crdkit.apiserver.storage.types import Event
 from crdkit.simulation.objects import digest, name_of, uid_of
-from crdkit.storage.types import Event
 
 logger = logging.getLogger(__name__)
 

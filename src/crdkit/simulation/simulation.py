@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from typing_extensions import override
 
-from crdkit.controllers.controller import Controller
-from crdkit.controllers.manager import ControllerSet
-from crdkit.resources.registry import Registry
+from crdkit.apiserver.controllers.controller import Controller
+from crdkit.apiserver.controllers.manager import ControllerSet
+from crdkit.apiserver.resources.registry import Registry
 from crdkit.simulation.cert_manager.controllers import cert_manager
 from crdkit.simulation.clock import Clock
 from crdkit.simulation.controllers import (

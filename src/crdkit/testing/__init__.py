@@ -20,7 +20,7 @@ from crdkit.testing.errors import (
 )
 
 if TYPE_CHECKING:
-    from crdkit.auth.user import User
+    from crdkit.apiserver.auth.user import User
     from crdkit.testing.server import Server
     from crdkit.testing.simulation import ExecRequest
     from crdkit.testing.webhooks import AdmissionRequest
@@ -43,7 +43,7 @@ _MODULES: Final = {
     "AdmissionRequest": "crdkit.testing.webhooks",
     "ExecRequest": "crdkit.testing.simulation",
     "Server": "crdkit.testing.server",
-    "User": "crdkit.auth.user",
+    "User": "crdkit.apiserver.auth.user",
 }
 
 

@@ -10,15 +10,15 @@ from concurrent.futures import Future
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, ParamSpec, TypeVar
 
-from crdkit.gocompat import json
-from crdkit.meta.status import StatusError, failure
-from crdkit.meta.types import JsonObject
-from crdkit.registry.chunked_body import ChunkedBody
-from crdkit.server.endpoints import target
-from crdkit.server.endpoints.messages import JSON, Handler, Headers, HttpRequest, HttpResponse
-from crdkit.server.process import new_event_loop
-from crdkit.server.run import Address, Server, Snapshot
-from crdkit.server.settings import Settings
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.status import StatusError, failure
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.endpoints import target
+from crdkit.apiserver.endpoints.messages import JSON, Handler, Headers, HttpRequest, HttpResponse
+from crdkit.apiserver.process import new_event_loop
+from crdkit.apiserver.registry.chunked_body import ChunkedBody
+from crdkit.apiserver.run import Address, Server, Snapshot
+from crdkit.apiserver.settings import Settings
 from crdkit.testing.webhook_router import Route, WebhookRouter
 
 if TYPE_CHECKING:

@@ -7,15 +7,15 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Final, Literal, TypedDict
 from urllib.parse import urlencode
 
-from crdkit.gocompat import json
-from crdkit.manifests import kubectl_apply
-from crdkit.manifests.identity import needs_operator
-from crdkit.meta.status import failure
-from crdkit.meta.types import JsonObject
-from crdkit.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
-from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
-from crdkit.server.endpoints.messages import JSON
-from crdkit.server.test_hooks.matching import RequestMatcher
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.status import failure
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
+from crdkit.apiserver.endpoints.messages import JSON
+from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
+from crdkit.apiserver.test_hooks.matching import RequestMatcher
+from crdkit.checkers.manifests import kubectl_apply
+from crdkit.checkers.manifests.identity import needs_operator
 from crdkit.testing import kinds, manifests, waiting
 from crdkit.testing.backend import Backend, Response
 from crdkit.testing.errors import Rejected, WaitTimeout

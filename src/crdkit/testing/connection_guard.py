@@ -15,7 +15,7 @@ from typing import Any, Final
 from unittest.mock import patch
 from urllib.parse import urlsplit
 
-from crdkit.gocompat import yaml
+from crdkit.apimachinery.gocompat import yaml
 
 DEFAULT_KUBECONFIG: Final = "~/.kube/config"
 _MALFORMED: Final = (AttributeError, LookupError, TypeError, ValueError)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from crdkit.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import JsonObject
 
 
 class Cause(NamedTuple):

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Unpack
 
-from crdkit.server.test_hooks.faults import Fault
-from crdkit.server.test_hooks.matching import RequestMatcher
+from crdkit.apiserver.test_hooks.faults import Fault
+from crdkit.apiserver.test_hooks.matching import RequestMatcher
 from crdkit.testing.backend import Backend
 from crdkit.testing.client import Match
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import NamedTuple
 from urllib.parse import quote
 
-from crdkit.meta.status import failure
-from crdkit.resources.registry import Registry
-from crdkit.scheme.kinds import BuiltinKind
-from crdkit.server.discovery.catalog import APIResource, build_catalog
+from crdkit.apimachinery.meta.status import failure
+from crdkit.apimachinery.scheme.kinds import BuiltinKind
+from crdkit.apiserver.discovery.catalog import APIResource, build_catalog
+from crdkit.apiserver.resources.registry import Registry
 from crdkit.testing.errors import Rejected
 
 

@@ -7,12 +7,12 @@ import textwrap
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple, TypeAlias
 
-from crdkit.gocompat import json
-from crdkit.manifests import documents, loading
-from crdkit.manifests.identity import is_installed
-from crdkit.manifests.options import CONFIG_FILE, SHARED_KEYS, ReadOptions, read_config
-from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.manifests import documents, loading
+from crdkit.checkers.manifests.identity import is_installed
+from crdkit.checkers.manifests.options import CONFIG_FILE, SHARED_KEYS, ReadOptions, read_config
 from crdkit.testing.errors import ManifestError
 
 Manifest: TypeAlias = "str | bytes | os.PathLike[str] | Mapping[str, Any] | Sequence[Manifest] | Iterator[Manifest]"

@@ -6,11 +6,11 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from typing_extensions import override
 
-from crdkit.gocompat import json
-from crdkit.meta.types import JsonObject
-from crdkit.server.test_hooks.faults import Fault
-from crdkit.server.test_hooks.recorder import RecordedRequest
-from crdkit.supervision.restartable import MAX_OUTPUT_BYTES, RESTARTED, Restartable
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.test_hooks.faults import Fault
+from crdkit.apiserver.test_hooks.recorder import RecordedRequest
+from crdkit.simulation.supervision.restartable import MAX_OUTPUT_BYTES, RESTARTED, Restartable
 from crdkit.testing.backend import Backend
 
 if TYPE_CHECKING:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import pytest
 
-from crdkit.meta.version import DEFAULT, KubeVersion
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.testing.errors import SimulationWarning, UnusedFaultWarning
 
 if TYPE_CHECKING:
@@ -89,7 +89,7 @@ def _checked_programs(values: list[str]) -> list[str]:
 
 
 def _check_gates(options: dict[str, Any]) -> None:
-    from crdkit.scheme.runtime_config import configure  # noqa: PLC0415 (keeps pytest's start-up fast)
+    from crdkit.apimachinery.scheme.runtime_config import configure  # noqa: PLC0415 (keeps pytest's start-up fast)
 
     gates, apis = options.get("feature_gates", ""), options.get("runtime_config", "")
     try:  # The server issues the warnings when it starts.

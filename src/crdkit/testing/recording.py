@@ -6,8 +6,8 @@ import time
 from collections.abc import Sequence
 from typing import Final, Unpack
 
-from crdkit.server.test_hooks.recorder import RecordedRequest
-from crdkit.server.test_hooks.roles import minimal_roles
+from crdkit.apiserver.test_hooks.recorder import RecordedRequest
+from crdkit.apiserver.test_hooks.roles import minimal_roles
 from crdkit.testing import waiting
 from crdkit.testing.client import Client, Match
 from crdkit.testing.errors import WaitTimeout

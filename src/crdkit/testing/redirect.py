@@ -16,9 +16,9 @@ from pathlib import Path
 from typing import Any, Final
 from unittest.mock import patch
 
-from crdkit.server.run import Address
-from crdkit.supervision.environment import client_environment
-from crdkit.supervision.python_site import sitecustomize
+from crdkit.apiserver.run import Address
+from crdkit.simulation.supervision.environment import client_environment
+from crdkit.simulation.supervision.python_site import sitecustomize
 from crdkit.testing import connection_guard
 
 _OFFICIAL_CLIENTS: Final = ("kubernetes", "kubernetes.aio", "kubernetes_asyncio")

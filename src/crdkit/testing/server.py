@@ -13,18 +13,19 @@ from functools import partial, wraps
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ParamSpec, Self, TypeVar
 
-from crdkit.auth.user import User
-from crdkit.gocompat import yaml
-from crdkit.meta.version import DEFAULT, KubeVersion
-from crdkit.registry.cluster_options import ClusterOptions
-from crdkit.resources.admission_plugins.plugins import check_plugin_names
-from crdkit.scheme.runtime_config import configure
-from crdkit.server import kubeconfig
-from crdkit.server.directories import CERTIFICATES
-from crdkit.server.http import certificates
-from crdkit.server.http.tls import GeneratedCertificate
-from crdkit.server.run import Address
-from crdkit.server.settings import LOOPBACK, Settings
+from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.apimachinery.scheme.runtime_config import configure
+from crdkit.apiserver import kubeconfig
+from crdkit.apiserver.auth.user import User
+from crdkit.apiserver.directories import CERTIFICATES
+from crdkit.apiserver.http import certificates
+from crdkit.apiserver.http.tls import GeneratedCertificate
+from crdkit.apiserver.registry.cluster_options import ClusterOptions
+from crdkit.apiserver.resources.admission_plugins.plugins import check_plugin_names
+from crdkit.apiserver.run import Address
+from crdkit.apiserver.settings import LOOPBACK, Settings
+from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.simulation.programs.options import Programs
 from crdkit.testing.backend import Backend
 from crdkit.testing.client import DEFAULT_TIMEOUT
@@ -33,7 +34,6 @@ from crdkit.testing.faults import Faults
 from crdkit.testing.recording import RecordingClient
 from crdkit.testing.redirect import redirect_clients
 from crdkit.testing.webhooks import Webhooks
-from crdkit.webhooks.services import ServiceResolver
 
 if TYPE_CHECKING:
     from crdkit.testing.monitor import Monitor
@@ -158,7 +158,7 @@ class Server(RecordingClient):
         settings = self._create_settings(directory=directory, certificate=certificate if self._tls else None)
         if not self.simulates:
             return Backend(settings, None)
-        from crdkit.server.simulated_components import SimulatedComponents  # noqa: PLC0415 (off by default)
+        from crdkit.simulation.components import SimulatedComponents  # noqa: PLC0415 (off by default)
 
         components = SimulatedComponents(self._rules, self._programs)
         return Backend(replace(settings, components=components), components.simulation)

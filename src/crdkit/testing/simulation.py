@@ -11,9 +11,9 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 from typing import Any, TypedDict, TypeVar, Unpack
 
-from crdkit.meta.types import JsonObject
-from crdkit.meta.values import deep_copy
-from crdkit.server.test_hooks.simulation import add_rules
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import deep_copy
+from crdkit.simulation.control_api import add_rules
 from crdkit.simulation.kubelet.script import ExecSession, PodMatcher, Stream
 from crdkit.testing.backend import Backend
 

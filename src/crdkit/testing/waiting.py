@@ -6,8 +6,8 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final, TypeAlias
 
-from crdkit.gocompat import yaml
-from crdkit.meta.types import JsonObject
+from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.types import JsonObject
 
 Condition: TypeAlias = Callable[[JsonObject], object] | str
 POLL_SECONDS: Final = 0.02

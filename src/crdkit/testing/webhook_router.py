@@ -8,11 +8,11 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import TypeAlias
 
-from crdkit.conversion.function import describe_exception
-from crdkit.gocompat import json
-from crdkit.meta.types import JsonObject
-from crdkit.webhooks.caller import Caller, CallFailed, WebhookResponse
-from crdkit.webhooks.client_config import ClientConfig
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.conversion.function import describe_exception
+from crdkit.apiserver.webhooks.caller import Caller, CallFailed, WebhookResponse
+from crdkit.apiserver.webhooks.client_config import ClientConfig
 
 logger = logging.getLogger(__name__)
 

@@ -13,16 +13,16 @@ from functools import partial
 from pathlib import Path
 from typing import Any, TypeAlias
 
-from crdkit.gocompat import json
-from crdkit.meta.types import JsonObject
-from crdkit.meta.values import deep_copy, deep_equal
-from crdkit.server.directories import CA_FILE, CERTIFICATE_FILE, write_private
-from crdkit.server.settings import LOOPBACK
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import deep_copy, deep_equal
+from crdkit.apiserver.directories import CA_FILE, CERTIFICATE_FILE, write_private
+from crdkit.apiserver.settings import LOOPBACK
+from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 from crdkit.testing import waiting
 from crdkit.testing.client import Client
 from crdkit.testing.errors import Denied, WaitTimeout
 from crdkit.testing.webhook_router import ReviewFunction, Route
-from crdkit.webhooks.client_config import ClientConfig, Service
 
 
 @dataclass

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
+from crdkit.apimachinery.meta.version import V1_33
 from crdkit.cel.types import BOOL, DYN, INT, STRING, list_of, map_of
-from crdkit.meta.version import V1_33
 from tests.cel.helpers import Rule, compile_errors, compiled, evaluated, first_message
 
 

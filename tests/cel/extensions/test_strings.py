@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import pytest
 
+from crdkit.apimachinery.meta.version import V1_33
 from crdkit.cel.environment import environment
 from crdkit.cel.errors import EvaluationError
-from crdkit.meta.version import V1_33
 from tests.cel.helpers import Rule, compile_errors, compiled, cost, evaluated, failure
 
 

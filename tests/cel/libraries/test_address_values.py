@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from crdkit.apimachinery.gocompat.netip import AddressError
 from crdkit.cel.libraries.addresses import Address, parse_address, parse_network
-from crdkit.gocompat.netip import AddressError
 
 
 @given(st.ip_addresses(v=4))

@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import pytest
 
+from crdkit.apimachinery.meta.version import V1_37
 from crdkit.cel.environment import environment
 from crdkit.cel.values import Duration, Uint
-from crdkit.meta.version import V1_37
 from tests.cel.helpers import Rule, compile_errors, cost, evaluated, failure
 
 

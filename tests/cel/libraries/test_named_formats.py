@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
+from crdkit.apimachinery.meta.version import V1_33
 from crdkit.cel.environment import environment
-from crdkit.meta.version import V1_33
 from tests.cel.helpers import compiled, cost, evaluated
 
 

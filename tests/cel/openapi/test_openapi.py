@@ -2,12 +2,12 @@ from __future__ import annotations
 
 import pytest
 
+from crdkit.apimachinery.meta.version import V1_33, V1_36
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.openapi.decl_types import DeclType, schema_decl_type
 from crdkit.cel.openapi.escaping import escape, unescape
 from crdkit.cel.openapi.formats import adapt_bytes, adapt_date, adapt_date_time, adapt_duration
 from crdkit.cel.values import Duration, Timestamp
-from crdkit.meta.version import V1_33, V1_36
 from tests.cel.helpers import Rule
 
 

@@ -12,9 +12,9 @@ import pytest
 from click.testing import CliRunner, Result
 
 from crdkit.cli.main import main
-from tests.envtest.control_plane import is_listening
 from tests.support.etcd import free_ports
 from tests.support.waiting import TIMEOUT, wait_until
+from tests.testing.envtest.control_plane import is_listening
 
 ENVTEST = (sys.executable, "-m", "crdkit", "envtest")
 

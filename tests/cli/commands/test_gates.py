@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 
+from crdkit.apimachinery.meta.features import GATES, Feature
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cli.main import main
-from crdkit.meta.features import GATES, Feature
-from crdkit.meta.version import KubeVersion
-from tests.offline.crontabs import crontab, make_crd
+from tests.checkers.crontabs import crontab, make_crd
 
 BINDING = """
 apiVersion: admissionregistration.k8s.io/v1beta1

@@ -10,11 +10,20 @@ from typing import Any
 import pytest
 
 from crdkit.testing import Server
+from tests.checkers.crontabs import crontab, make_crd
+from tests.checkers.manifests.repository import (
+    HOST_POD,
+    deployment,
+    flux,
+    namespace,
+    needs_kustomize,
+    obj,
+    project,
+    write,
+)
 from tests.cli.commands.test_inputs import validate
 from tests.cli.commands.test_manifest_commands import crdkit
 from tests.cli.commands.test_validate import url
-from tests.manifests.repository import HOST_POD, deployment, flux, namespace, needs_kustomize, obj, project, write
-from tests.offline.crontabs import crontab, make_crd
 
 __all__ = ["project", "url"]
 

@@ -12,10 +12,10 @@ from typing import Any
 
 import pytest
 
-from crdkit.manifests import documents
+from crdkit.checkers.manifests import documents
 from crdkit.testing import ManifestError, Server
-from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
-from tests.manifests.repository import (
+from tests.checkers.crontabs import crontab, make_crd
+from tests.checkers.manifests.repository import (
     HOST_POD,
     commit,
     namespace,
@@ -27,7 +27,7 @@ from tests.manifests.repository import (
     stream,
     write,
 )
-from tests.offline.crontabs import crontab, make_crd
+from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
 
 __all__ = ["project"]
 

@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 from crdkit.testing import Server
-from tests.cli.commands.test_manifest_commands import crdkit
-from tests.manifests.charts import SERVICE, application, block, chart, flux_source, helm_release
-from tests.manifests.repository import (
+from tests.checkers.crontabs import crontab, make_crd, version
+from tests.checkers.manifests.charts import SERVICE, application, block, chart, flux_source, helm_release
+from tests.checkers.manifests.repository import (
     commit,
     config_map,
     deployment,
@@ -24,7 +24,7 @@ from tests.manifests.repository import (
     stream,
     write,
 )
-from tests.offline.crontabs import crontab, make_crd, version
+from tests.cli.commands.test_manifest_commands import crdkit
 
 __all__ = ["project"]
 pytestmark = [needs_helm, needs_kustomize, pytest.mark.slow]

@@ -12,7 +12,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from tests.supervision.test_command import DAEMON, daemon_pid
+from tests.simulation.supervision.test_command import DAEMON, daemon_pid
 from tests.support.programs import require_user_namespaces
 from tests.support.waiting import TIMEOUT, wait_until
 

@@ -17,7 +17,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.server.http import certificates
+from crdkit.apiserver.http import certificates
 from tests.support.server_process import ServerProcess, server_process
 from tests.support.waiting import TIMEOUT
 

@@ -11,11 +11,11 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.manifests import documents
+from crdkit.checkers.manifests import documents
 from crdkit.testing import Server
+from tests.checkers.crontabs import crontab, make_crd
+from tests.checkers.manifests.repository import write
 from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
-from tests.manifests.repository import write
-from tests.offline.crontabs import crontab, make_crd
 
 BAD = f"bad.yaml:9: error: CronTab default/a: {TOO_LOW}\n"
 KUSTOMIZE = {

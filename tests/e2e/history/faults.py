@@ -9,9 +9,9 @@ from contextlib import AsyncExitStack, ExitStack, asynccontextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from crdkit.gocompat.protobuf_wire import iter_fields
-from crdkit.storage.errors import Unavailable
-from crdkit.storage.etcd import client as calls
+from crdkit.apimachinery.gocompat.protobuf_wire import iter_fields
+from crdkit.apiserver.storage.errors import Unavailable
+from crdkit.apiserver.storage.etcd import client as calls
 from tests.e2e.history.workload import PATIENCE
 from tests.e2e.server_pair import REPLICAS, Servers
 from tests.support.etcd import Etcd

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from crdkit.simulation.programs import volumes
-from crdkit.supervision.isolation import Mount
+from crdkit.simulation.supervision.isolation import Mount
 from crdkit.testing import Server
 from tests.simulation.programs.conftest import container_status, output, pod, resource, shell, wait_for_log
 

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field
 from typing import Final, cast
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.cel.ast import (
     Call,
     Comprehension,
@@ -41,7 +42,6 @@ from crdkit.cel.types import (
 from crdkit.cel.types import parameter as type_parameter
 from crdkit.cel.values import Value, type_of
 from crdkit.cel.well_known_types import MESSAGES
-from crdkit.meta.records import record
 
 OPTIONAL_SELECT: Final = "_?._"
 

@@ -12,6 +12,7 @@ from dataclasses import field
 from functools import reduce
 from typing import Any, Final, Protocol
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.cel.ast import (
     ACCUMULATOR,
     Call,
@@ -29,7 +30,6 @@ from crdkit.cel.costs import LIST_COST, MAP_COST, MAX_COST, OBJECT_COST, ONE, UN
 from crdkit.cel.declarations import Function, Overload
 from crdkit.cel.types import Kind, Type, is_optional
 from crdkit.cel.values import size_of
-from crdkit.meta.records import record
 
 _SCALARS: Final = frozenset({Kind.BOOL, Kind.INT, Kind.UINT, Kind.DOUBLE, Kind.DURATION, Kind.TIMESTAMP})
 _SELECTABLE: Final = frozenset({Kind.MAP, Kind.OBJECT, Kind.PARAMETER})

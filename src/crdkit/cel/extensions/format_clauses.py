@@ -10,15 +10,15 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Final, TypeAlias
 
+from crdkit.apimachinery.gocompat.fmt import quote
+from crdkit.apimachinery.gocompat.numeric import atoi
+from crdkit.apimachinery.meta.records import record
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.limits import check_time, reserve
 from crdkit.cel.stdlib.conversions import bytes_to_string, double_to_string
 from crdkit.cel.time_values import format_seconds, format_timestamp
 from crdkit.cel.types import Type
 from crdkit.cel.values import LISTS, MAPS, Duration, Timestamp, Uint, Value, find, type_of
-from crdkit.gocompat.fmt import quote
-from crdkit.gocompat.numeric import atoi
-from crdkit.meta.records import record
 
 _DEFAULT_PRECISION: Final = 6
 _MAX_PRECISION: Final = 1_000_000

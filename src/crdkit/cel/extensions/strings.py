@@ -9,6 +9,7 @@ import math
 from collections.abc import Sequence
 from typing import Final
 
+from crdkit.apimachinery.gocompat.fmt import SPACE
 from crdkit.cel.costs import MAX_COST, CallSite, Cost, Interval, same_size, traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError
@@ -17,7 +18,6 @@ from crdkit.cel.indexing import describe_value
 from crdkit.cel.limits import reserve
 from crdkit.cel.types import INT, STRING, list_of
 from crdkit.cel.values import StringList, Value, elements_or_errors, size_of
-from crdkit.gocompat.fmt import SPACE
 
 LIBRARY: Final = Library("cel.lib.ext.strings")
 LEGACY_LAST_INDEX_OF: Final = Library("cel.lib.ext.strings.legacy")

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.indexing import go_type_name
 from crdkit.cel.interpreter.plans import UNSET, Evaluator, Frame, value_or_error
 from crdkit.cel.limits import check_time
 from crdkit.cel.values import LISTS, MAPS, MutableList, MutableMap, Value, elements_or_errors, find_or_error, make_map
-from crdkit.meta.records import record
 
 
 @record

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.cel.ast import Call, Comprehension, Ident, ListLiteral, Literal, MapLiteral, Node, ObjectLiteral, Select
 from crdkit.cel.checker.checker import Checked
 from crdkit.cel.costs import LIST_COST, MAP_COST, OBJECT_COST
@@ -19,7 +20,6 @@ from crdkit.cel.limits import ELEMENT_BYTES, PER_CALL_LIMIT, reserve, run_limite
 from crdkit.cel.types import Kind, Type
 from crdkit.cel.values import MISSING, NONE, GenericMap, Optional, Value, make_map
 from crdkit.cel.well_known_types import MESSAGES
-from crdkit.meta.records import record
 
 
 @record

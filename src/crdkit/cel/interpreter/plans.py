@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final, TypeAlias
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.cel.errors import CostLimitExceeded, EvaluationError
 from crdkit.cel.values import Value
-from crdkit.meta.records import record
 
 
 class Frame:

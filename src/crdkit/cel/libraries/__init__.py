@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.declarations import Library
 from crdkit.cel.extensions import lists as extended_lists
 from crdkit.cel.extensions import sets, string_format, strings
 from crdkit.cel.libraries import authorization, cidr, ip, lists, named_formats, quantity, regex, semver, urls
 from crdkit.cel.stdlib.containers import TWO_VARIABLES
-from crdkit.meta.features import Feature
-from crdkit.meta.version import KubeVersion
 
 
 def libraries(compatibility: KubeVersion, kube: KubeVersion) -> Iterator[Library]:

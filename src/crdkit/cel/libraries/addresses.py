@@ -7,12 +7,12 @@ from typing import ClassVar, Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.gocompat import netip
+from crdkit.apimachinery.gocompat.fmt import quote
+from crdkit.apimachinery.gocompat.netip import AddressError
 from crdkit.cel.errors import no_such_overload
 from crdkit.cel.types import Type, opaque
 from crdkit.cel.values import Opaque, Value
-from crdkit.gocompat import netip
-from crdkit.gocompat.fmt import quote
-from crdkit.gocompat.netip import AddressError
 
 IP: Final = opaque("net.IP")
 CIDR: Final = opaque("net.CIDR")

@@ -10,13 +10,13 @@ from typing import ClassVar, Final, NamedTuple, Protocol
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.validation import names
 from crdkit.cel.costs import CONSTANT, Cost, fixed
 from crdkit.cel.declarations import Implementation, Library
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.types import BOOL, STRING, Type, object_type
 from crdkit.cel.values import Opaque, Value
-from crdkit.meta.records import record
-from crdkit.meta.validation import names
 
 LIBRARY: Final = Library("kubernetes.authorization")
 

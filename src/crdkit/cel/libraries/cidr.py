@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Final
 
+from crdkit.apimachinery.gocompat.netip import AddressError
 from crdkit.cel.costs import CallSite, Cost, Interval, fixed, string_cost, traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError, no_such_overload, succeeds
 from crdkit.cel.libraries.addresses import CIDR, IP, Network, parse_address, parse_network
 from crdkit.cel.types import BOOL, INT, STRING
 from crdkit.cel.values import Value, size_of
-from crdkit.gocompat.netip import AddressError
 
 LIBRARY: Final = Library("kubernetes.net.cidr")
 LIBRARY.types += (CIDR, IP)

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
+from crdkit.apimachinery.gocompat.netip import AddressError
 from crdkit.cel.costs import fixed, traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError, succeeds
 from crdkit.cel.libraries.addresses import IP, Address, parse_address
 from crdkit.cel.types import BOOL, INT, STRING
-from crdkit.gocompat.netip import AddressError
 
 LIBRARY: Final = Library("kubernetes.net.ip")
 LIBRARY.types.append(IP)

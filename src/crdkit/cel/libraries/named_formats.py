@@ -8,15 +8,15 @@ from typing import ClassVar, Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.gocompat import net_url, strfmt
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.validation import names
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.costs import Cost, Interval, fixed, regex_cost, string_cost
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import no_such_overload
 from crdkit.cel.types import STRING, Type, list_of, object_type, optional_of
 from crdkit.cel.values import NONE, Opaque, Optional, Value, size_of
-from crdkit.gocompat import net_url, strfmt
-from crdkit.meta.features import Feature
-from crdkit.meta.validation import names
-from crdkit.meta.version import KubeVersion
 
 FORMAT: Final = object_type("kubernetes.NamedFormat")
 Check = Callable[[str], list[str]]

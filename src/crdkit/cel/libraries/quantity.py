@@ -7,12 +7,12 @@ from typing import ClassVar, Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.quantity import DECIMAL_EXPONENT, Quantity, QuantityError, parse_quantity
 from crdkit.cel.costs import fixed, traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError, no_such_overload, succeeds
 from crdkit.cel.types import BOOL, DOUBLE, INT, STRING, Type, object_type
 from crdkit.cel.values import Opaque, Value
-from crdkit.meta.quantity import DECIMAL_EXPONENT, Quantity, QuantityError, parse_quantity
 
 QUANTITY: Final = object_type("kubernetes.Quantity")
 LIBRARY: Final = Library("kubernetes.quantity")

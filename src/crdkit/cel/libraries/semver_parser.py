@@ -7,10 +7,10 @@ from typing import ClassVar, Final, TypeAlias
 
 from typing_extensions import override
 
+from crdkit.apimachinery.gocompat.fmt import quote
 from crdkit.cel.errors import no_such_overload
 from crdkit.cel.types import Type, object_type
 from crdkit.cel.values import MAX_UINT, Opaque, Value
-from crdkit.gocompat.fmt import quote
 
 SEMVER: Final = object_type("kubernetes.Semver")
 

@@ -7,15 +7,15 @@ from typing import ClassVar, Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.gocompat import net_url
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.costs import CallSite, Cost, Interval, fixed, same_size, string_cost, traversal
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError, no_such_overload, succeeds
 from crdkit.cel.limits import ELEMENT_BYTES, reserve
 from crdkit.cel.types import BOOL, STRING, Type, list_of, map_of, object_type
 from crdkit.cel.values import Opaque, Value
-from crdkit.gocompat import net_url
-from crdkit.meta.features import Feature
-from crdkit.meta.version import KubeVersion
 
 LIBRARY: Final = Library("kubernetes.urls")
 

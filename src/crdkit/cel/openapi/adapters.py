@@ -10,6 +10,11 @@ from typing import Any, Final
 
 from typing_extensions import override
 
+from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import deep_equal
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.comparison import equal
 from crdkit.cel.errors import EvaluationError, no_such_overload
 from crdkit.cel.openapi.escaping import escape, unescape
@@ -17,11 +22,6 @@ from crdkit.cel.openapi.formats import adapt_bytes, adapt_date, adapt_date_time,
 from crdkit.cel.openapi.lists import Adapter, MapList, SetList, UnstructuredList
 from crdkit.cel.openapi.unstructured import PreservedUnknown, Unstructured
 from crdkit.cel.values import MAPS, MISSING, MapValue, Value, find
-from crdkit.gocompat import fmt
-from crdkit.meta.features import Feature
-from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.values import deep_equal
-from crdkit.meta.version import KubeVersion
 
 _FORMATS: Final = {"byte": adapt_bytes, "date": adapt_date, "date-time": adapt_date_time, "duration": adapt_duration}
 _STRING: Final[JsonObject] = {"type": "string"}

@@ -7,6 +7,8 @@ from collections.abc import Iterator
 from dataclasses import field
 from typing import Any, Final
 
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.cel.costs import Interval
 from crdkit.cel.openapi.adapters import with_resource_fields
 from crdkit.cel.openapi.escaping import escape
@@ -26,8 +28,6 @@ from crdkit.cel.types import (
     map_of,
     object_type,
 )
-from crdkit.meta.records import record
-from crdkit.meta.types import JsonObject
 
 MAX_REQUEST_BYTES: Final = 3 * 1024 * 1024
 """kube-apiserver's request size limit, which bounds values whose schema sets no maximum."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from typing import Final
 
+from crdkit.apimachinery.gocompat.lru import cache_short_strings
 from crdkit.cel.parser.tokens import RESERVED
-from crdkit.gocompat.lru import cache_short_strings
 
 _SPECIAL: Final = {"__": "__underscores__", ".": "__dot__", "-": "__dash__", "/": "__slash__"}
 _EXPAND: Final = re.compile(r"__|[-./]")

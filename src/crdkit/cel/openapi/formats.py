@@ -5,10 +5,10 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import Final
 
+from crdkit.apimachinery.gocompat import duration, rfc3339, std_base64
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.time_values import parse_timestamp
 from crdkit.cel.values import Duration, Timestamp
-from crdkit.gocompat import duration, rfc3339, std_base64
 
 _DATE_LAYOUT: Final = "2006-01-02"
 _LOCAL_LAYOUT: Final = "2006-01-02T15:04:05"

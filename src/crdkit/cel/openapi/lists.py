@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
+from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta.types import Json
 from crdkit.cel.comparison import equal
 from crdkit.cel.errors import EvaluationError, Panic, no_such_overload
 from crdkit.cel.limits import ELEMENT_BYTES, reserve
 from crdkit.cel.openapi.unstructured import Unstructured, underlying_json
 from crdkit.cel.values import LISTS, MAPS, MISSING, ListValue, Value, find
-from crdkit.gocompat import fmt
-from crdkit.meta.types import Json
 
 Adapter = Callable[[Any], Value]
 """Converts JSON to a CEL value. Raises `EvaluationError` if the JSON does not match its schema."""

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.cel.types import opaque
 from crdkit.cel.values import Opaque, Value
-from crdkit.meta.types import Json
-from crdkit.meta.values import deep_equal
 
 
 class Unstructured:

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from typing import Final
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.cel.parser.tokens import SYMBOLS, Kind, Token
 from crdkit.cel.source import MAX_ERRORS, Issue
-from crdkit.meta.records import record
 
 _ESCAPE: Final = r"""\\(?:[abfnrtv"'\\?`]|[0-3][0-7][0-7]|[xX][0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|U[0-9a-fA-F]{8})"""
 _STRING: Final = rf"""

@@ -6,8 +6,8 @@ import math
 import re
 from typing import Final
 
+from crdkit.apimachinery.gocompat.numeric import parse_decimal
 from crdkit.cel.values import MAX_INT, MAX_UINT, MIN_INT, Uint
-from crdkit.gocompat.numeric import parse_decimal
 
 _SIMPLE_ESCAPES: Final = {
     "a": "\a", "b": "\b", "f": "\f", "n": "\n", "r": "\r", "t": "\t", "v": "\v",

@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final, TypeVar
 
+from crdkit.apimachinery.gocompat import nesting
+from crdkit.apimachinery.meta.records import record
 from crdkit.cel.ast import Entry, ErrorNode, FieldValue, ListLiteral, Literal, MapLiteral, Node, ObjectLiteral, Select
 from crdkit.cel.errors import CompileError, TooComplex
 from crdkit.cel.parser.builder import Builder, Macros
@@ -16,8 +18,6 @@ from crdkit.cel.parser.lexer import TokenStream, tokenize
 from crdkit.cel.parser.recovery import END, Abort, Kinds, RecoveringParser
 from crdkit.cel.parser.tokens import EXPRESSION, PRIMARY, SYMBOLS, Kind
 from crdkit.cel.source import BEFORE_START, NO_LOCATION, Issue, Source
-from crdkit.gocompat import nesting
-from crdkit.meta.records import record
 
 MAX_SIZE: Final = 100_000
 """The maximum length of an expression in code points."""

@@ -6,6 +6,8 @@ import math
 import re
 from typing import Final
 
+from crdkit.apimachinery.gocompat import numeric
+from crdkit.apimachinery.gocompat.fmt import format_float
 from crdkit.cel.costs import MAX_COST, CallSite, Interval, traversal
 from crdkit.cel.declarations import Library, Overload
 from crdkit.cel.errors import EvaluationError
@@ -28,8 +30,6 @@ from crdkit.cel.types import (
     type_of_type,
 )
 from crdkit.cel.values import MAX_INT, MIN_INT, Uint, Value, type_of
-from crdkit.gocompat import numeric
-from crdkit.gocompat.fmt import format_float
 
 LIBRARY: Final = Library("conversions")
 for _name in (*PRIMITIVES, "type", "dyn"):

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from crdkit.apimachinery.gocompat import regexp
 from crdkit.cel.errors import EvaluationError
 from crdkit.cel.limits import check_time, reserve
-from crdkit.gocompat import regexp
 
 
 class Pattern:

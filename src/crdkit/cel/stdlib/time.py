@@ -7,6 +7,8 @@ from collections.abc import Callable, Iterator, Mapping
 from datetime import UTC, datetime, timedelta, tzinfo
 from typing import Final
 
+from crdkit.apimachinery.gocompat import duration, numeric
+from crdkit.apimachinery.gocompat.lru import cache_short_strings
 from crdkit.cel.ast import Call, Literal, Node
 from crdkit.cel.declarations import Library
 from crdkit.cel.errors import EvaluationError
@@ -23,8 +25,6 @@ from crdkit.cel.time_values import (
 )
 from crdkit.cel.types import DURATION, INT, STRING, TIMESTAMP, Type
 from crdkit.cel.values import Duration, Timestamp, Value
-from crdkit.gocompat import duration, numeric
-from crdkit.gocompat.lru import cache_short_strings
 
 LIBRARY: Final = Library("time")
 _MAX_ZONE_NAME: Final = 64

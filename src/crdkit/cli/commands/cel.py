@@ -11,18 +11,18 @@ from typing import Final, TypedDict
 import click
 from typing_extensions import Unpack
 
+from crdkit.apiextensions.crd import decoding
+from crdkit.apiextensions.crd.decoding import DecodeError
+from crdkit.apimachinery.gocompat import json, yaml
+from crdkit.apimachinery.meta.status import StatusError
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cel.errors import CelError
+from crdkit.checkers.dry_run.crd import read_single_crd
+from crdkit.checkers.manifests import documents
+from crdkit.checkers.rules import expressions
+from crdkit.checkers.rules.expressions import FieldPathError, SchemaField, field_value
 from crdkit.cli import options, reporting
-from crdkit.crd import decoding
-from crdkit.crd.decoding import DecodeError
-from crdkit.gocompat import json, yaml
-from crdkit.manifests import documents
-from crdkit.meta.status import StatusError
-from crdkit.meta.types import Json, JsonObject
-from crdkit.meta.version import KubeVersion
-from crdkit.offline.dry_run.crd import read_single_crd
-from crdkit.offline.rules import expressions
-from crdkit.offline.rules.expressions import FieldPathError, SchemaField, field_value
 
 _HINTS: Final = {
     re.compile("no such attribute.*: self$"): "set self with --self VALUE",

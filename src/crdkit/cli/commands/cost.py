@@ -6,10 +6,10 @@ import sys
 
 import click
 
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.rules import costs
 from crdkit.cli import inputs, options, reporting
-from crdkit.manifests.options import ReadOptions
-from crdkit.meta.version import KubeVersion
-from crdkit.offline.rules import costs
 
 
 @click.command(cls=options.Command, epilog=options.examples("cost config/crd --all"))

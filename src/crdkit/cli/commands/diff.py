@@ -8,15 +8,15 @@ from typing import Any
 
 import click
 
+from crdkit.checkers.diff import findings
+from crdkit.checkers.diff.changes import Change, Verdict
+from crdkit.checkers.diff.objects import ObjectReport, check_objects
+from crdkit.checkers.diff.output import DiffReport
+from crdkit.checkers.diff.revisions import Revision, compared_names, diff_revisions
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.report.findings import Report
+from crdkit.checkers.report.formats import Output
 from crdkit.cli import inputs, options, reporting
-from crdkit.manifests.options import ReadOptions
-from crdkit.offline.diff import findings
-from crdkit.offline.diff.changes import Change, Verdict
-from crdkit.offline.diff.objects import ObjectReport, check_objects
-from crdkit.offline.diff.output import DiffReport
-from crdkit.offline.diff.revisions import Revision, compared_names, diff_revisions
-from crdkit.report.findings import Report
-from crdkit.report.formats import Output
 
 
 @click.command(

@@ -11,10 +11,10 @@ from typing import Any, Final
 
 import click
 
+from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED, KubeVersion
+from crdkit.apiserver.directories import default_cache_directory
 from crdkit.cli import options, server_options
 from crdkit.cli.commands.serve import serve
-from crdkit.meta.version import DEFAULT, SUPPORTED, KubeVersion
-from crdkit.server.directories import default_cache_directory
 
 _OLDEST: Final = min(SUPPORTED)
 _OWN_FLAGS: Final = ("--path", "--allow-unused")
@@ -68,7 +68,7 @@ def envtest(
     """
     if os.name != "posix":
         raise click.ClickException("crdkit envtest needs Linux or macOS; on Windows, use WSL")
-    from crdkit.envtest import assets, runner  # noqa: PLC0415 (needs fcntl)
+    from crdkit.testing.envtest import assets, runner  # noqa: PLC0415 (needs fcntl)
 
     if print_path == bool(command):
         raise click.UsageError("expected either --path or a command after --, as in: crdkit envtest -- go test ./...")
@@ -97,7 +97,7 @@ def _version_options(pinned: str) -> list[str]:
         click.echo(
             f"crdkit envtest: warning: serving Kubernetes {_OLDEST}, the oldest supported, for {pinned}", err=True
         )
-        from crdkit.envtest.stand_in import OLDER_SUITE  # noqa: PLC0415 (needs fcntl)
+        from crdkit.testing.envtest.stand_in import OLDER_SUITE  # noqa: PLC0415 (needs fcntl)
 
         return [OLDER_SUITE, f"--kube-version={_OLDEST}"]
     try:

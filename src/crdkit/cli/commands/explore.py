@@ -14,9 +14,9 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 from click.core import ParameterSource
 
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.cli import options, reporting
-from crdkit.meta.version import KubeVersion
-from crdkit.supervision.command import forwarded_signals
+from crdkit.simulation.supervision.command import forwarded_signals
 
 if TYPE_CHECKING:
     from crdkit.explore.explorer import Finding
@@ -115,7 +115,7 @@ def _context(  # noqa: PLR0913 (one parameter per option)
 ) -> Context:
     from crdkit.explore import cluster, run, scenario, state, upgrade
     from crdkit.simulation.programs.options import Programs
-    from crdkit.supervision.network import isolation_error
+    from crdkit.simulation.supervision.network import isolation_error
 
     if bool(command) == bool(commands):
         raise click.UsageError("give either --exec, or the command that starts the operator after --")

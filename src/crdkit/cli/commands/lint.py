@@ -6,12 +6,12 @@ from typing import Any
 
 import click
 
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.lint import linter
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.report.findings import Report, Severity
 from crdkit.cli import inputs, options, reporting
-from crdkit.manifests.options import ReadOptions
-from crdkit.meta.records import record
-from crdkit.meta.version import KubeVersion
-from crdkit.offline.lint import linter
-from crdkit.report.findings import Report, Severity
 
 
 @record

@@ -10,24 +10,24 @@ from typing import TYPE_CHECKING, cast
 
 import click
 
+from crdkit.apiserver import process
+from crdkit.apiserver.run import Address, Server
+from crdkit.checkers.applier import Applier
+from crdkit.checkers.dry_run.write import FieldValidation
+from crdkit.checkers.manifests.documents import Document, Input
+from crdkit.checkers.manifests.identity import is_installed, needs_operator
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.report import formats
+from crdkit.checkers.report.findings import Severity
 from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import ServerFlags, temporary_server_options
-from crdkit.manifests.documents import Document, Input
-from crdkit.manifests.identity import is_installed, needs_operator
-from crdkit.manifests.options import ReadOptions
-from crdkit.offline.applier import Applier
-from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.report import formats
-from crdkit.report.findings import Severity
-from crdkit.server import process
-from crdkit.server.run import Address, Server
 from crdkit.simulation.programs.options import Programs
-from crdkit.supervision.command import Command, forwarded_signals
-from crdkit.supervision.environment import client_environment
-from crdkit.supervision.python_site.sitecustomize import write_service_account
+from crdkit.simulation.supervision.command import Command, forwarded_signals
+from crdkit.simulation.supervision.environment import client_environment
+from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
 
 if TYPE_CHECKING:
-    from crdkit.server.simulated_components import SimulatedComponents
+    from crdkit.simulation.components import SimulatedComponents
     from crdkit.simulation.simulation import Simulation
 
 
@@ -84,7 +84,7 @@ def run(  # noqa: PLR0913 (one parameter per option)
 
     async def job(server: Server, address: Address) -> int:
         if kind:
-            from crdkit.envtest.kind import install  # noqa: PLC0415 (it imports the simulation)
+            from crdkit.testing.envtest.kind import install  # noqa: PLC0415 (it imports the simulation)
 
             await install(server.registry, address.kubeconfig)
         if manifests and not await _install(server, simulation, manifests):

@@ -11,14 +11,14 @@ from typing import TYPE_CHECKING, Final
 
 import click
 
+from crdkit.apiserver.directories import ADMIN_TOKEN, write_private
 from crdkit.cli import options, serving, shell
 from crdkit.cli.server_options import ServerFlags, server_options
-from crdkit.server.directories import ADMIN_TOKEN, write_private
 
 if TYPE_CHECKING:
+    from crdkit.apiserver.run import Address
+    from crdkit.apiserver.settings import Settings
     from crdkit.console.run import Console
-    from crdkit.server.run import Address
-    from crdkit.server.settings import Settings
 
 _EXAMPLES: Final = options.examples(
     "serve",
@@ -41,7 +41,7 @@ def serve(*, flags: ServerFlags, ui: bool, ui_port: int | None, output: str, rea
     if ui_port is not None and not ui:
         raise click.UsageError("--ui-port needs --ui")
     with _removing(ready_file), serving.configured(flags) as settings:
-        from crdkit.server.process import run  # noqa: PLC0415 (the certificate is generated meanwhile)
+        from crdkit.apiserver.process import run  # noqa: PLC0415 (the certificate is generated meanwhile)
 
         console = serving.create_console(ui_port) if ui else None
         run(

@@ -8,12 +8,12 @@ from pathlib import Path
 
 import click
 
+from crdkit.checkers.crd_tests.file_format import SUFFIXES
+from crdkit.checkers.crd_tests.runner import Runner
+from crdkit.checkers.manifests import files
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.report import formats
 from crdkit.cli import inputs, options, reporting
-from crdkit.manifests import files
-from crdkit.manifests.options import ReadOptions
-from crdkit.offline.crd_tests.file_format import SUFFIXES
-from crdkit.offline.crd_tests.runner import Runner
-from crdkit.report import formats
 
 
 @click.command(

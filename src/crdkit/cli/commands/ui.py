@@ -7,15 +7,15 @@ import webbrowser
 
 import click
 
+from crdkit.apiserver import process
+from crdkit.apiserver.run import Address
+from crdkit.apiserver.settings import Settings
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.report import formats
 from crdkit.cli import inputs, options, reporting, serving, shell
 from crdkit.cli.server_options import ServerFlags, temporary_server_options
 from crdkit.console.run import Console
 from crdkit.console.watched_files import WatchedFiles
-from crdkit.manifests.options import ReadOptions
-from crdkit.report import formats
-from crdkit.server import process
-from crdkit.server.run import Address
-from crdkit.server.settings import Settings
 
 
 @click.command(

@@ -7,16 +7,16 @@ from typing import Any
 
 import click
 
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method
+from crdkit.checkers.dry_run.write import FieldValidation
+from crdkit.checkers.manifests import documents, git, loading, sources
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.report.findings import Report, Severity
+from crdkit.checkers.validate import coverage, live, validator, versions
+from crdkit.checkers.validate.library import CRDLibrary
 from crdkit.cli import inputs, options, reporting
-from crdkit.manifests import documents, git, loading, sources
-from crdkit.manifests.options import ReadOptions
-from crdkit.meta.records import record
-from crdkit.meta.version import KubeVersion
-from crdkit.offline.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method
-from crdkit.offline.dry_run.write import FieldValidation
-from crdkit.offline.validate import coverage, live, validator, versions
-from crdkit.offline.validate.library import CRDLibrary
-from crdkit.report.findings import Report, Severity
 
 
 @record(kw_only=True)

@@ -7,19 +7,25 @@ from typing import Final, NamedTuple
 
 from typing_extensions import override
 
-from crdkit.auth.user import MASTERS
-from crdkit.gocompat import json
-from crdkit.meta.status import StatusError
-from crdkit.meta.types import JsonObject
-from crdkit.meta.values import deep_copy, string_at
-from crdkit.schema.compiled import CompiledSchema
-from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, MUTATING_WEBHOOKS, SECRET, VALIDATING_WEBHOOKS, BuiltinKind
+from crdkit.apiextensions.schema.compiled import CompiledSchema
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.status import StatusError
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import deep_copy, string_at
+from crdkit.apimachinery.scheme.kinds import (
+    CUSTOM_RESOURCE_DEFINITION,
+    MUTATING_WEBHOOKS,
+    SECRET,
+    VALIDATING_WEBHOOKS,
+    BuiltinKind,
+)
+from crdkit.apiserver.auth.user import MASTERS
+from crdkit.apiserver.webhooks.caller import Caller, WebhookResponse
+from crdkit.apiserver.webhooks.client_config import ClientConfig
+from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.simulation.objects import annotations_of, digest, name_of, namespace_of, with_condition, with_metadata
 from crdkit.simulation.reconciler import Environment, Reconciler
 from crdkit.simulation.recorder import NOT_SIMULATED
-from crdkit.webhooks.caller import Caller, WebhookResponse
-from crdkit.webhooks.client_config import ClientConfig
-from crdkit.webhooks.services import ServiceResolver
 
 
 def _kind(name: str, *short_names: str, namespaced: bool = True) -> BuiltinKind:

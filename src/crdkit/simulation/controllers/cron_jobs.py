@@ -13,9 +13,10 @@ from zoneinfo import ZoneInfo
 
 from typing_extensions import override
 
-from crdkit.controllers.events import reference
-from crdkit.meta.types import JsonObject
-from crdkit.resources.batch.schedule import Schedule, parse_schedule
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.controllers.events import reference
+from crdkit.apiserver.resources.batch.schedule import Schedule, parse_schedule
+from crdkit.apiserver.storage.types import Event
 from crdkit.simulation.controllers.job_progress import final_condition
 from crdkit.simulation.objects import (
     CRON_JOB,
@@ -30,7 +31,6 @@ from crdkit.simulation.objects import (
     with_annotations,
 )
 from crdkit.simulation.reconciler import Reconciler
-from crdkit.storage.types import Event
 
 _SEARCH_DAYS: Final = 8 * 366
 """Leap days can be eight years apart."""

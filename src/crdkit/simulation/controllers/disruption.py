@@ -10,8 +10,8 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.gocompat import fmt
-from crdkit.meta.types import JsonObject
+from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.objects import (
     BUDGET,
     DEPLOYMENT,

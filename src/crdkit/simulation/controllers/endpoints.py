@@ -10,11 +10,11 @@ from typing import ClassVar, Final, NamedTuple
 
 from typing_extensions import override
 
-from crdkit.controllers.events import reference
-from crdkit.gocompat import json
-from crdkit.meta.types import JsonObject
-from crdkit.resources.core.pod.compute import is_sidecar
-from crdkit.resources.core.pod.conditions import is_finished
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.controllers.events import reference
+from crdkit.apiserver.resources.core.pod.compute import is_sidecar
+from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.simulation.informers import Informer
 from crdkit.simulation.objects import (
     ENDPOINT_SLICE,

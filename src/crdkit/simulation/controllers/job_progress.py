@@ -10,9 +10,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import Final
 
-from crdkit.meta.types import JsonObject
-from crdkit.resources.batch.indexes import parse_indexes
-from crdkit.resources.core.pod.conditions import is_finished
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.resources.batch.indexes import parse_indexes
+from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.simulation.controllers.replica_sets import deletion_order
 from crdkit.simulation.objects import (
     annotations_of,

@@ -8,8 +8,8 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.meta.features import Feature
-from crdkit.meta.types import JsonObject
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.controllers.job_progress import (
     FINALIZER,
     INDEX,

@@ -10,8 +10,8 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.meta.types import JsonObject
-from crdkit.resources.core.pod.conditions import is_finished
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.simulation.objects import (
     NODE,
     POD,

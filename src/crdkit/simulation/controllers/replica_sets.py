@@ -11,9 +11,9 @@ from itertools import repeat
 
 from typing_extensions import override
 
-from crdkit.controllers.client import is_concurrent_change
-from crdkit.meta.types import JsonObject
-from crdkit.resources.core.pod.conditions import find_condition, is_finished
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.controllers.client import is_concurrent_change
+from crdkit.apiserver.resources.core.pod.conditions import find_condition, is_finished
 from crdkit.simulation.objects import (
     MAX_PODS,
     POD,

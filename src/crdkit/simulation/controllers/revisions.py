@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import ClassVar, Final
 
-from crdkit.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.objects import (
     REVISION,
     annotations_of,

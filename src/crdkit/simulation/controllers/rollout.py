@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, TypeAlias
 
-from crdkit.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.objects import (
     annotations_of,
     condition_of,

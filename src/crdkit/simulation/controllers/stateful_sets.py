@@ -11,9 +11,9 @@ from typing import NamedTuple
 
 from typing_extensions import override
 
-from crdkit.meta.time_slice import time_sliced
-from crdkit.meta.types import JsonObject
-from crdkit.resources.core.pod.conditions import is_finished
+from crdkit.apimachinery.meta.time_slice import time_sliced
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.simulation.controllers.revisions import REVISION_LABEL, RevisionController, template_of
 from crdkit.simulation.objects import (
     CLAIM,

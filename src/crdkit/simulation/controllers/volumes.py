@@ -9,11 +9,11 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.controllers.events import reference
-from crdkit.gocompat import fmt
-from crdkit.meta.types import JsonObject
-from crdkit.resources.core.volumes.common import storage_class_name
-from crdkit.resources.storage.classes import is_default_storage_class
+from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.controllers.events import reference
+from crdkit.apiserver.resources.core.volumes.common import storage_class_name
+from crdkit.apiserver.resources.storage.classes import is_default_storage_class
 from crdkit.simulation.objects import (
     CLAIM,
     POD,

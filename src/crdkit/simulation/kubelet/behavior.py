@@ -6,8 +6,8 @@ import re
 from functools import lru_cache
 from typing import Final
 
-from crdkit.gocompat import duration
-from crdkit.meta.records import record
+from crdkit.apimachinery.gocompat import duration
+from crdkit.apimachinery.meta.records import record
 
 ANNOTATION: Final = "crdkit/simulate"
 _OPTIONS: Final = {

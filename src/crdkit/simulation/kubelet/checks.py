@@ -7,8 +7,8 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import Final
 
-from crdkit.gocompat import fmt
-from crdkit.meta.types import JsonObject
+from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation import gaps
 from crdkit.simulation.informers import Informers
 from crdkit.simulation.objects import CLAIM, NODE, POD, VOLUME, claims_of, condition_of, name_of, namespace_of, uid_of

@@ -11,13 +11,14 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.auth.user import AUTHENTICATED, User
-from crdkit.controllers.events import reference
-from crdkit.gocompat import fmt, json
-from crdkit.meta import time
-from crdkit.meta.types import JsonObject
-from crdkit.resources.core.pod.conditions import is_finished
-from crdkit.scheme.kinds import CONFIG_MAP, LEASE, NAMESPACE, SECRET
+from crdkit.apimachinery.gocompat import fmt, json
+from crdkit.apimachinery.meta import time
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import CONFIG_MAP, LEASE, NAMESPACE, SECRET
+from crdkit.apiserver.auth.user import AUTHENTICATED, User
+from crdkit.apiserver.controllers.events import reference
+from crdkit.apiserver.resources.core.pod.conditions import is_finished
+from crdkit.apiserver.storage.types import Event
 from crdkit.simulation import gaps
 from crdkit.simulation.kubelet import checks, pod_status
 from crdkit.simulation.kubelet.behavior import ANNOTATION, Behavior, parse_behavior
@@ -44,7 +45,6 @@ from crdkit.simulation.objects import (
 )
 from crdkit.simulation.reconciler import Environment, Reconciler
 from crdkit.simulation.recorder import INVALID_ANNOTATION, NOT_SIMULATED
-from crdkit.storage.types import Event
 
 NODE_NAME: Final = "crdkit"
 _CAPACITY: Final = {"cpu": "64", "memory": "256Gi", "ephemeral-storage": "1Ti", "pods": "1000"}

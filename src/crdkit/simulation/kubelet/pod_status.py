@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple, TypeAlias
 
-from crdkit.meta.types import JsonObject
-from crdkit.resources.core.pod.compute import is_sidecar
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.resources.core.pod.compute import is_sidecar
 from crdkit.simulation.kubelet.behavior import Behavior
 from crdkit.simulation.kubelet.checks import probes_missing_port
 from crdkit.simulation.objects import (

@@ -7,11 +7,11 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.controllers.events import reference
-from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.field_types.resource_lists import milli_value
-from crdkit.resources.core.volumes.common import storage_class_name
-from crdkit.resources.storage.classes import is_default_storage_class
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.controllers.events import reference
+from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value
+from crdkit.apiserver.resources.core.volumes.common import storage_class_name
+from crdkit.apiserver.resources.storage.classes import is_default_storage_class
 from crdkit.simulation.kubelet.kubelet import NODE_NAME, Machine
 from crdkit.simulation.objects import (
     CLAIM,

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 from typing import Any, Final, Generic, NamedTuple, Protocol, TypeAlias, TypeVar
 
-from crdkit.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.kubelet.behavior import Behavior
 from crdkit.simulation.kubelet.pod_status import containers_of
 from crdkit.simulation.objects import labels_of, name_of, namespace_of

@@ -14,11 +14,12 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.gocompat import json
-from crdkit.meta.status import StatusError, failure
-from crdkit.meta.types import JsonObject
-from crdkit.resources.core.pod.conditions import is_finished
-from crdkit.scheme.kinds import SERVICE_ACCOUNT
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.status import StatusError, failure
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import SERVICE_ACCOUNT
+from crdkit.apiserver.resources.core.pod.conditions import is_finished
+from crdkit.apiserver.storage.types import Event
 from crdkit.simulation import gaps
 from crdkit.simulation.kubelet.behavior import Behavior
 from crdkit.simulation.kubelet.kubelet import PodKubelet
@@ -45,8 +46,7 @@ from crdkit.simulation.programs.services import Services
 from crdkit.simulation.programs.variables import Sources
 from crdkit.simulation.reconciler import Environment
 from crdkit.simulation.recorder import NOT_SIMULATED
-from crdkit.storage.types import Event
-from crdkit.supervision.network import LOOPBACK, Streams, isolation_error
+from crdkit.simulation.supervision.network import LOOPBACK, Streams, isolation_error
 
 logger = logging.getLogger(__name__)
 

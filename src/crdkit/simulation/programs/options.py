@@ -11,7 +11,7 @@ from ipaddress import IPv4Address
 from pathlib import Path
 from typing import Final, NamedTuple, Self
 
-from crdkit.meta.records import record
+from crdkit.apimachinery.meta.records import record
 
 _ADDRESS: Final = r"([A-Za-z0-9.-]{1,253}):([0-9]{1,5})"
 

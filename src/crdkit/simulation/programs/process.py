@@ -20,11 +20,11 @@ from pathlib import Path
 from typing import Final, NamedTuple
 from urllib.parse import quote, urljoin
 
-from crdkit.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.clock import Clock
 from crdkit.simulation.kubelet.script import LogEntry
-from crdkit.supervision.command import Command
-from crdkit.supervision.network import LOOPBACK, Dial, Network
+from crdkit.simulation.supervision.command import Command
+from crdkit.simulation.supervision.network import LOOPBACK, Dial, Network
 
 MAX_LOG_BYTES: Final = 10 * 1024 * 1024
 """How much of a program's output is kept, as with the kubelet's containerLogMaxSize."""

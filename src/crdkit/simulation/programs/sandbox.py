@@ -13,16 +13,16 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from crdkit.meta.types import JsonObject
-from crdkit.server.kubeconfig import encode_kubeconfig
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.kubeconfig import encode_kubeconfig
 from crdkit.simulation.kubelet.pod_status import State
 from crdkit.simulation.objects import name_of, uid_of
 from crdkit.simulation.programs import volumes
 from crdkit.simulation.programs.process import Process
 from crdkit.simulation.programs.variables import LOADS_CODE, Sources, expand
-from crdkit.supervision.environment import client_environment
-from crdkit.supervision.isolation import SERVICE_ACCOUNT, Mount, isolated
-from crdkit.supervision.network import LOOPBACK, Dial, Network
+from crdkit.simulation.supervision.environment import client_environment
+from crdkit.simulation.supervision.isolation import SERVICE_ACCOUNT, Mount, isolated
+from crdkit.simulation.supervision.network import LOOPBACK, Dial, Network
 
 _API_NAMES: Final = "kubernetes kubernetes.default kubernetes.default.svc kubernetes.default.svc.cluster.local"
 _LEADER_ELECTION: Final = re.compile(r"--?(leader-elect|enable-leader-election)(=true)?")

@@ -7,15 +7,15 @@ import re
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
-from crdkit.meta.types import JsonObject
-from crdkit.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS
+from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
 from crdkit.simulation.informers import Informers
 from crdkit.simulation.kubelet.pod_status import containers_of
 from crdkit.simulation.objects import ENDPOINTS, POD, SERVICE, labels_of, namespace_of
 from crdkit.simulation.programs.options import Route
 from crdkit.simulation.programs.sandbox import Sandbox
-from crdkit.supervision.network import LOOPBACK, Streams
-from crdkit.webhooks.client_config import ClientConfig, Service
+from crdkit.simulation.supervision.network import LOOPBACK, Streams
 
 
 class Services(NamedTuple):

@@ -12,14 +12,14 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import AnyStr, Final
 
-from crdkit.gocompat import fmt, json
-from crdkit.meta.records import record
-from crdkit.meta.types import JsonObject
-from crdkit.resources.builtin.field_types.resource_lists import milli_value
-from crdkit.scheme.kinds import CONFIG_MAP, SECRET
+from crdkit.apimachinery.gocompat import fmt, json
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import CONFIG_MAP, SECRET
+from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value
+from crdkit.apiserver.storage.cache import Cache
 from crdkit.simulation.kubelet.pod_status import containers_of
 from crdkit.simulation.objects import namespace_of
-from crdkit.storage.cache import Cache
 
 LOADS_CODE: Final = re.compile(
     r"(LD_|DYLD_|_?JAVA_|JDK_|RUBY|GEM_|BUNDLE_GEMFILE|PERL|BASH_|LUA_|CORECLR_|GIT_(SSH|CONFIG|EXEC|ASKPASS|PROXY)).*"

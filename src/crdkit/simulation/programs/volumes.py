@@ -11,9 +11,9 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final, TypeAlias
 
-from crdkit.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.programs.variables import Sources, expand
-from crdkit.supervision.isolation import Mount
+from crdkit.simulation.supervision.isolation import Mount
 
 Files: TypeAlias = dict[str, tuple[bytes, int]]
 """The contents and the mode of each file in a volume, by relative path."""

@@ -9,10 +9,10 @@ from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
-from crdkit.gocompat import fmt
-from crdkit.meta.types import JsonObject
-from crdkit.resources.core.volumes.common import storage_class_name
-from crdkit.scheme.kinds import NAMESPACE
+from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import NAMESPACE
+from crdkit.apiserver.resources.core.volumes.common import storage_class_name
 from crdkit.simulation.informers import Informers
 from crdkit.simulation.objects import (
     CLAIM,

@@ -7,10 +7,10 @@ from collections.abc import Sequence
 
 from typing_extensions import override
 
-from crdkit.auth.user import AUTHENTICATED, User
-from crdkit.controllers.events import reference
-from crdkit.meta.types import JsonObject
-from crdkit.scheme.kinds import NAMESPACE
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import NAMESPACE
+from crdkit.apiserver.auth.user import AUTHENTICATED, User
+from crdkit.apiserver.controllers.events import reference
 from crdkit.simulation.objects import (
     CLAIM,
     NODE,

@@ -7,15 +7,15 @@ import sys
 
 import click
 
+from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
+from crdkit.checkers.manifests.documents import Document, Input, parsed
+from crdkit.checkers.manifests.identity import defined_kind
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.samples import sampler
 from crdkit.cli import inputs, options, reporting
-from crdkit.gocompat import yaml
-from crdkit.manifests.documents import Document, Input, parsed
-from crdkit.manifests.identity import defined_kind
-from crdkit.manifests.options import ReadOptions
-from crdkit.meta.types import JsonObject
-from crdkit.meta.version import KubeVersion
-from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
-from crdkit.offline.samples import sampler
 
 
 @click.command(

@@ -7,16 +7,16 @@ from pathlib import Path
 
 import click
 
+from crdkit.apiextensions.crd.model import CRDVersion
+from crdkit.checkers import editor_schemas
+from crdkit.checkers.crd_tests import file_format
+from crdkit.checkers.dry_run.cluster import without_metadata
+from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
+from crdkit.checkers.manifests.documents import NoInput, parsed
+from crdkit.checkers.manifests.files import Checkout
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.report.formats import counted
 from crdkit.cli import config, inputs, options, reporting
-from crdkit.crd.model import CRDVersion
-from crdkit.manifests.documents import NoInput, parsed
-from crdkit.manifests.files import Checkout
-from crdkit.manifests.options import ReadOptions
-from crdkit.offline import editor_schemas
-from crdkit.offline.crd_tests import file_format
-from crdkit.offline.dry_run.cluster import without_metadata
-from crdkit.offline.dry_run.crd import CRD, InvalidCRD, is_crd
-from crdkit.report.formats import counted
 
 
 @click.command(

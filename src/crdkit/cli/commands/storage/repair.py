@@ -6,9 +6,9 @@ from pathlib import Path
 
 import click
 
+from crdkit.apiserver.storage.backup import repair_directory
+from crdkit.apiserver.storage.errors import StorageError
 from crdkit.cli import options
-from crdkit.storage.backup import repair_directory
-from crdkit.storage.errors import StorageError
 
 
 @click.command(epilog=options.examples("storage repair --data-dir ./data --dry-run"))

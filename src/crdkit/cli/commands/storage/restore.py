@@ -7,14 +7,14 @@ from pathlib import Path
 
 import click
 
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.storage.backup import NotEmpty, restore_directory
+from crdkit.apiserver.storage.backup import restore as restore_driver
+from crdkit.apiserver.storage.errors import StorageError
+from crdkit.apiserver.storage.etcd.settings import EtcdSettings
+from crdkit.apiserver.stores import open_etcd
 from crdkit.cli import options
 from crdkit.cli.etcd import etcd_options
-from crdkit.meta.version import KubeVersion
-from crdkit.server.stores import open_etcd
-from crdkit.storage.backup import NotEmpty, restore_directory
-from crdkit.storage.backup import restore as restore_driver
-from crdkit.storage.errors import StorageError
-from crdkit.storage.etcd.settings import EtcdSettings
 
 
 @click.command(epilog=options.examples("storage restore backup.db --data-dir ./data"))

@@ -8,10 +8,10 @@ from typing import Final
 
 import click
 
+from crdkit.apimachinery.gocompat import json
+from crdkit.apiserver.observability.version_usage import VersionUsage, read_audit_log, summarize_usage
+from crdkit.checkers.report.formats import counted
 from crdkit.cli import options, reporting
-from crdkit.gocompat import json
-from crdkit.report.formats import counted
-from crdkit.server.observability.version_usage import VersionUsage, read_audit_log, summarize_usage
 
 _HEADER: Final = ("VERSION", "REQUESTS", "LAST", "USER", "AGENT")
 

@@ -10,14 +10,14 @@ from typing import NoReturn
 
 import click
 
+from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.conversion.function import ConversionFunction, describe_exception
+from crdkit.apiserver.webhooks.services import ServiceResolver
+from crdkit.checkers.convert import convert_all
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.round_trip import RoundTrip, run_round_trips
 from crdkit.cli import inputs, options, reporting
-from crdkit.conversion.function import ConversionFunction, describe_exception
-from crdkit.gocompat import yaml
-from crdkit.manifests.options import ReadOptions
-from crdkit.meta.version import KubeVersion
-from crdkit.offline.convert import convert_all
-from crdkit.offline.round_trip import RoundTrip, run_round_trips
-from crdkit.webhooks.services import ServiceResolver
 
 
 @click.command(

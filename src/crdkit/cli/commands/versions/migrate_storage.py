@@ -8,11 +8,11 @@ from pathlib import Path
 
 import click
 
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.remote import migration, missing_requirement
+from crdkit.checkers.remote.client import ApiError, Client, Unreachable
+from crdkit.checkers.report.formats import counted
 from crdkit.cli import options, reporting
-from crdkit.meta.types import JsonObject
-from crdkit.remote import migration, missing_requirement
-from crdkit.remote.client import ApiError, Client, Unreachable
-from crdkit.report.formats import counted
 
 
 @click.command(epilog=options.examples("versions migrate-storage crontabs.example.com --dry-run"))
@@ -44,7 +44,7 @@ def migrate_storage(
         reporting.fail(hint)
     from lightkube import ConfigError  # noqa: PLC0415 (optional)
 
-    from crdkit.remote.kubeconfig import default_paths, load_context  # noqa: PLC0415
+    from crdkit.checkers.remote.kubeconfig import default_paths, load_context  # noqa: PLC0415
 
     try:
         config = load_context([kubeconfig] if kubeconfig else default_paths(), context)

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import click
 
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.manifests import documents, files
+from crdkit.checkers.upgrade import manifests
+from crdkit.checkers.upgrade.manifests import Upgraded
 from crdkit.cli import options, reporting
-from crdkit.manifests import documents, files
-from crdkit.meta.version import KubeVersion
-from crdkit.offline.upgrade import manifests
-from crdkit.offline.upgrade.manifests import Upgraded
 
 
 @click.command(epilog=options.examples("versions upgrade-v1beta1 --in-place config/crd"))

@@ -1,0 +1,1 @@
+"""CustomResourceDefinitions and their schemas, as in k8s.io/apiextensions-apiserver."""

@@ -1,0 +1,43 @@
+"""The warnings returned when a CRD is created or updated."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from crdkit.apiextensions.crd.schemas import all_nodes
+from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
+
+
+def create_warnings(crd: JsonObject, *, kube: KubeVersion) -> list[str]:
+    """Return the API warnings for a new CRD: unrecognized formats, and sets whose items are not scalars."""
+    format_warnings = _format_warnings(crd, kube) if kube.has(Feature.UNKNOWN_FORMAT_WARNINGS) else ()
+    set_warnings = _set_warnings(crd) if kube.has(Feature.NON_SCALAR_SET_WARNINGS) else ()
+    return list(dict.fromkeys((*format_warnings, *sorted(set_warnings))))
+
+
+def update_warnings(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> list[str]:
+    """Return the warnings for an updated CRD that did not already apply to the old one."""
+    existing = set(create_warnings(old, kube=kube))
+    return [warning for warning in create_warnings(new, kube=kube) if warning not in existing]
+
+
+def _format_warnings(crd: JsonObject, kube: KubeVersion) -> Iterator[str]:
+    from crdkit.apiextensions.schema.formats.recognized import is_recognized  # noqa: PLC0415 (keeps start-up fast)
+
+    for node in all_nodes(crd):
+        name, type_ = node.get("format"), node.get("type", "")
+        if name and (type_ == "string" or kube.has(Feature.TYPED_FORMATS)) and not is_recognized(name, type_, kube):
+            yield f"unrecognized format {fmt.quote(name)}"
+
+
+def _set_warnings(crd: JsonObject) -> Iterator[str]:
+    for node in all_nodes(crd):
+        items = node.get("items") if node.get("x-kubernetes-list-type") == "set" else None
+        if isinstance(items, dict) and items.get("type") in ("object", "array"):
+            yield (
+                f'x-kubernetes-list-type: set for items of type "{items["type"]}" '
+                "is not supported by server-side apply or CEL validation rules"
+            )

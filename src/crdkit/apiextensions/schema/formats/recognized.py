@@ -1,0 +1,31 @@
+"""Lists the values of a schema's ``format`` keyword that kube-apiserver enforces. It ignores all others."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from crdkit.apiextensions.schema.formats import addresses, strings
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.version import KubeVersion
+
+NUMBER_FORMATS: Final = {"integer": ("int32", "int64"), "number": ("float", "double")}
+
+
+def string_format(name: str, kube: KubeVersion) -> strings.Predicate | None:
+    """Return a function that tests strings against an OpenAPI format, such as ``date-time``.
+
+    Returns None if this Kubernetes version does not know the format. Dashes in ``name`` are ignored.
+    """
+    name = name.replace("-", "")
+    if name in ("k8sshortname", "k8slongname") and not kube.has(Feature.NAME_FORMATS):
+        return None
+    if name == "uri" and not kube.has(Feature.STRICT_URL_PORTS):
+        return lambda string: addresses.is_request_uri(string, strict_port=False)
+    return strings.FORMATS.get(name)
+
+
+def is_recognized(name: str, type_: str, kube: KubeVersion) -> bool:
+    """Return whether kube-apiserver knows the format ``name`` for a schema type. An empty type counts as string."""
+    if type_ in ("", "string"):
+        return string_format(name, kube) is not None
+    return name in NUMBER_FORMATS.get(type_, ())

@@ -1,0 +1,7 @@
+"""YAML as Kubernetes reads and writes it (sigs.k8s.io/yaml), which treats it as another syntax for JSON."""
+
+from crdkit.apimachinery.gocompat.yaml.decoding import Document, decode, read
+from crdkit.apimachinery.gocompat.yaml.encoding import encode
+from crdkit.apimachinery.gocompat.yaml.scalars import YamlError
+
+__all__ = ["Document", "YamlError", "decode", "encode", "read"]

@@ -1,0 +1,281 @@
+"""Decodes YAML to JSON values as Kubernetes does (sigs.k8s.io/yaml): ``{1: 1e3}`` becomes ``{"1": 1000}``.
+
+Values are built from the parser's event stream, because the loader of some PyYAML releases overflows the C stack on
+deeply nested input.
+"""
+
+from __future__ import annotations
+
+import copy
+import math
+import re
+from typing import Any, Final, NamedTuple
+
+import yaml as pyyaml
+
+from crdkit.apimachinery.gocompat import fmt, json, numeric
+from crdkit.apimachinery.gocompat.json import JsonError
+from crdkit.apimachinery.gocompat.nesting import MAX_DEPTH
+from crdkit.apimachinery.gocompat.yaml.scalars import YamlError, format_non_finite, resolve, resolve_tagged
+
+_Parser: Any = getattr(pyyaml, "CSafeLoader", pyyaml.SafeLoader)
+_TOO_DEEP: Final = "yaml: exceeded max depth"
+_NODE_BYTES: Final = 4
+"""The approximate JSON punctuation per value."""
+_PRINTABLE_ASCII: Final = bytes(range(0x20, 0x7F))
+_ESCAPED_SURROGATE: Final = re.compile(rb"\\u[dD][89a-fA-F]")
+_SAFE_KEY_LENGTH: Final = 160
+_SAFE_DEPTH: Final = 900
+"""Within these bounds, JSON cannot hit libyaml's limits of 1,024 bytes per escaped key and 1,000 levels."""
+
+
+class Document(NamedTuple):
+    """A YAML document's decoded ``value`` and its ``source`` text.
+
+    ``duplicates`` has a message for each repeated key, such as ``line 7: key "a" already set in map``.
+    """
+
+    value: Any
+    duplicates: list[str]
+    source: str
+
+    @property
+    def node(self) -> Any:
+        """PyYAML's node tree, parsed on demand for its line numbers; None if PyYAML cannot build one."""
+        try:
+            return next(pyyaml.compose_all(self.source, _Parser), None)
+        except pyyaml.YAMLError:  # a redefined anchor, for example
+            return None
+
+
+def decode(data: bytes) -> tuple[Any, list[str]]:
+    """Return the value of the first YAML document and a message for each duplicate key. Raises `YamlError`.
+
+    Most clients send single-line JSON as their server-side apply YAML, so the faster JSON parser is tried on it
+    first.
+    """
+    line = data.rstrip(b"\n")
+    if line.startswith(b"{") and not _differs_in_yaml(line):
+        try:
+            value, duplicates = json.decode_strict(line)
+        except JsonError:
+            return read(data)[:2]
+        if not duplicates and _normalize_json(value, 0):
+            return value, []
+    return read(data)[:2]
+
+
+def _differs_in_yaml(data: bytes) -> bool:
+    """Return whether a YAML parser might read this JSON text differently than a JSON parser does.
+
+    That is possible if the text has bytes other than printable ASCII, a space before a colon, or an escaped UTF-16
+    surrogate.
+    """
+    return bool(data.translate(None, _PRINTABLE_ASCII) or b" :" in data or _ESCAPED_SURROGATE.search(data))
+
+
+def _normalize_json(container: Any, depth: int) -> bool:
+    """Change parsed JSON in place to what the YAML parser would have produced: ``{"a": 1.0}`` becomes ``{"a": 1}``.
+
+    Returns whether that succeeded. It gives up on very long keys and deep nesting, which YAML might not allow.
+    """
+    if depth > _SAFE_DEPTH:
+        return False
+    for key, child in container.items() if type(container) is dict else enumerate(container):
+        if type(key) is str and len(key) > _SAFE_KEY_LENGTH:
+            return False
+        kind = type(child)
+        if kind is float:
+            container[key] = _json_number(child)
+        elif (kind is dict or kind is list) and not _normalize_json(child, depth + 1):
+            return False
+    return True
+
+
+def read(data: bytes, *, strict_merges: bool = True) -> Document:
+    """Decode the first document in a YAML stream, keeping its source for line numbers. Raises `YamlError`.
+
+    With ``strict_merges``, overriding a key that was inherited through ``<<: *anchor`` counts as a duplicate key, as
+    in kube-apiserver.
+    """
+    try:
+        source = data.decode("utf-8")
+    except UnicodeDecodeError as error:
+        problem = "invalid leading UTF-8 octet" if error.start == 0 else "control characters are not allowed"
+        raise YamlError(f"yaml: {problem}") from error
+    try:
+        return _Decoder(source, strict_merges=strict_merges).document()
+    except pyyaml.YAMLError as error:
+        raise YamlError(_syntax_message(error)) from error
+
+
+def _syntax_message(error: pyyaml.YAMLError) -> str:
+    """Reword a PyYAML syntax error as Go reports it: ``yaml: line 3: ...``.
+
+    Go's off-by-one is kept: on the third line, a bad token is reported as ``line 3`` but a grammar error as ``line
+    2``. An error on the first line has no line number.
+    """
+    problem = getattr(error, "problem", None) or getattr(error, "reason", None) or str(error)
+    if problem == "exceeded maximum nesting depth":
+        return _TOO_DEEP
+    marks = (getattr(error, "context_mark", None), getattr(error, "problem_mark", None))
+    line = next((mark.line for mark in marks if mark is not None and mark.line), 0)
+    if line and isinstance(error, pyyaml.scanner.ScannerError):
+        line += 1
+    return f"yaml: line {line}: {problem}" if line else f"yaml: {problem}"
+
+
+class _Anchor(NamedTuple):
+    """The value of a YAML anchor (``&name``) and its measurements, used to limit how far aliases expand.
+
+    Each alias (``*name``) adds ``nodes`` values, ``size`` characters and ``height`` levels of nesting.
+    """
+
+    value: Any
+    nodes: int
+    size: int
+    height: int
+
+
+class _Decoder:
+    """Turns the YAML parser's event stream into JSON values, rejecting excessive nesting and alias expansion."""
+
+    def __init__(self, source: str, *, strict_merges: bool) -> None:
+        self._strict_merges = strict_merges
+        self._source = source
+        self._next = _Parser(source).get_event
+        self._duplicates: list[str] = []
+        self._anchors: dict[str, _Anchor | None] = {}
+        self._nodes = self._aliased_nodes = self._size = self._deepest = 0
+        self._error = ""
+        # Go counts only nodes, which lets aliases of one long string fill the memory.
+        self._alias_bytes_left = min(max(128 << 10, 16 * len(source)), 3 << 20)
+
+    def document(self) -> Document:
+        self._next()  # the start of the stream
+        value = None
+        if isinstance(self._next(), pyyaml.DocumentStartEvent):
+            value = self._value(self._next(), 0)
+            self._next()  # the end of the document, or a syntax error
+        if self._error:
+            raise YamlError(self._error)
+        return Document(value, self._duplicates, self._source)
+
+    def _defer_error(self, message: str) -> None:
+        """Save an error to raise at the end of the document, so that a later syntax error wins, as in Go."""
+        self._error = self._error or message
+
+    def _value(self, event: Any, depth: int) -> Any:
+        value = self._node(event, depth)
+        if type(value) is not float:
+            return value
+        if not math.isfinite(value):
+            self._defer_error(f"json: unsupported value: {fmt.format_float(value)}")
+        return _json_number(value)
+
+    def _node(self, event: Any, depth: int) -> Any:
+        if event.anchor is None:
+            if type(event) is pyyaml.ScalarEvent and not event.tag:  # Most nodes, so they take no further call.
+                self._nodes += 1
+                self._size += len(text := event.value)
+                return text if event.style else resolve(text)
+            return self._content(event, depth)
+        if isinstance(event, pyyaml.AliasEvent):
+            return self._alias(event.anchor, depth)
+        nodes, size, deepest = self._nodes, self._size, self._deepest
+        self._anchors[event.anchor], self._deepest = None, depth
+        value = self._content(event, depth)
+        if self._anchors[event.anchor] is None:  # unless the name was redefined inside the value
+            self._anchors[event.anchor] = _Anchor(value, self._nodes - nodes, self._size - size, self._deepest - depth)
+        self._reach(deepest)
+        return value
+
+    def _alias(self, name: str, depth: int) -> Any:
+        if name not in self._anchors:
+            raise YamlError(f"yaml: unknown anchor '{name}' referenced")
+        anchor = self._anchors[name]
+        if anchor is None:
+            raise YamlError(f"yaml: anchor '{name}' value contains itself")
+        self._reach(depth + anchor.height)
+        self._nodes += 1 + anchor.nodes
+        self._aliased_nodes += anchor.nodes
+        self._size += anchor.size
+        self._alias_bytes_left -= anchor.size + anchor.nodes * _NODE_BYTES
+        if self._alias_bytes_left < 0 or (self._nodes > 1000 and self._aliased_nodes > 0.99 * self._nodes):
+            raise YamlError("yaml: document contains excessive aliasing")
+        return copy.deepcopy(anchor.value)
+
+    def _reach(self, depth: int) -> None:
+        if depth > MAX_DEPTH:
+            raise YamlError(_TOO_DEEP)
+        self._deepest = max(self._deepest, depth)
+
+    def _content(self, event: Any, depth: int) -> Any:
+        self._nodes += 1
+        if isinstance(event, pyyaml.ScalarEvent):
+            self._size += len(event.value)
+            if event.tag:
+                return resolve_tagged(event.value, event.tag)
+            return event.value if event.style else resolve(event.value)
+        self._reach(depth + 1)
+        if isinstance(event, pyyaml.MappingStartEvent):
+            return self._mapping(depth + 1)
+        items = []
+        while not isinstance(item := self._next(), pyyaml.SequenceEndEvent):
+            items.append(self._value(item, depth + 1))
+        return items
+
+    def _mapping(self, depth: int) -> dict[str, Any]:
+        fields: dict[str, Any] = {}
+        overridable: set[str] = set()
+        while not isinstance(key_event := self._next(), pyyaml.MappingEndEvent):
+            key = self._node(key_event, depth)
+            value = self._value(value_event := self._next(), depth)
+            if type(key) is str and key != "<<" and key not in fields:
+                fields[key] = value
+                continue
+            is_merge = key == "<<" and isinstance(key_event, pyyaml.ScalarEvent) and not key_event.style
+            for raw_key, child in self._merged_fields(value) if is_merge else ((key, value),):
+                name = raw_key if type(raw_key) is str else self._key_string(raw_key, child)
+                if is_merge and not self._strict_merges:
+                    overridable.add(name)
+                elif name in overridable:
+                    overridable.remove(name)
+                elif name in fields and not self._error:
+                    line = value_event.start_mark.line + 1
+                    self._duplicates.append(f"line {line}: key {fmt.go_syntax(raw_key)} already set in map")
+                fields[name] = child
+        return fields
+
+    def _merged_fields(self, value: Any) -> list[tuple[str, Any]]:
+        """Return the key-value pairs that a YAML merge key (``<<``) inherits from a map or a list of maps.
+
+        The first map's pairs come last, so that they take precedence when the caller assigns them in order.
+        """
+        maps = value if type(value) is list else [value]
+        if all(type(item) is dict for item in maps):
+            return [field for item in reversed(maps) for field in item.items()]
+        self._defer_error("yaml: map merge requires map or sequence of maps as the value")
+        return []
+
+    def _key_string(self, key: Any, value: Any) -> str:
+        if isinstance(key, int | float):
+            return fmt.format_value(key) if math.isfinite(key) else format_non_finite(key)
+        if not self._error:
+            self._error = (
+                f"unsupported map key of type: %!s(<nil>), key: <nil>, value: {_go_syntax(value)}"
+                if key is None
+                else f"yaml: invalid map key: {_go_syntax(key)}"
+            )
+        return ""
+
+
+def _go_syntax(value: Any) -> str:
+    """Format a value as Go's YAML errors show it: ``{"a": 1}`` becomes ``map[interface {}]interface {}{"a":1}``."""
+    return "<nil>" if value is None else fmt.go_syntax(value).replace("map[string]", "map[interface {}]")
+
+
+def _json_number(value: float) -> int | float:
+    """Return a YAML float as Kubernetes reads it: 3.0 becomes 3, while 3.5 and numbers beyond int64 stay floats."""
+    number = numeric.round_trip(value)
+    return number if number >= -(2**63) else value

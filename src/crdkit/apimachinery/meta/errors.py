@@ -1,0 +1,162 @@
+"""Validation errors for single fields, the equivalent of apimachinery's field.Error, and `ConversionFailed`.
+
+A field error is kept as data and formatted only when it is reported, because the wording depends on the release.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterable, Sequence
+from typing import Any, Final
+
+from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
+
+
+class ErrorKind(enum.Enum):
+    """The type of a field error: its reason in a StatusCause, and the label that starts its message."""
+
+    NOT_FOUND = ("FieldValueNotFound", "Not found")
+    REQUIRED = ("FieldValueRequired", "Required value")
+    DUPLICATE = ("FieldValueDuplicate", "Duplicate value")
+    INVALID = ("FieldValueInvalid", "Invalid value")
+    NOT_SUPPORTED = ("FieldValueNotSupported", "Unsupported value")
+    FORBIDDEN = ("FieldValueForbidden", "Forbidden")
+    TOO_LONG = ("FieldValueTooLong", "Too long")
+    TOO_MANY = ("FieldValueTooMany", "Too many")
+    INTERNAL = ("InternalError", "Internal error")
+    TYPE_INVALID = ("FieldValueTypeInvalid", "Invalid value")
+
+    def __init__(self, reason: str, label: str) -> None:
+        self.reason = reason
+        self.label = label
+
+
+class _Omitted(enum.Enum):
+    OMITTED = enum.auto()
+
+
+OMITTED: Final = _Omitted.OMITTED
+"""A value that is left out of the message."""
+_WITHOUT_VALUE: Final = (ErrorKind.REQUIRED, ErrorKind.FORBIDDEN, ErrorKind.TOO_LONG, ErrorKind.INTERNAL)
+
+
+@record
+class FieldError:
+    """A validation error in one field, such as ``spec.replicas: Invalid value: -1: must be positive``.
+
+    The parts of that message are ``path``, ``kind``, ``value`` and ``detail``. An error about the whole object has
+    the path ``<nil>``.
+    """
+
+    kind: ErrorKind
+    path: str
+    value: Any
+    detail: str
+
+    def body(self, kube: KubeVersion) -> str:
+        """Return the message without the field path, such as ``Invalid value: "x": must be shorter``."""
+        message = self.kind.label
+        if self.kind not in _WITHOUT_VALUE and self.value is not OMITTED:
+            message = f"{message}: {format_value(self.value, kube)}"
+        return f"{message}: {self.detail}" if self.detail else message
+
+    def text(self, kube: KubeVersion) -> str:
+        """Return the message, prefixed with the field path."""
+        return f"{self.path}: {self.body(kube)}"
+
+    def cause(self, kube: KubeVersion) -> JsonObject:
+        """Return the error as a StatusCause."""
+        return {"reason": self.kind.reason, "message": self.body(kube), "field": self.path}
+
+
+def format_value(value: Any, kube: KubeVersion) -> str:
+    """Format the value in a message like ``Invalid value: "x"``.
+
+    Older releases print lists and objects in Go syntax.
+    """
+    if isinstance(value, str | int | float):
+        return fmt.go_syntax(value)
+    if kube.has(Feature.JSON_ERROR_VALUES):
+        return fmt.to_json(value)
+    return '"null"' if value is None else fmt.go_syntax(value)
+
+
+def aggregate(errors: Iterable[FieldError], kube: KubeVersion) -> str:
+    """Format several field errors as one message."""
+    return join_messages(error.text(kube) for error in errors)
+
+
+def join_messages(messages: Iterable[str]) -> str:
+    """Combine error messages as Kubernetes does, dropping repeats: one gives ``a``, and two give ``[a, b]``."""
+    distinct = list(dict.fromkeys(messages))
+    return distinct[0] if len(distinct) == 1 else "[" + ", ".join(distinct) + "]"
+
+
+def _format_path(path: FieldPath | str) -> str:
+    return str(path) or "<nil>"
+
+
+def required(path: FieldPath | str, detail: str = "") -> FieldError:
+    """Return an error for a required field that is missing or empty."""
+    return FieldError(ErrorKind.REQUIRED, _format_path(path), "", detail)
+
+
+def invalid(path: FieldPath | str, value: Any, detail: str) -> FieldError:
+    """Return an error for an invalid value."""
+    return FieldError(ErrorKind.INVALID, _format_path(path), value, detail)
+
+
+def type_invalid(path: FieldPath | str, value: Any, detail: str) -> FieldError:
+    """Return an error for a value of the wrong type."""
+    return FieldError(ErrorKind.TYPE_INVALID, _format_path(path), value, detail)
+
+
+def not_supported(path: FieldPath | str, value: Any, supported: Sequence[str]) -> FieldError:
+    """Return an error for a value outside an enumeration, listing the supported values in the given order."""
+    detail = "supported values: " + ", ".join(fmt.quote(item) for item in supported) if supported else ""
+    return FieldError(ErrorKind.NOT_SUPPORTED, _format_path(path), value, detail)
+
+
+def duplicate(path: FieldPath | str, value: Any) -> FieldError:
+    """Return an error for a value that must be unique."""
+    return FieldError(ErrorKind.DUPLICATE, _format_path(path), value, "")
+
+
+def not_found(path: FieldPath | str, value: Any) -> FieldError:
+    """Return an error for a reference to something that does not exist."""
+    return FieldError(ErrorKind.NOT_FOUND, _format_path(path), value, "")
+
+
+def forbidden(path: FieldPath | str, detail: str) -> FieldError:
+    """Return an error for a field that may not be set in this situation."""
+    return FieldError(ErrorKind.FORBIDDEN, _format_path(path), "", detail)
+
+
+def internal(path: FieldPath | str, detail: str) -> FieldError:
+    """Return an error that was not caused by the user's input."""
+    return FieldError(ErrorKind.INTERNAL, _format_path(path), None, detail)
+
+
+def _plural(count: int, noun: str, kube: KubeVersion) -> str:
+    return noun if count == 1 and kube.has(Feature.SINGULAR_LIMIT_UNITS) else noun + "s"
+
+
+def too_long(path: FieldPath | str, limit: int, kube: KubeVersion) -> FieldError:
+    """Return an error for a value longer than ``limit`` bytes. A negative limit is left out of the message."""
+    detail = f"may not be more than {limit} {_plural(limit, 'byte', kube)}" if limit >= 0 else "value is too long"
+    return FieldError(ErrorKind.TOO_LONG, _format_path(path), "", detail)
+
+
+def too_many(path: FieldPath | str, count: int, limit: int, kube: KubeVersion) -> FieldError:
+    """Return an error for a list with more than ``limit`` items. A negative limit is left out of the message."""
+    detail = f"must have at most {limit} {_plural(limit, 'item', kube)}" if limit >= 0 else "has too many items"
+    return FieldError(ErrorKind.TOO_MANY, _format_path(path), count, detail)
+
+
+class ConversionFailed(Exception):
+    """An object could not be converted to another API version. The message matches kube-apiserver's."""

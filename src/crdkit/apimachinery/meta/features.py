@@ -1,0 +1,206 @@
+"""Every behaviour that differs between Kubernetes releases. Test for one with ``kube.has(Feature.WATCH_LIST)``.
+
+No other module compares versions. To support a new release, add it to `version` and add its changes here. The built-in
+kinds, fields and feature gates of each release are in the data files of `crdkit.apimachinery.scheme`.
+"""
+
+from __future__ import annotations
+
+import enum
+from typing import Final, NamedTuple
+
+
+class Feature(enum.Enum):
+    """A behaviour of kube-apiserver that only some Kubernetes releases have.
+
+    Each member gives the first release that has it, a description and, optionally, the release that removed it.
+    """
+
+    # Error messages
+    JSON_ERROR_VALUES = "1.34", "Field errors show null and composite values as JSON instead of Go syntax."
+    SINGULAR_LIMIT_UNITS = "1.34", 'A limit of one reads "1 byte" or "1 item".'
+    SHORT_ERROR_DETAILS = "1.34", "Error details do not repeat the field name or the error type."
+    LABEL_LENGTH_IN_BYTES = "1.35", 'Label length errors say "bytes" instead of "characters".'
+    LABEL_KEY_WORDING = "1.35", 'Errors say "a valid label key" instead of "a qualified name".'
+    NESTED_DECODE_ERROR_PATHS = "1.35", "JSON type errors name embedded structs and fields inside custom-decoded types."
+    RULE_ERRORS_SHOW_VALUE = "1.35", "A failed validation rule shows the value instead of its type."
+    INDEXED_OWNER_ERRORS = "1.37", "Owner reference errors have an index and report empty fields as required."
+    REQUIRED_CONDITION_FIELDS = "1.37", "Conditions report empty fields as required, and duplicates by item."
+
+    # CRDs and schemas
+    CRD_OBSERVED_GENERATION = "1.36", "The observedGeneration in a CRD's status and conditions is kept."
+    NAME_FORMATS = "1.35", "The string formats k8s-short-name and k8s-long-name are validated."
+    TYPED_FORMATS = "1.36", "A format applies only to its own type, and numbers must fit their format."
+    SYMMETRIC_INTEGER_TOLERANCE = "1.36", "The tolerance for floats that count as integers applies on both sides."
+    STRUCTURAL_DOCUMENTATION = "1.36", "Structural schemas keep, and OpenAPI publishes, example and externalDocs."
+    UNKNOWN_FORMAT_WARNINGS = "1.34", "Writing a CRD with an unrecognized format returns a warning."
+    NON_SCALAR_SET_WARNINGS = "1.37", "Writing a CRD with a set of objects or arrays returns a warning."
+    CRD_TABLE_COLUMNS = "1.37", "The table of CRDs shows their scope, versions and names."
+    MIGRATION_UPDATES_CRD = "1.36", "A storage version migration updates the CRD's conditions and storedVersions."
+    MIGRATION_API_BY_DEFAULT = "1.37", "StorageVersionMigration is served without being enabled."
+    TERMINATING_CRD_FORBIDS_CREATE = "1.34", "Creating under a terminating CRD is 403 instead of 405, even by apply."
+    BLANK_CA_BUNDLE_IS_SERVED = "1.34", "A CRD whose conversion caBundle is only white space accepts requests."
+    DELETED_CRD_IS_TERMINATING = "1.37", "A CRD with a deletionTimestamp rejects creates even after its cleanup."
+
+    # CEL
+    CEL_SEMVER = "1.33", "The semver library is available."
+    CEL_LIST_EXTENSIONS = "1.34", "The extended list library is available."
+    CEL_INCLUDES = "1.37", "The includes function is available."
+    CEL_BOUNDED_NAMES = "1.37", "Cost estimates assume that metadata.name has at most 253 characters."
+    CEL_BOUNDED_INT_OR_STRING = "1.34", "Cost estimates use the maxLength of an int-or-string field."
+    CEL_EMPTY_LAST_INDEX_OF = "1.34", "lastIndexOf on an empty string returns -1 instead of failing."
+    CEL_NULL_PROPERTY_EQUALITY = "1.34", "An object with a null property can equal another object."
+    STRICT_URL_PORTS = "1.36", "A URL's host may contain only one colon (Go 1.26)."
+
+    # Requests
+    OMIT_NULL_CREATION_TIMESTAMP = "1.34", "An unset creationTimestamp is omitted instead of null."
+    WATCH_LIST = "1.34", "Watches support sendInitialEvents, and default to it without a resourceVersion."
+    API_SERVICE_ENDPOINT_SLICES = "1.34", "An APIService's availability depends on EndpointSlices, not Endpoints."
+    EXACT_LIST_WAITS = "1.34", "A list at an exact future resourceVersion waits for it before failing."
+    BAD_DELETE_OPTIONS_ARE_400 = "1.35", "An undecodable DeleteOptions body is 400 instead of 500."
+    NOT_FOUND_BEFORE_UID_CHECK = "1.34", "Updating a missing object is 404 even if the request has a UID."
+    JSON_PATCH_REJECTS_SCALAR_ROOT = (
+        "1.35",
+        "Replacing the whole document with a scalar fails instead of being ignored.",
+    )
+    NEGOTIATE_BEFORE_LIST_OPTIONS = "1.36", "Lists and watches check the Accept header before their options."
+    NO_SERVICE_ACCOUNT_SECRETS_COLUMN = "1.35", "The table of ServiceAccounts has no Secrets column."
+    SHARD_SELECTOR = "1.36", "OpenAPI documents the shardSelector list parameter."
+    OPENAPI_OMITS_ELEMENT_DEFAULTS = "1.36", "Schemas of built-in list items and map values have no default."
+
+    # Pods
+    NO_APPARMOR_ANNOTATIONS = "1.34", "A new pod's AppArmor fields are not copied to annotations."
+    SEARCH_DOMAIN_PATTERN = "1.34", "The error for a DNS search domain quotes the pattern that allows underscores."
+    POD_LEVEL_RESOURCES = "1.34", "A pod can have requests and limits of its own."
+    SPREAD_SELECTOR_MERGE = "1.34", "A new pod's spread constraints absorb matchLabelKeys into their selectors."
+    MEMORY_LIMIT_DECREASE = "1.34", "A resize can add or lower a memory limit without restarting the container."
+    USER_NAMESPACES_FORBID_DEVICES = "1.34", "A pod in a user namespace cannot have volumeDevices."
+    DROP_CONTAINER_RESTART_POLICY = "1.34", "Unsupported container restart policies are dropped, not rejected.", "1.35"
+    FAILED_CONTAINER_STATUS = "1.35", "The Status column of a pod prefers a failed container to a completed one."
+    CONTAINER_RESTART_RULES = "1.35", "Any container can have a restart policy and restart rules."
+    ENV_FILES = "1.35", "An environment variable can come from a file."
+    IMAGE_VOLUMES = "1.35", "A volume can be an OCI image."
+    BINDING_COPIES_LABELS = "1.35", "A Binding's labels are copied to the pod."
+    BINDING_CLEARS_NOMINATION = "1.35", "A pod that is bound to a node has no nominatedNodeName."
+    POD_ERROR_WORDING = "1.35", "Some errors about tolerations, resize policies and CSI driver names are reworded."
+    EVICTION_CAUSES = "1.35", "A blocked eviction explains why a budget with enough healthy pods denies it."
+    RESTART_ALL_CONTAINERS = "1.36", "A restart rule can restart the whole pod."
+    POD_LEVEL_RESIZE = "1.36", "Pod-level resources can be resized."
+    INIT_CONTAINER_RESIZE = "1.36", "Init containers other than sidecars can be resized."
+    STRICT_IP_VALIDATION = "1.36", "Ambiguous IP addresses and CIDRs are rejected instead of causing a warning."
+
+    # Nodes and their policies
+    RUNTIME_HANDLER_REQUIRED = "1.36", "An empty RuntimeClass handler is a required value instead of an invalid one."
+    QUOTA_LIMIT_WARNINGS = "1.35", "Creating a quota whose requests exceed its limits returns a warning."
+
+    # Workloads and autoscalers
+    STATEFUL_SET_VALIDATES_TEMPLATES = "1.34", "The pod spec and claim templates of a StatefulSet are validated."
+    STATEFUL_SET_MAX_UNAVAILABLE = "1.37", "The rolling update of a StatefulSet has maxUnavailable."
+    MUTABLE_SUSPENDED_JOBS = "1.36", "A suspended Job's placement and resources may change, even after it has run."
+    JOB_START_TIME_WORDING = "1.36", "Changing a Job's startTime is an invalid value instead of a required one."
+    HPA_VALIDATES_API_VERSION = "1.34", "The apiVersion of an object that an autoscaler refers to is validated."
+    HPA_MAX_REPLICAS_REQUIRED = "1.36", "An autoscaler's maxReplicas of 0 is reported as a required value."
+    HPA_SCALE_TO_ZERO = "1.37", "An autoscaler's minReplicas may be 0."
+    HPA_GENERATION = "1.37", "Autoscalers have a generation."
+
+    # Networking and storage
+    PREFER_SAME_TRAFFIC_DISTRIBUTION = "1.34", "Services can prefer the same zone or node; endpoints have node hints."
+    HEADLESS_SERVICE_WARNINGS = "1.34", "Fields that a headless Service ignores cause warnings."
+    PREFER_CLOSE_DEPRECATED = "1.35", "The traffic distribution PreferClose causes a warning."
+    EXTERNAL_IPS_DEPRECATED = "1.36", "A Service's externalIPs cause a warning."
+    RELAXED_SERVICE_NAMES = "1.36", "The name of a Service may begin with a digit."
+    MUTABLE_CSI_NODE_ALLOCATABLE = "1.35", "CSI drivers can update how many volumes a node supports."
+    STORAGE_CLASS_IMMUTABLE_WORDING = "1.36", 'Changes to a StorageClass fail with "field is immutable".'
+
+    # Dynamic resource allocation
+    DEVICE_ERROR_PATHS = "1.35", "Duplicates are reported at the list item, and invalid map keys at the map."
+    SEPARATE_COUNTER_SLICES = "1.35", "Shared counters have ResourceSlices of their own, with other limits."
+    DEVICE_TAINT_EFFECT_NONE = "1.35", "A device can have 16 taints instead of 4, and their effect can be None."
+
+    # Server-side apply
+    PARTIAL_LIST_MAP_KEYS = "1.34", "An item of a map list may omit some of its keys."
+    STATUS_RESETS_ALL_VERSIONS = "1.35", "The reset fields of /status cover managers of every CRD version."
+    STATUS_RESETS_METADATA = "1.36", "Writers of a custom resource's /status do not own metadata fields."
+    CRD_STATUS_TRACKS_METADATA = "1.36", "Writers of a CRD's /status own the metadata fields that they change."
+    APPLY_KEEPS_EMPTY_CONTAINERS = "1.36", "A map or list emptied by an apply does not become null.", "1.37"
+    APPLY_ERRORS_SAY_PATCH = "1.37", "Errors in decoding an applied body call it a patch instead of YAML."
+
+    # Admission and authorization
+    IGNORABLE_UNDECODABLE_PATCH = "1.34", "An undecodable webhook patch is a failed call, subject to failurePolicy."
+    WEBHOOKS_SKIP_REVIEWS = "1.37", "Admission webhooks are not called for token reviews and access reviews."
+    TYPE_CHECK_UNKNOWN_PARAMS = "1.36", "Type checking declares params even if the schema of its kind is unknown."
+    UPGRADE_NEEDS_CREATE = "1.35", "Exec and port-forward need the create permission even over a WebSocket."
+    CONSTRAINED_IMPERSONATION = "1.36", "The constrained impersonation verbs are tried before the legacy verb."
+    TOKEN_REQUEST_UID = "1.34", "A TokenRequest has the UID of its ServiceAccount, which acts as a precondition."
+    STATIC_ADMISSION_NAMES = "1.36", "Names reserved for manifest-based admission configuration cause a warning."
+    STATIC_ADMISSION_NAMES_REJECTED = "1.37", "Names reserved for manifest-based admission are rejected on create."
+
+    def __init__(self, release: str, description: str, removed_in: str = "") -> None:
+        self.since = tuple(map(int, release.split(".")))
+        self.before = tuple(map(int, removed_in.split("."))) if removed_in else None
+        self.description = description
+
+
+GATES: Final = {
+    Feature.BINDING_CLEARS_NOMINATION: "ClearingNominatedNodeNameAfterBinding",
+    Feature.CONSTRAINED_IMPERSONATION: "ConstrainedImpersonation",
+    Feature.CONTAINER_RESTART_RULES: "ContainerRestartRules",
+    Feature.CRD_OBSERVED_GENERATION: "CRDObservedGenerationTracking",
+    Feature.ENV_FILES: "EnvFiles",
+    Feature.HPA_GENERATION: "HPAGeneration",
+    Feature.HPA_SCALE_TO_ZERO: "HPAScaleToZero",
+    Feature.IMAGE_VOLUMES: "ImageVolume",
+    Feature.INIT_CONTAINER_RESIZE: "InPlacePodVerticalScalingInitContainers",
+    Feature.MIGRATION_API_BY_DEFAULT: "StorageVersionMigrator",
+    Feature.MUTABLE_CSI_NODE_ALLOCATABLE: "MutableCSINodeAllocatableCount",
+    Feature.POD_LEVEL_RESIZE: "InPlacePodLevelResourcesVerticalScaling",
+    Feature.POD_LEVEL_RESOURCES: "PodLevelResources",
+    Feature.PREFER_SAME_TRAFFIC_DISTRIBUTION: "PreferSameTrafficDistribution",
+    Feature.RELAXED_SERVICE_NAMES: "RelaxedServiceNameValidation",
+    Feature.RESTART_ALL_CONTAINERS: "RestartAllContainersOnContainerExits",
+    Feature.SPREAD_SELECTOR_MERGE: "MatchLabelKeysInPodTopologySpreadSelectorMerge",
+    Feature.STATEFUL_SET_MAX_UNAVAILABLE: "MaxUnavailableStatefulSet",
+    Feature.STRICT_IP_VALIDATION: "StrictIPCIDRValidation",
+    Feature.WATCH_LIST: "WatchList",
+}
+"""The feature gate that turns each feature on or off, if it has one."""
+IMPLEMENTED_GATES: Final = frozenset((
+    *GATES.values(), "DRAAdminAccess", "DRAConsumableCapacity", "DRADeviceBindingConditions", "DRADeviceTaints",
+    "DRAExtendedResource", "DRAPartitionableDevices", "DRAPrioritizedList", "DRAResourceClaimDeviceStatus",
+    "DeploymentReplicaSetTerminatingReplicas", "DynamicResourceAllocation", "HPAConfigurableTolerance",
+    "HostnameOverride", "MutatingAdmissionPolicy", "OpenAPIEnums", "PodObservedGenerationTracking",
+    "DRADeviceTaintRules", "VolumeAttributesClass",
+))  # fmt: skip
+"""The gates that act as in kube-apiserver. Changing any other only keeps or drops fields, and causes a warning."""
+
+
+class SchemeNames(NamedTuple):
+    """The scheme names in errors such as ``no kind "X" is registered ... in scheme "scheme.go:30"``.
+
+    A scheme is one of kube-apiserver's registries of Go types. Its name is the file and line that created it, and so
+    varies between releases.
+    """
+
+    custom_resource: str
+    client: str
+    webhook: str
+    builtin: str = "k8s.io/kubernetes/pkg/api/legacyscheme/scheme.go:30"
+    options: str = "k8s.io/apimachinery/pkg/apis/meta/internalversion/scheme/register.go:27"
+
+
+_HANDLER: Final = "k8s.io/apiextensions-apiserver/pkg/apiserver/customresource_handler.go"
+_CLIENT: Final = "k8s.io/client-go/kubernetes/scheme/register.go"
+_WEBHOOK: Final = "k8s.io/apiserver/pkg/util/webhook/client.go"
+SCHEME_NAMES: Final = {
+    (1, 33): SchemeNames(f"{_HANDLER}:725", f"{_CLIENT}:84", f"{_WEBHOOK}:71"),
+    (1, 34): SchemeNames(
+        "pkg/apiserver/customresource_handler.go:730",
+        f"{_CLIENT}:84",
+        "pkg/util/webhook/client.go:71",
+        "pkg/api/legacyscheme/scheme.go:30",
+        "pkg/apis/meta/internalversion/scheme/register.go:27",
+    ),
+    (1, 35): SchemeNames(f"{_HANDLER}:781", f"{_CLIENT}:84", f"{_WEBHOOK}:71"),
+    (1, 36): SchemeNames(f"{_HANDLER}:781", f"{_CLIENT}:82", f"{_WEBHOOK}:71"),
+    (1, 37): SchemeNames(f"{_HANDLER}:781", f"{_CLIENT}:84", f"{_WEBHOOK}:74"),
+}

@@ -1,0 +1,94 @@
+"""kube-apiserver's ``--feature-gates`` and ``--runtime-config`` options, which turn features and APIs on or off."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable
+from typing import Final
+
+from crdkit.apimachinery.meta.features import IMPLEMENTED_GATES
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.scheme.feature_gates import known_gates
+from crdkit.apimachinery.scheme.kinds import MIGRATION, BuiltinKind, known_kinds, registered_api_versions
+
+_BOOLEANS: Final = {
+    **dict.fromkeys(("1", "t", "T", "true", "True", "TRUE"), True),
+    **dict.fromkeys(("0", "f", "F", "false", "False", "FALSE"), False),
+}
+_STAGES: Final = {"AllAlpha": "Alpha", "AllBeta": "Beta"}
+_WILDCARDS: Final = ("api/ga", "api/beta", "api/alpha", "api/all")
+"""The versions that each wildcard selects. A later one overrides an earlier one."""
+_DISPENSABLE_GROUPS: Final = ("resource.k8s.io", MIGRATION.group)
+"""The groups whose default versions can be turned off, because no controller or admission plugin needs them."""
+
+
+def configure(
+    kube: KubeVersion, feature_gates: Iterable[str], runtime_config: Iterable[str], warn: Callable[[str], object]
+) -> KubeVersion:
+    """Return a Kubernetes release with the given feature gates and APIs turned on or off.
+
+    Each item is the value of one flag, such as ``A=true,B=false`` or ``api/beta=true``. ``warn`` is called with a
+    message about the settings that crdkit does not implement. Raises `ValueError` if kube-apiserver would not start.
+    """
+    gates = {name.removeprefix("kube:"): on for name, on in _parse(feature_gates, implied="").items()}
+    apis = {re.sub("^api/v1", "v1", name): on for name, on in _parse(runtime_config, implied="true").items()}
+    if gates:
+        kube = kube._replace(flipped_gates=_flipped_gates(gates, kube))
+        if names := ", ".join(sorted(kube.flipped_gates - IMPLEMENTED_GATES)):
+            warn(f"crdkit does not implement these feature gates, and does not validate their fields: {names}")
+    return kube._replace(apis=_apis(apis, kube, warn)) if apis else kube
+
+
+def _parse(values: Iterable[str], *, implied: str) -> dict[str, bool]:
+    """Parse comma-separated lists of ``name=bool``. ``implied`` is the value of a name that has none."""
+    settings = {}
+    for setting in filter(None, (item.strip() for value in values for item in value.split(","))):
+        name, _, value = map(str.strip, setting.partition("="))
+        if (value or implied) not in _BOOLEANS:
+            raise ValueError(f"expected {name}=true or {name}=false, got {setting!r}")
+        settings[name] = _BOOLEANS[value or implied]
+    return settings
+
+
+def _flipped_gates(settings: dict[str, bool], kube: KubeVersion) -> frozenset[str]:
+    gates = known_gates(kube)
+    stages = {stage: settings.pop(name) for name, stage in _STAGES.items() if name in settings}
+    for name, on in settings.items():
+        if name not in gates:
+            raise ValueError(f"unrecognized feature gate: {name} (in Kubernetes {kube})")
+        if gates[name].locked and on != gates[name].default:
+            wanted, locked = ("true", "false") if on else ("false", "true")
+            raise ValueError(f"cannot set feature gate {name} to {wanted}, feature is locked to {locked}")
+    values = {
+        name: gate.default if gate.locked else stages.get(gate.stage, gate.default) for name, gate in gates.items()
+    }
+    values |= settings
+    for name, gate in gates.items():
+        if values[name] and (missing := " ".join(each for each in gate.requires if not values.get(each, True))):
+            raise ValueError(f"{name} is enabled, but depends on features that are disabled: [{missing}]")
+    return frozenset(name for name, on in values.items() if on != gates[name].default)
+
+
+def _apis(settings: dict[str, bool], kube: KubeVersion, warn: Callable[[str], object]) -> frozenset[tuple[str, bool]]:
+    kinds = known_kinds(kube)
+    served = {name for kind in kinds for name in (kind.api_version, kind.resource_path)}
+    registered = {*registered_api_versions(kube), *served, *_WILDCARDS, "api/legacy"}
+    for name, on in settings.items():
+        if name not in registered and name.rpartition("/")[0] not in registered:
+            raise ValueError(f"group version {name} has not been registered in Kubernetes {kube}")
+        if on and name not in served and name not in _WILDCARDS:
+            warn(f"crdkit does not serve the API {name}")
+    if settings.get("api/alpha", settings.get("api/all")):
+        warn("crdkit serves no alpha API other than MutatingAdmissionPolicy")
+    chosen = {kind: value for kind in kinds if (value := _setting(settings, kind)) is not None}
+    essential = {kind for kind in chosen if not kind.optional and kind.group not in _DISPENSABLE_GROUPS}
+    if kept := ", ".join(sorted({kind.api_version for kind in essential if not chosen[kind]})):
+        warn(f"crdkit cannot turn off these APIs, and serves them anyway: {kept}")
+    return frozenset((kind.resource_path, on) for kind, on in chosen.items() if kind not in essential)
+
+
+def _setting(settings: dict[str, bool], kind: BuiltinKind) -> bool | None:
+    """Return the value of the most specific setting that selects a resource, or None."""
+    maturity = next((level for level in ("alpha", "beta") if level in kind.version), "ga")
+    names = (kind.resource_path, kind.api_version, f"api/{maturity}", "api/all")
+    return next((settings[name] for name in names if name in settings), None)

@@ -1,0 +1,48 @@
+"""The entry point through which every create, update and delete runs admission webhooks and policies."""
+
+from __future__ import annotations
+
+from functools import cached_property
+from typing import TYPE_CHECKING
+
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.scheme import kinds
+from crdkit.apiserver.admission.configurations import Configurations
+from crdkit.apiserver.admission.context import PluginContext
+from crdkit.apiserver.admission.namespaces import Namespaces
+from crdkit.apiserver.admission.params import ParamSource
+from crdkit.apiserver.admission.prefilter import Prefilter
+from crdkit.apiserver.auth.authorization import Authorizer
+from crdkit.apiserver.storage.cache import Cache
+from crdkit.apiserver.webhooks.caller import Caller
+
+if TYPE_CHECKING:
+    from crdkit.apiserver.admission.chain import Chain
+
+
+class Admission:
+    """Runs the admission webhooks and policies for a write.
+
+    To save work, callers first ask ``mutating_prefilter`` or ``validating_prefilter`` whether any webhook or policy
+    might match the write. If none can, they skip `chain`.
+    """
+
+    def __init__(
+        self, cache: Cache, kube: KubeVersion, caller: Caller, authorizer: Authorizer, *, source: ParamSource
+    ) -> None:
+        self.configurations = Configurations(cache)
+        self.namespaces = Namespaces(cache)
+        self.mutating_prefilter = Prefilter(
+            self.configurations, kinds.MUTATING_WEBHOOKS, kinds.MUTATING_POLICY, kinds.MUTATING_POLICY_BINDING
+        )
+        self.validating_prefilter = Prefilter(
+            self.configurations, kinds.VALIDATING_WEBHOOKS, kinds.VALIDATING_POLICY, kinds.VALIDATING_POLICY_BINDING
+        )
+        self._context = PluginContext(kube, caller, authorizer, self.namespaces, source)
+
+    @cached_property
+    def chain(self) -> Chain:
+        """The webhooks and policies, which run through `Chain.mutate` and `Chain.validate`."""
+        from crdkit.apiserver.admission.chain import Chain  # noqa: PLC0415 (CEL is slow to import)
+
+        return Chain(self.configurations, self._context)

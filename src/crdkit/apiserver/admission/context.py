@@ -1,0 +1,21 @@
+"""Defines `PluginContext`, which gives admission plugins the authorizer, the webhook client and other dependencies."""
+
+from __future__ import annotations
+
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.admission.namespaces import Namespaces
+from crdkit.apiserver.admission.params import ParamSource
+from crdkit.apiserver.auth.authorization import Authorizer
+from crdkit.apiserver.webhooks.caller import Caller
+
+
+@record
+class PluginContext:
+    """The dependencies shared by all admission plugins of one server."""
+
+    kube: KubeVersion
+    caller: Caller
+    authorizer: Authorizer
+    namespaces: Namespaces
+    params: ParamSource

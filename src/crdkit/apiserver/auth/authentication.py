@@ -1,0 +1,102 @@
+"""Bearer token authentication: ServiceAccount tokens, and static tokens as in ``--token-auth-file``."""
+
+from __future__ import annotations
+
+import csv
+import os
+from collections.abc import Iterable, Mapping, Sequence
+from hashlib import blake2b
+from pathlib import Path
+
+from crdkit.apimachinery.meta.status import unauthorized
+from crdkit.apiserver.auth.service_accounts.tokens import Authenticated, InvalidToken, ServiceAccountTokens
+from crdkit.apiserver.auth.user import ANONYMOUS, AUTHENTICATED, User
+
+
+class TokenFileError(ValueError):
+    """A token file is unreadable or malformed."""
+
+
+class Authenticator:
+    """Authenticates bearer tokens: the static ones in ``tokens``, and ServiceAccount tokens.
+
+    ``audiences`` identify this API server, as in ``--api-audiences``. Static tokens are looked up by a hash with a
+    random key, to prevent timing attacks.
+    """
+
+    def __init__(
+        self,
+        tokens: Mapping[str, User],
+        service_accounts: ServiceAccountTokens | None = None,
+        audiences: Sequence[str] = (),
+    ) -> None:
+        self.service_accounts, self.audiences = service_accounts, audiences
+        self._key = os.urandom(32)
+        self._users = {self._digest(token): user.with_group(AUTHENTICATED) for token, user in tokens.items()}
+
+    def authenticate(self, authorization: str, warnings: list[str]) -> User:
+        """Return the user for an Authorization header, or the anonymous user if it has no bearer token.
+
+        A warning for the client is appended to ``warnings`` if the header is ignored because of an extra space.
+        Raises `StatusError` (401) for an invalid token.
+        """
+        words = authorization.strip().split(" ", 2)
+        if len(words) < 2 or words[0].lower() != "bearer":
+            return ANONYMOUS
+        if not (token := words[1]):
+            warnings.append(
+                "the provided Authorization header contains extra space before the bearer token, and is ignored"
+            )
+            return ANONYMOUS
+        try:
+            return self._users.get(self._digest(token)) or self._review_service_account(token, self.audiences).user
+        except InvalidToken as error:
+            raise unauthorized() from error
+
+    def review(self, token: str, audiences: Sequence[str] = ()) -> Authenticated:
+        """Return the user of a bearer token, and which of ``audiences`` the token is valid for.
+
+        ``audiences`` defaults to the API server's own. Raises `InvalidToken` if the token is invalid or matches
+        none.
+        """
+        if user := self._users.get(self._digest(token)):
+            matching = [audience for audience in self.audiences if not audiences or audience in audiences]
+            if matching or not audiences:
+                return Authenticated(user, matching)
+        return self._review_service_account(token, audiences or self.audiences)
+
+    def _review_service_account(self, token: str, audiences: Sequence[str]) -> Authenticated:
+        if self.service_accounts is None:
+            raise InvalidToken
+        return self.service_accounts.authenticate(token, audiences, self.audiences)
+
+    def _digest(self, token: str) -> bytes:
+        return blake2b(self._key + token.encode("utf-8", "surrogateescape")).digest()
+
+
+def read_token_file(path: Path) -> dict[str, User]:
+    """Read users by token from a CSV file of ``token,user,uid,"group,group"`` rows. Raises `TokenFileError`."""
+    try:
+        with path.open(newline="", encoding="utf-8") as lines:
+            return _parse_tokens(lines, str(path))
+    except (OSError, UnicodeDecodeError, csv.Error) as error:
+        msg = f"token file '{path}' cannot be read: {error}"
+        raise TokenFileError(msg) from error
+
+
+def _parse_tokens(lines: Iterable[str], path: str) -> dict[str, User]:
+    """Parse the CSV lines of a static token file into users by token. If a token is repeated, its last row wins.
+
+    ``path`` is used only in the message of the `TokenFileError` for a row with too few columns.
+    """
+    users: dict[str, User] = {}
+    for record in csv.reader(lines):
+        if not record:
+            continue
+        if len(record) < 3:
+            msg = f"token file '{path}' must have at least 3 columns (token, user name, user uid), found {len(record)}"
+            raise TokenFileError(msg)
+        token, name, uid, *groups = record
+        if token:
+            users[token] = User(name, tuple(groups[0].split(",")) if groups else (), uid)
+    return users

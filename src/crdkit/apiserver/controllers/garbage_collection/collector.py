@@ -1,0 +1,198 @@
+"""The garbage collector, which deletes objects whose ownerReferences all point to deleted owners.
+
+It rebuilds its state from the stored objects at start-up, so an interrupted cascading deletion resumes.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import time
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.apimachinery.gocompat import fmt, json
+from crdkit.apimachinery.meta.status import PlainTextError, StatusError
+from crdkit.apimachinery.meta.time_slice import time_sliced
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION, EVENT
+from crdkit.apiserver.controllers.client import controller_user
+from crdkit.apiserver.controllers.controller import Controller
+from crdkit.apiserver.controllers.events import new_event
+from crdkit.apiserver.controllers.garbage_collection.decision import (
+    Delete,
+    Owner,
+    OwnerState,
+    RemoveFinalizer,
+    RemoveOwners,
+    decide,
+    default_policy,
+)
+from crdkit.apiserver.controllers.garbage_collection.index import DependencyIndex
+from crdkit.apiserver.controllers.garbage_collection.kinds import KindMapper, group_of
+from crdkit.apiserver.controllers.garbage_collection.owners import OwnerResolver
+from crdkit.apiserver.controllers.garbage_collection.waitlist import CRDWaitlist
+from crdkit.apiserver.registry.resource import Resource
+from crdkit.apiserver.resources.registry import Registry
+from crdkit.apiserver.storage.types import Entry, Event, EventKind
+
+logger = logging.getLogger(__name__)
+
+_COMPONENT: Final = "garbage-collector-controller"
+USER: Final = controller_user("generic-garbage-collector")
+
+
+class _NotServed(Exception):
+    """Raised when an object cannot be changed because its CRD, in the API group ``group``, is not being served."""
+
+    def __init__(self, group: str) -> None:
+        self.group = group
+
+
+class GarbageCollector(Controller):
+    """Deletes objects whose owners are gone, and completes foreground and orphan deletions.
+
+    Objects to check are queued by storage key, such as ``/registry/pods/default/web``.
+    """
+
+    prefix = ""
+    workers = 20  # as in kube-controller-manager; concurrent writes share a commit
+
+    def __init__(self, registry: Registry) -> None:
+        super().__init__(registry)
+        self._index = DependencyIndex()
+        self._waitlist = CRDWaitlist()
+        self._kinds = KindMapper(registry)
+        self._owners = OwnerResolver(self.cache, self._kinds, self._index)
+        self._reported: dict[str, set[str]] = {}
+        """For each key, the UIDs of the cross-namespace owners already reported in an Event."""
+
+    @override
+    def on_event(self, event: Event) -> None:
+        key = event.key
+        if key.startswith(EVENT.prefix):  # Kubernetes does not collect Events either
+            return
+        if key.startswith(CUSTOM_RESOURCE_DEFINITION.prefix):
+            group = key.removeprefix(CUSTOM_RESOURCE_DEFINITION.prefix).partition(".")[2]
+            self.queue.add(*self._waitlist.take(group))
+        if event.kind is EventKind.DELETE:
+            if event.previous is not None and len(self._index):
+                self.queue.add(*self._index.remove(key, json.decode(event.previous.value)["metadata"].get("uid", "")))
+        elif b'"ownerReferences"' in event.value or b'"deletionTimestamp"' in event.value or self._index.tracks(key):
+            self.queue.add(*self._index.put(key, json.decode(event.value)["metadata"]))
+        if not self._index.tracks(key):
+            self._waitlist.remove(key)
+            self._reported.pop(key, None)
+
+    @override
+    async def reconcile(self, key: str) -> None:
+        entry = self.cache.get(key)
+        if entry is None:
+            return
+        obj: JsonObject = json.decode(entry.value)
+        metadata = obj["metadata"]
+        decision = decide(metadata, await self._classify_owners(key, obj), self._index.summary(metadata.get("uid", "")))
+        try:
+            match decision:
+                case Delete():
+                    await self._delete(entry, metadata, decision)
+                case RemoveOwners(uids):
+                    await self._remove_owners(key, uids)
+                case RemoveFinalizer():
+                    await self._remove_finalizer(entry, metadata, decision)
+        except _NotServed as error:
+            self._wait_for_crd(error.group, key)
+        except PlainTextError:  # the CRD stopped being served during the request
+            self.queue.add_after(key, 1.0)
+        except StatusError as error:
+            if error.status.get("reason") == "Conflict":
+                self.queue.add(key)
+            elif error.status.get("reason") != "NotFound":
+                raise
+
+    def _wait_for_crd(self, group: str, key: str) -> None:
+        if self.cache.get(key) is not None:
+            self._waitlist.add(group, key)
+
+    async def _classify_owners(self, key: str, obj: JsonObject) -> list[Owner]:
+        """Look up each owner in an object's ownerReferences, and return its UID and state, such as present or absent.
+
+        If an owner turns out to be in another namespace, which is not allowed, this also creates a Warning Event.
+        """
+        namespace, owners = obj["metadata"].get("namespace", ""), []
+        async for reference in time_sliced(obj["metadata"].get("ownerReferences") or ()):
+            state = self._owners.state(reference, namespace)
+            if state is None:
+                self._wait_for_crd(reference.get("apiVersion", "").rpartition("/")[0], key)
+            elif state in (OwnerState.ABSENT, OwnerState.INVALID) and self._owners.is_elsewhere(reference, namespace):
+                await self._report_once(key, obj, reference)
+            owners.append(Owner(reference.get("uid", ""), state or OwnerState.PRESENT))
+        return owners
+
+    async def _report_once(self, key: str, obj: JsonObject, reference: JsonObject) -> None:
+        if not self._index.tracks(key) or reference["uid"] in self._reported.setdefault(key, set()):
+            return
+        self._reported[key].add(reference["uid"])
+        try:
+            await self.client.write("create", EVENT, _invalid_namespace_event(obj, reference), USER)
+        except StatusError as error:
+            logger.info("an Event about %s was rejected: %s", key, error)
+
+    async def _delete(self, entry: Entry, metadata: JsonObject, decision: Delete) -> None:
+        resource, references = self._resource(entry.key), metadata["ownerReferences"]
+        preconditions = {"uid": metadata.get("uid")}
+        if decision.unblock and any(reference.get("blockOwnerDeletion") for reference in references):
+            unblocked = [{**reference, "blockOwnerDeletion": False} for reference in references]
+            await self.client.patch_metadata(resource, entry, {"ownerReferences": unblocked}, USER)
+        else:
+            preconditions["resourceVersion"] = str(entry.revision)
+        options = {
+            "preconditions": preconditions,
+            "propagationPolicy": decision.propagation or default_policy(metadata),
+        }
+        await self.client.delete(resource, entry.key, options, USER)
+
+    async def _remove_owners(self, key: str, uids: frozenset[str]) -> None:
+        """Remove owner references from an object, retrying if it changes concurrently."""
+        while (entry := self.cache.get(key)) is not None:
+            references = json.decode(entry.value)["metadata"].get("ownerReferences") or []
+            kept = [reference for reference in references if reference.get("uid") not in uids]
+            try:
+                if len(kept) < len(references):
+                    await self.client.patch_metadata(
+                        self._resource(key), entry, {"ownerReferences": kept or None}, USER
+                    )
+            except StatusError:
+                if self.cache.get(key) is entry:
+                    raise
+            else:
+                return
+
+    async def _remove_finalizer(self, entry: Entry, metadata: JsonObject, decision: RemoveFinalizer) -> None:
+        if decision.orphan:
+            dependents, uids = self._index.dependents(metadata["uid"]), frozenset((metadata["uid"],))
+            for start in range(0, len(dependents), self.workers):
+                batch = dependents[start : start + self.workers]
+                await asyncio.gather(*(self._remove_owners(key, uids) for key in batch))
+        kept = [name for name in metadata["finalizers"] if name != decision.finalizer]
+        await self.client.patch_metadata(self._resource(entry.key), entry, {"finalizers": kept or None}, USER)
+
+    def _resource(self, key: str) -> Resource:
+        resource = self._kinds.resource(key)
+        if resource is None:
+            raise _NotServed(group_of(key))
+        return resource
+
+
+def _invalid_namespace_event(obj: JsonObject, reference: JsonObject) -> JsonObject:
+    """Return the Warning Event for an object whose owner reference points into another namespace."""
+    namespace = obj["metadata"].get("namespace", "")
+    kind = f"{reference.get('apiVersion', '')}/{reference.get('kind', '')}"
+    owner = f"[{kind}, namespace: {namespace}, name: {reference.get('name', '')}, uid: {reference.get('uid', '')}]"
+    message = f"ownerRef {owner} does not exist in namespace {fmt.quote(namespace)}"
+    name = f"{obj['metadata']['name']}.{time.time_ns():016x}"
+    event = new_event(
+        obj, "Warning", name=name, component=_COMPONENT, reason="OwnerRefInvalidNamespace", message=message
+    )
+    return event | {"reportingComponent": _COMPONENT}

@@ -1,0 +1,59 @@
+"""Find out whether the owner that an ownerReference names still exists."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.gocompat.lru import LRUCache
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import NAMESPACE
+from crdkit.apiserver.controllers.garbage_collection.decision import OwnerState, waits_for_dependents
+from crdkit.apiserver.controllers.garbage_collection.index import DependencyIndex
+from crdkit.apiserver.controllers.garbage_collection.kinds import KindMapper, Location
+from crdkit.apiserver.storage.cache import Cache
+
+_MAX_CACHED_BYTES: Final = 1024 * 1024
+
+
+class OwnerResolver:
+    """Checks whether the owners named in ownerReferences exist. It caches results, as many objects share an owner."""
+
+    def __init__(self, cache: Cache, kinds: KindMapper, index: DependencyIndex) -> None:
+        self._cache, self._kinds, self._index = cache, kinds, index
+        self._decoded: LRUCache[tuple[str, int], tuple[str, OwnerState]] = LRUCache(_MAX_CACHED_BYTES)
+
+    def state(self, reference: JsonObject, namespace: str) -> OwnerState | None:
+        """Look up whether the owner in an ownerReference exists, is gone or is in foreground deletion.
+
+        ``namespace`` is the namespace of the dependent object, or "" if that object is cluster-scoped. Returns
+        ``INVALID`` if a cluster-scoped object names a namespaced owner, and None if the state is unknown because the
+        owner's kind is not served.
+        """
+        location = self._kinds.locate(reference.get("apiVersion", ""), reference.get("kind", ""))
+        if location is not None and location.namespaced and not namespace:
+            return OwnerState.INVALID
+        if self._index.saw_deletion(reference.get("uid", "")):
+            return OwnerState.ABSENT
+        return None if location is None else self._state_in(location, namespace, reference)
+
+    def is_elsewhere(self, reference: JsonObject, namespace: str) -> bool:
+        """Return whether an ownerReference wrongly points to an object in a namespace other than ``namespace``."""
+        location = self._kinds.locate(reference.get("apiVersion", ""), reference.get("kind", ""))
+        if location is None or not location.namespaced or self._index.saw_deletion(reference.get("uid", "")):
+            return False
+        names = {entry.key.removeprefix(NAMESPACE.prefix) for entry in self._cache.list(NAMESPACE.prefix).entries}
+        return any(self._state_in(location, name, reference) is not OwnerState.ABSENT for name in names - {namespace})
+
+    def _state_in(self, location: Location, namespace: str, reference: JsonObject) -> OwnerState:
+        entry = self._cache.get(location.key(namespace, reference.get("name", "")))
+        if entry is None:
+            return OwnerState.ABSENT
+        decoded = self._decoded.get((entry.key, entry.revision))
+        if decoded is None:
+            metadata = json.decode(entry.value)["metadata"]
+            state = OwnerState.WAITING if waits_for_dependents(metadata) else OwnerState.PRESENT
+            decoded = metadata.get("uid", ""), state
+            self._decoded.put((entry.key, entry.revision), decoded, len(entry.key))
+        uid, state = decoded
+        return state if uid == reference.get("uid") else OwnerState.ABSENT

@@ -1,0 +1,44 @@
+"""The controller that completes the graceful deletion of pods, which is a kubelet's job on a real cluster."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.scheme.kinds import LEASE, find_kind
+from crdkit.apiserver.controllers.client import controller_user, ignore_concurrent_changes
+from crdkit.apiserver.controllers.controller import Controller, is_terminating
+from crdkit.apiserver.storage.types import Event
+
+_POD: Final = find_kind("v1", "Pod")
+_USER: Final = controller_user("pod-garbage-collector")
+_RECHECK_SECONDS: Final = 5.0
+
+
+class PodTerminationController(Controller):
+    """Stands in for the kubelet by removing terminating pods at once, without waiting for their grace period.
+
+    A pod whose node has a heartbeat Lease is left to that node's kubelet.
+    """
+
+    prefix = _POD.prefix
+    workers = 4
+
+    @override
+    def on_event(self, event: Event) -> None:
+        if is_terminating(event.value):
+            self.queue.add(event.key)
+
+    @override
+    async def reconcile(self, key: str) -> None:
+        entry = self.cache.get(key)
+        if entry is None or not (pod := json.decode(entry.value))["metadata"].get("deletionGracePeriodSeconds"):
+            return
+        if self.cache.get(f"{LEASE.prefix}kube-node-lease/{pod['spec'].get('nodeName')}"):
+            self.queue.add_after(key, _RECHECK_SECONDS)  # A node with a heartbeat has a kubelet to do this.
+            return
+        options = {"gracePeriodSeconds": 0, "preconditions": {"uid": pod["metadata"]["uid"]}}
+        with ignore_concurrent_changes():
+            await self.client.delete(self.registry.resource_of(_POD), key, options, _USER)

@@ -1,0 +1,61 @@
+"""Converts custom resources with a user's Python function in place of a conversion webhook, for offline tools.
+
+The function's results are validated like those of a webhook.
+"""
+
+from __future__ import annotations
+
+import traceback
+from collections.abc import Callable
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.errors import ConversionFailed
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.conversion.validation import validate_converted
+
+ConversionFunction = Callable[[JsonObject, str], JsonObject]
+"""Takes an object, which it may modify, and the desired apiVersion, and returns the converted object."""
+
+
+def describe_exception(error: BaseException) -> str:
+    """Format an exception from a user's conversion code as one line, such as ``KeyError: 'spec'``."""
+    return f"{type(error).__name__}: {' '.join(str(error).split())}".removesuffix(": ")
+
+
+def _location(error: BaseException) -> str:
+    """Return `` (FILE:LINE)`` for the place where the user's conversion function failed, or "" if it is unknown.
+
+    That is the deepest traceback frame in the function's own file, so frames in libraries are skipped.
+    """
+    frames = traceback.extract_tb(error.__traceback__)[1:]
+    own = [frame for frame in frames if frame.filename == frames[0].filename != json.__file__]
+    return f" ({own[-1].filename}:{own[-1].lineno})" if own else ""
+
+
+class FunctionConverter:
+    """Converts custom resources between API versions by calling a user's Python function instead of a webhook."""
+
+    def __init__(self, function: ConversionFunction, *, kube: KubeVersion) -> None:
+        self._function = function
+        self._kube = kube
+
+    async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
+        """Call the user's conversion function on a copy of ``obj``, and return the object in ``api_version``.
+
+        Raises `ConversionFailed` if the function raises an exception, or if its result fails the checks that apply
+        to a conversion webhook's result.
+        """
+        subject = f"conversion function for {obj['apiVersion']}, Kind={obj['kind']}"
+        try:
+            returned = self._function(json.decode(json.encode(obj)), api_version)
+            converted = json.decode(json.encode(returned))
+        except (Exception, SystemExit) as error:
+            raise ConversionFailed(f"{subject} failed: {describe_exception(error)}{_location(error)}") from error
+        if type(converted) is not dict:
+            raise ConversionFailed(
+                f"{subject} returned {'None' if converted is None else type(returned).__name__}, not an object"
+            )
+        return validate_converted(
+            obj, converted, api_version, raw_json=lambda: json.encode(converted).decode(), kube=self._kube
+        )

@@ -1,0 +1,138 @@
+"""Passes an authorized request to the code that serves it: an API verb, or a handler for a path like ``/version``."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+
+from crdkit.apimachinery.meta.status import PlainTextError, StatusError
+from crdkit.apimachinery.scheme.kinds import STREAMING_SUBRESOURCES
+from crdkit.apiserver.endpoints import negotiation, rendering
+from crdkit.apiserver.endpoints.messages import JSON, MAX_BODY_BYTES, PROTOBUF, HttpRequest, HttpResponse, PathHandler
+from crdkit.apiserver.endpoints.negotiation import Media, Payload
+from crdkit.apiserver.endpoints.responses import render_body
+from crdkit.apiserver.endpoints.routing import Router
+from crdkit.apiserver.endpoints.watch_stream import WatchStream
+from crdkit.apiserver.registry.chunked_body import ChunkedBody
+from crdkit.apiserver.registry.request import Request, WatchResponse
+from crdkit.apiserver.resources.apiregistration.availability import NOT_PROXIED
+from crdkit.apiserver.resources.registry import Registry
+
+
+class Dispatcher:
+    """Sends each authorized request to its handler, and encodes the response as the client asked.
+
+    Requests for resources go to ``registry``. For other paths, such as ``/version``, ``path_handlers`` are tried in
+    order.
+    """
+
+    def __init__(self, registry: Registry, path_handlers: Sequence[PathHandler]) -> None:
+        self._registry = registry
+        self._router = Router(registry)
+        self._path_handlers = path_handlers
+        self._watches: set[WatchStream] = set()
+        self._stopping = False
+
+    def end_watches(self) -> None:
+        """End all open watches because the server is shutting down. Watches that start later end immediately."""
+        self._stopping = True
+        for stream in self._watches:
+            stream.end()
+
+    async def dispatch(self, request: HttpRequest) -> HttpResponse:
+        """Return the response to an authorized request. Raises `StatusError` or `PlainTextError`."""
+        if self._registry.remote_apis.by_name:
+            self._reject_remote_api(request.path)
+        if not request.info.is_resource:
+            return await self._serve_path(request)
+        api_request = _api_request(request)
+        payload = self._router.route(request, api_request)
+        request.routed = True
+        is_write = api_request.verb not in ("get", "list", "watch")
+        if api_request.subresource in STREAMING_SUBRESOURCES:
+            media = Media()
+        else:
+            media = self._negotiate(request, api_request, payload)
+            api_request.response_format = media.response_format
+            if is_write:
+                await self._read_body(request, api_request)
+        result = await self._registry.handle(api_request)
+        if isinstance(result, WatchResponse):
+            return self._start_watch(result, media)
+        if is_write:
+            request.changed = api_request.changed
+            await self._registry.cache.flush_watches()  # Operators expect their informers to have their own writes.
+        if request.audit_bodies is not None:
+            if isinstance(result.body, ChunkedBody) and len(result.body) <= MAX_BODY_BYTES:
+                result.body = result.body.joined()
+            request.audit_bodies["responseObject"] = result.body
+        if not result.body:
+            return HttpResponse(b"", result.code)
+        return HttpResponse(await render_body(request, result.body, media), result.code, media.type)
+
+    def _reject_remote_api(self, path: str) -> None:
+        match path.split("/", 4):
+            case ["", "apis", group, version, *_] if api := self._registry.remote_apis.by_name.get(
+                f"{version}.{group}"
+            ):
+                raise PlainTextError(503, "service unavailable\n" if api.is_failing else f"{NOT_PROXIED.message}\n")
+
+    async def _serve_path(self, request: HttpRequest) -> HttpResponse:
+        for handler in self._path_handlers:
+            if (response := await handler.handle(request)) is None:
+                continue
+            body = response.body
+            if isinstance(body, bytes) and body and response.content_type.startswith(JSON) and not response.encoded:
+                response.body = await render_body(request, body, Media())
+            return response
+        raise self._router.not_found(request.path)
+
+    def _negotiate(self, request: HttpRequest, api_request: Request, payload: Payload) -> Media:
+        try:
+            return negotiation.for_objects(request.headers.get(b"accept"), payload)
+        except StatusError:
+            self._registry.check_read(api_request)  # some errors in the options take precedence
+            raise
+
+    async def _read_body(self, request: HttpRequest, api_request: Request) -> None:
+        """Read the HTTP request's body and content type into ``api_request``. The body of a DELETE is optional."""
+        verb = api_request.verb
+        if verb in ("delete", "deletecollection") and not await request.read_body():
+            return
+        content_type = request.headers.get(b"content-type")
+        if verb == "patch":
+            api_request.content_type = content_type.partition(";")[0]  # validated by the router
+        else:
+            try:
+                api_request.content_type = negotiation.check_body_type(content_type)
+            except StatusError:
+                await self._registry.check_options(api_request)  # some errors in the options take precedence
+                raise
+        api_request.body = await request.read_body()
+
+    def _start_watch(self, watch: WatchResponse, media: Media) -> HttpResponse:
+        content_type = negotiation.stream_type(media)
+        transcode = partial(rendering.render_protobuf_events, self._registry.kube) if media.type == PROTOBUF else None
+        stream = WatchStream(watch.events, watch.timeout, self._watches, transcode)
+        if self._stopping:
+            stream.end()
+        return HttpResponse(stream, content_type=content_type)
+
+
+def _api_request(request: HttpRequest) -> Request:
+    info = request.info
+    return Request(
+        info.verb,
+        info.group,
+        info.version,
+        info.resource,
+        info.subresource,
+        info.namespace,
+        info.name if info.named_in_path else "",
+        request.query,
+        request.user,
+        request.headers.get(b"user-agent"),
+        request.warnings,
+        request.audit_annotations,
+        audit_bodies=request.audit_bodies,
+    )

@@ -1,0 +1,156 @@
+"""The server's HTTP request and response classes, and the signatures of handlers and filters (middleware)."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
+from dataclasses import field
+from typing import Any, Final, Protocol
+
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.status import StatusError, bad_request, failure
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.apiserver.auth.authorization import Decision
+from crdkit.apiserver.auth.user import ANONYMOUS, User
+from crdkit.apiserver.endpoints.request_info import RequestInfo
+from crdkit.apiserver.endpoints.watch_stream import WatchStream
+from crdkit.apiserver.registry.chunked_body import ChunkedBody
+from crdkit.apiserver.registry.request import Query
+
+JSON: Final = "application/json"
+YAML: Final = "application/yaml"
+PROTOBUF: Final = "application/vnd.kubernetes.protobuf"
+TEXT: Final = "text/plain; charset=utf-8"
+MAX_BODY_BYTES: Final = 3 * 1024 * 1024
+"""The limit on a request body, as in kube-apiserver."""
+
+_UNRESOLVED: Final = RequestInfo.for_path(verb="", path="")
+
+
+class Headers:
+    """Request headers, built from ASGI's list of (lowercase name, value) pairs."""
+
+    __slots__ = ("_fields", "_first")
+
+    def __init__(self, fields: Sequence[tuple[bytes, bytes]]) -> None:
+        self._fields = fields
+        self._first = dict(reversed(fields))
+
+    def get(self, name: bytes) -> str:
+        """Return the first value of a header, or an empty string."""
+        value = self._first.get(name)
+        return value.decode("utf-8", "surrogateescape").strip(" \t") if value else ""
+
+    def with_prefix(self, prefix: bytes) -> list[tuple[str, str]]:
+        """Return the headers whose names start with ``prefix``, in the order they were sent."""
+        if prefix not in b" ".join(self._first):
+            return []
+        return [
+            (name.decode("latin-1"), value.decode("utf-8", "surrogateescape").strip(" \t"))
+            for name, value in self._fields
+            if name.startswith(prefix)
+        ]
+
+
+@record(frozen=False)
+class HttpRequest:
+    """An HTTP request. Middleware adds to it along the way, for example the Kubernetes verb and the user."""
+
+    method: str
+    path: str
+    query: Query
+    headers: Headers
+    body: bytes | Callable[[], Awaitable[Mapping[str, Any]]] = b""
+    """The body, or ASGI's ``receive`` function if it has not been read yet; use `read_body`."""
+    client_address: str = ""
+    client_certificate: tuple[Mapping[str, Any], bytes] | None = None
+    """The verified client certificate, as `ssl.SSLSocket.getpeercert` returns it: parsed, and in DER."""
+    abort_connection: Callable[[], None] | None = None
+
+    audit_id: str = ""
+    kube: KubeVersion = DEFAULT
+    """The Kubernetes version that the server emulates."""
+    info: RequestInfo = _UNRESOLVED
+    authenticated_user: User | None = None
+    user: User = ANONYMOUS
+    """The effective user: the authenticated one, or the one being impersonated."""
+    routed: bool = False
+    """Whether ``info`` names a resource, subresource and verb that are served."""
+    changed: bool = False
+    """Whether the request has created, modified or deleted its object."""
+    warnings: list[str] = field(default_factory=list)
+    decision: Decision | None = None
+    """The result of authorization, if the request got that far."""
+    audit_annotations: dict[str, str] = field(default_factory=dict)
+    audit_bodies: dict[str, bytes | ChunkedBody] | None = None
+    """Collects ``requestObject`` and ``responseObject`` as JSON, if the audit log wants them."""
+
+    @property
+    def in_process(self) -> bool:
+        """Whether the request is a direct call from this process, such as from the test client, with no connection."""
+        return self.abort_connection is None
+
+    async def read_body(self) -> bytes:
+        """Return the body, receiving it on the first call. Raises `StatusError` if it is too large or incomplete."""
+        if not isinstance(self.body, bytes):
+            received, more = bytearray(), True
+            while more and len(received) <= MAX_BODY_BYTES:
+                event = await self.body()
+                if event["type"] != "http.request":
+                    raise bad_request("the client disconnected before the end of the request body")
+                received += event.get("body", b"")
+                more = event.get("more_body", False)
+            self.body = bytes(received)
+        if len(self.body) > MAX_BODY_BYTES:
+            message = f"Request entity too large: limit is {MAX_BODY_BYTES}"
+            raise StatusError(failure(413, "RequestEntityTooLarge", message))
+        return self.body
+
+
+class Tunnel(Protocol):
+    """The raw bytes of a connection that no longer speaks HTTP."""
+
+    async def read(self) -> bytes:
+        """Return the next bytes from the client, or empty bytes once it has disconnected."""
+
+    async def write(self, data: bytes) -> None:
+        """Send bytes to the client. Raises `ConnectionError` if it has disconnected."""
+
+    def close(self) -> None:
+        """Close the connection after sending what is buffered."""
+
+
+Upgrade = Callable[[Tunnel], Coroutine[Any, Any, None]]
+"""Takes over a connection: sends the 101 response, and then speaks another protocol. May raise `ConnectionError`."""
+
+
+@record(frozen=False)
+class HttpResponse:
+    """An HTTP response.
+
+    The body of a watch is a `WatchStream`. Code that discards such a response must close the stream, or it leaks.
+    """
+
+    body: bytes | ChunkedBody | WatchStream
+    code: int = 200
+    content_type: str = JSON
+    cache_control: str = "no-cache, private"
+    headers: Sequence[tuple[str, str]] = ()
+    encoded: bool = False
+    """Whether the body is final and must not be indented or compressed."""
+    status: JsonObject | None = None
+    """The Status object of a failed request."""
+    upgrade: Upgrade | None = None
+
+
+Handler = Callable[[HttpRequest], Awaitable[HttpResponse]]
+Filter = Callable[[Handler, HttpRequest], Awaitable[HttpResponse]]
+"""A step of the handler chain. It is called with the rest of the chain and the request."""
+
+
+class PathHandler(Protocol):
+    """Serves non-resource paths, such as discovery or OpenAPI. It receives requests of every method."""
+
+    async def handle(self, request: HttpRequest, /) -> HttpResponse | None:
+        """Return the response, or None if this handler does not serve the path. May raise `StatusError`."""
+        ...

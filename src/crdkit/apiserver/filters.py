@@ -1,0 +1,118 @@
+"""The steps that every HTTP request passes through. `crdkit.apiserver.app` runs them in order."""
+
+from __future__ import annotations
+
+import logging
+from typing import Final, Protocol
+
+from crdkit.apimachinery.gocompat import duration, json
+from crdkit.apimachinery.gocompat.nesting import MAX_DEPTH
+from crdkit.apimachinery.meta.status import PlainTextError, StatusError, bad_request, failure, internal_error
+from crdkit.apiserver.auth import certificates
+from crdkit.apiserver.auth.authentication import Authenticator
+from crdkit.apiserver.endpoints import negotiation, rendering, warnings
+from crdkit.apiserver.endpoints.messages import TEXT, HttpRequest, HttpResponse
+from crdkit.apiserver.endpoints.responses import error_response, text_response
+from crdkit.apiserver.endpoints.watch_stream import WatchStream
+from crdkit.apiserver.storage.errors import StorageClosed, StorageError, Unavailable
+
+logger = logging.getLogger(__name__)
+
+MAX_REQUEST_SECONDS: Final = 60.0
+MAX_AUDIT_ID_LENGTH: Final = 1024
+GZIP_THRESHOLD_BYTES: Final = 128 * 1024
+
+
+class Observer(Protocol):
+    """Records finished requests, such as for metrics or a log."""
+
+    def observe(self, request: HttpRequest, response: HttpResponse, seconds: float) -> None:
+        """Record a request that took ``seconds`` to handle. This must not block or raise.
+
+        It is called when the response is ready, which for a watch is when the stream starts.
+        """
+        ...
+
+
+def timeout_seconds(request: HttpRequest) -> float:
+    """Return the time allowed for a request: 60 seconds, or ``?timeout=`` if that is shorter. Raises `StatusError`."""
+    value = request.query.first("timeout")
+    if not value or request.info.verb == "watch":
+        return MAX_REQUEST_SECONDS
+    try:
+        seconds = duration.parse(value) / 1e9
+    except duration.DurationError as error:
+        raise bad_request(f"invalid timeout specified in the request URL - {error}") from error
+    return seconds if 0 < seconds < MAX_REQUEST_SECONDS else MAX_REQUEST_SECONDS
+
+
+def authenticate(authenticator: Authenticator, request: HttpRequest) -> None:
+    """Set the request's user from its client certificate or bearer token, if any. Raises `StatusError` (401)."""
+    user = certificates.user_from_certificate(*request.client_certificate) if request.client_certificate else None
+    if user is None:
+        user = authenticator.authenticate(request.headers.get(b"authorization"), request.warnings)
+    request.user = request.authenticated_user = user
+
+
+def needs_current_state(request: HttpRequest) -> bool:
+    """Return whether this server must catch up with other servers' writes to etcd before it handles a request.
+
+    That applies to all resource requests, except reads whose resourceVersion parameter allows stale data.
+    """
+    return request.info.is_resource and not (
+        request.info.verb in ("get", "list", "watch")
+        and request.query.first("resourceVersion")
+        and request.query.first("resourceVersionMatch") != "Exact"
+    )
+
+
+def timeout_response() -> HttpResponse:
+    """Return the 504 response for a request that ran out of time."""
+    status = failure(504, "Timeout", "Timeout: request did not complete within the allotted timeout", {})
+    del status["kind"], status["apiVersion"]  # kube-apiserver writes this Status without its serializers
+    return HttpResponse(json.encode(status) + b"\n", 504, TEXT, status=status)
+
+
+async def exception_response(request: HttpRequest, error: Exception) -> HttpResponse:
+    """Turn an exception into a response. The details of an unexpected one go to the log, never to the client."""
+    match error:
+        case StatusError():
+            status = error
+        case PlainTextError():
+            return text_response(error.body, error.code)
+        case StorageError():
+            logger.warning("storage error: %s", error)
+            status = _storage_status(error)
+        case RecursionError():
+            status = bad_request(f"objects may not be nested deeper than {MAX_DEPTH} levels")
+        case _:
+            audit_id = request.audit_id
+            logger.error("unhandled error: %s %s (audit ID %s)", request.method, request.path, audit_id, exc_info=error)
+            status = internal_error(f"see the server log (audit ID {audit_id})")
+    return await error_response(request, status)
+
+
+def _storage_status(error: StorageError) -> StatusError:
+    # No Retry-After: clients would retry automatically, and the write may have been committed.
+    if isinstance(error, Unavailable):
+        return StatusError(failure(504, "Timeout", str(error), {}))
+    if isinstance(error, StorageClosed):
+        return StatusError(failure(503, "ServiceUnavailable", "the server is stopping", {}))
+    return internal_error(str(error))
+
+
+def add_headers(request: HttpRequest, response: HttpResponse) -> None:
+    """Add the request's audit ID and warnings to the response headers."""
+    headers = [("Audit-Id", request.audit_id), *response.headers]
+    if request.warnings:
+        headers += [("Warning", value) for value in warnings.header_values(request.warnings)]
+    response.headers = headers
+
+
+async def compress(request: HttpRequest, response: HttpResponse) -> None:
+    """Compress the body of a large response if the client accepts gzip."""
+    if response.encoded or isinstance(response.body, WatchStream) or len(response.body) <= GZIP_THRESHOLD_BYTES:
+        return
+    if negotiation.wants_gzip(request.headers.get(b"accept-encoding")):
+        response.body = await rendering.compress(response.body)
+        response.headers = (*response.headers, ("Content-Encoding", "gzip"), ("Vary", "Accept-Encoding"))

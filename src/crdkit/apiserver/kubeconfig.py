@@ -1,0 +1,44 @@
+"""The administrator's credentials: a bearer token, and a kubeconfig that uses it."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import os
+from pathlib import Path
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apiserver.directories import write_private
+
+
+def load_or_create_token(path: Path) -> str:
+    """Return the token stored at ``path``, generating it once so that kubeconfigs survive restarts."""
+    with contextlib.suppress(FileNotFoundError):
+        if token := path.read_text(encoding="utf-8").strip():
+            return token
+    token = os.urandom(24).hex()
+    write_private(path, f"{token}\n".encode())
+    return token
+
+
+def encode_kubeconfig(url: str, token: str, ca_bundle: bytes | None, user: str, namespace: str) -> bytes:
+    """Return a kubeconfig with one cluster and one user, as JSON."""
+    cluster = {"server": url}
+    if ca_bundle is not None:
+        cluster["certificate-authority-data"] = base64.b64encode(ca_bundle).decode()
+    config = {
+        "apiVersion": "v1",
+        "kind": "Config",
+        "clusters": [{"name": "crdkit", "cluster": cluster}],
+        "users": [{"name": user, "user": {"token": token}}],
+        "contexts": [{"name": "crdkit", "context": {"cluster": "crdkit", "user": user, "namespace": namespace}}],
+        "current-context": "crdkit",
+    }
+    return json.encode(config) + b"\n"
+
+
+def write(
+    path: Path, *, url: str, token: str, ca_bundle: bytes | None, user: str = "admin", namespace: str = "default"
+) -> None:
+    """Write a kubeconfig with one cluster and one user, as JSON with mode 0600. Raises `OSError`."""
+    write_private(path, encode_kubeconfig(url, token, ca_bundle, user, namespace))

@@ -1,0 +1,104 @@
+"""Runs a server as the main job of a process, which includes handling signals and tuning memory management."""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+import signal
+import sys
+from collections.abc import Callable, Coroutine
+from contextlib import AbstractAsyncContextManager, nullcontext, suppress
+from typing import Any, Final, TypeVar
+
+from crdkit.apiserver.malloc import tune_malloc
+from crdkit.apiserver.run import Address, Server
+from crdkit.apiserver.settings import Settings
+from crdkit.apiserver.warmup import warm_up
+
+T = TypeVar("T")
+Job = Callable[[Server, Address], Coroutine[Any, Any, T]]
+Extension = Callable[[Server, Address], AbstractAsyncContextManager[None]]
+"""Runs beside a server: the context is entered once the server has started, and left before it stops."""
+
+GC_THRESHOLDS: Final = (10_000, 5, 200)
+"""A collection pauses every request, so full collections are made rare."""
+SWITCH_INTERVAL: Final = 0.0005
+"""Seconds that a worker thread keeps the GIL while the event loop waits for it. Each request waits several times."""
+
+
+def new_event_loop() -> asyncio.AbstractEventLoop:
+    """Return an event loop that can run a server: uvloop where it is available."""
+    if sys.platform == "win32":
+        return asyncio.SelectorEventLoop()  # the default loop lacks add_reader
+    import uvloop  # noqa: PLC0415 (not available on Windows)
+
+    loop: asyncio.AbstractEventLoop = uvloop.new_event_loop()
+    return loop
+
+
+def run(settings: Settings, on_ready: Callable[[Address], object], extension: Extension | None = None) -> None:
+    """Serve until SIGTERM, SIGINT or SIGHUP, calling ``on_ready`` once clients can connect.
+
+    Raises `OSError` or `StorageError` if the server cannot start.
+    """
+
+    async def serve_until_cancelled(server: Server, address: Address) -> None:
+        async with extension(server, address) if extension else nullcontext():
+            on_ready(address)
+            await asyncio.Future()
+
+    run_job(settings, serve_until_cancelled)
+
+
+def run_job(settings: Settings, job: Job[T]) -> T | None:
+    """Serve while ``job`` runs, and return its result, or None if a signal cancelled it. Raises as `run` does."""
+    tune_malloc()
+    sys.setswitchinterval(SWITCH_INTERVAL)
+    with asyncio.Runner(loop_factory=new_event_loop) as runner:
+        return runner.run(_serve(settings, job))
+
+
+async def _serve(settings: Settings, job: Job[T]) -> T | None:
+    stop = asyncio.Event()
+    _handle_signals(stop)
+    server = Server(settings)
+    address = await server.start()
+    tuning = asyncio.create_task(_warm_up_and_tune_gc(settings), name="warm-up")
+    # A task of its own, so that a signal also interrupts a job that is slow to start.
+    serving = asyncio.create_task(job(server, address), name="serve")
+    serving.add_done_callback(lambda _: stop.set())
+    try:
+        await stop.wait()
+        serving.cancel()
+        with suppress(asyncio.CancelledError):
+            return await serving
+        return None
+    finally:
+        tuning.cancel()
+        await server.stop(seconds=settings.shutdown_timeout)
+
+
+def _handle_signals(stop: asyncio.Event) -> None:
+    loop = asyncio.get_running_loop()
+    if sys.platform == "win32":  # where Ctrl-Break is how one process asks another to stop
+        for number in (signal.SIGINT, signal.SIGBREAK):
+            signal.signal(number, lambda *_: loop.call_soon_threadsafe(stop.set))
+    else:
+        for number in (signal.SIGINT, signal.SIGTERM):
+            loop.add_signal_handler(number, stop.set)
+        if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # as it is under nohup
+            loop.add_signal_handler(signal.SIGHUP, stop.set)
+
+
+async def _warm_up_and_tune_gc(settings: Settings) -> None:
+    """Load the code that the first writes will need, then tune Python's garbage collector for short pauses.
+
+    Objects that survive start-up are frozen with `gc.freeze`, so that later collections need not scan them.
+    """
+    gc.freeze()
+    gc.set_threshold(*GC_THRESHOLDS)
+    gc.enable()
+    await warm_up(settings.kube)
+    gc.unfreeze()
+    gc.collect()
+    gc.freeze()

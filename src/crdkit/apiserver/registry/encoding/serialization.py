@@ -1,0 +1,213 @@
+"""Encodes objects so that responses can be assembled from stored bytes without parsing them.
+
+The JSON of every object starts with apiVersion, kind and the opening of metadata. This prefix is called the *head*.
+To build a response, the server swaps in the head for the requested API version and inserts the resourceVersion,
+which is not stored. A stored object is called *canonical* if these two edits are enough, because it needs no
+conversion, pruning or defaulting.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Sequence
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.registry.info import ResourceInfo
+from crdkit.apiserver.storage.types import Entry, Revision
+
+MAX_ENTRIES: Final = 200_000
+"""The number of cached entries per resource. Each takes about 150 bytes."""
+MAX_BYTES: Final = 32 * 1024 * 1024
+"""The cache size per resource for objects whose stored bytes cannot be served as they are."""
+
+_HEAD_FIELDS: Final = ("apiVersion", "kind", "metadata")
+_RESOURCE_VERSION: Final = b',"resourceVersion":"%d"'
+_BEFORE_RESOURCE_VERSION: Final = ("name", "generateName", "namespace", "selfLink", "uid")
+_AFTER_RESOURCE_VERSION: Final = (
+    "generation",
+    "creationTimestamp",
+    "deletionTimestamp",
+    "deletionGracePeriodSeconds",
+    "labels",
+    "annotations",
+    "ownerReferences",
+    "finalizers",
+    "managedFields",
+)
+_MANAGED_FIELDS_ENTRY: Final = ("manager", "operation", "apiVersion", "time", "fieldsType", "fieldsV1", "subresource")
+
+
+class Encoded(NamedTuple):
+    """An object encoded as JSON in the format used for storage.
+
+    ``data`` has the apiVersion of the storage version, and no resourceVersion. Responses insert the resourceVersion
+    at the byte position ``offset``.
+    """
+
+    data: bytes
+    offset: int
+
+
+class Serialization(NamedTuple):
+    """The cached information needed to put one revision of a stored object into a response.
+
+    ``data`` is the object's JSON after conversion and defaulting, or None if that equals the stored bytes.
+    ``offset`` is the position in the JSON at which to insert the resourceVersion.
+    """
+
+    revision: int
+    offset: int
+    data: bytes | None = None
+
+
+class SerializationCache:
+    """Encodes the objects of one API version of a resource, and caches each object's latest response encoding."""
+
+    def __init__(self, info: ResourceInfo) -> None:
+        self._typed = info.typed
+        self.stored_head = _head(info, info.stored_api_version)
+        self.served_head = _head(info, info.api_version)
+        self._entries: dict[str, Serialization] = {}
+        self._in_flight: dict[str, Encoded] = {}
+        self._bytes = 0
+
+    def encode(self, obj: JsonObject) -> Encoded:
+        """Encode an object. Custom resources have sorted keys, and built-in kinds keep Go's field order."""
+        before, after = (_encode_struct_metadata if self._typed else _encode_sorted_metadata)(obj["metadata"])
+        content = obj.copy()
+        for name in _HEAD_FIELDS:
+            content.pop(name, None)
+        data, exact = json.encode_checked(content, sort=not self._typed)
+        if not exact:
+            data = json.unsigned_zeros(data)
+        parts = (self.stored_head, before, after, b"," if content else b"", data[1:])
+        return Encoded(b"".join(parts), len(self.stored_head) + len(before))
+
+    def render(self, data: bytes, offset: int, revision: int) -> bytes:
+        """Return stored JSON for a response, with a resourceVersion inserted at ``offset`` unless ``revision`` is 0."""
+        resource_version = _RESOURCE_VERSION % revision if revision else b""
+        return b"".join((self.served_head, data[len(self.stored_head) : offset], resource_version, data[offset:]))
+
+    def list_items(self, entries: Sequence[Entry], serializations: Sequence[Serialization]) -> ListItems:
+        """Return a `ListItems` that can later encode the stored ``entries`` as the ``items`` of a list response.
+
+        ``serializations`` must have one element for each entry, in the same order.
+        """
+        head = b'{"metadata":{' if self._typed else self.served_head
+        return ListItems(entries, serializations, len(self.stored_head), b"," + head)
+
+    def get(self, entry: Entry) -> Serialization | None:
+        """Return the cached response encoding of a storage entry, or None."""
+        cached = self._entries.get(entry.key)
+        if cached is not None and cached.revision == entry.revision:
+            return cached
+        written = self._in_flight.get(entry.key)
+        return Serialization(entry.revision, written.offset) if written and written.data == entry.value else None
+
+    def is_canonical(self, entry: Entry) -> bool:
+        """Return whether responses can reuse an object's stored bytes without conversion, pruning or defaulting.
+
+        The result is also False if this cache knows nothing about the object's revision.
+        """
+        cached = self.get(entry)
+        return cached is not None and cached.data is None
+
+    def add(self, entry: Entry, served: Encoded) -> Serialization:
+        """Cache the JSON that clients receive for the stored object ``entry``, and return it as a `Serialization`.
+
+        ``served`` is that JSON, after conversion and defaulting. It never replaces a newer revision in the cache.
+        """
+        added = Serialization(entry.revision, served.offset, None if served.data == entry.value else served.data)
+        if self._entries.get(entry.key, added).revision <= entry.revision:
+            self.forget(entry.key)
+            self._entries[entry.key] = added
+            self._bytes += len(added.data or b"")
+            while len(self._entries) > MAX_ENTRIES or self._bytes > MAX_BYTES:
+                self.forget(next(iter(self._entries)))
+        return added
+
+    async def track_write(self, key: str, canonical: Encoded, write: Awaitable[Revision]) -> Revision:
+        """Await ``write``, which stores the JSON ``canonical`` at ``key``, and return the new revision.
+
+        The JSON is cached for use in responses, so it must need no conversion, pruning or defaulting. It is
+        available even during the write, because a watch may send the object before the write returns.
+        """
+        self._in_flight[key] = canonical
+        try:
+            revision = await write
+        finally:
+            self._in_flight.pop(key, None)
+        self.add(Entry(key, canonical.data, revision), canonical)
+        return revision
+
+    def cached_keys(self) -> list[str]:
+        """Return the storage keys that have a cached entry."""
+        return list(self._entries)
+
+    def forget(self, key: str) -> None:
+        """Drop the cached response encoding of the object at a storage key, if there is one."""
+        if (removed := self._entries.pop(key, None)) is not None:
+            self._bytes -= len(removed.data or b"")
+
+
+@record
+class ListItems:
+    """A batch of stored objects to send in a list response. ``len()`` gives its size in bytes without encoding it."""
+
+    entries: Sequence[Entry]
+    serializations: Sequence[Serialization]
+    stored_head_size: int
+    item_head: bytes
+
+    def __len__(self) -> int:
+        return len(self.entries) * (len(self.item_head) - self.stored_head_size) + sum(
+            len(served.data or entry.value) + len(_RESOURCE_VERSION % entry.revision)
+            for entry, served in zip(self.entries, self.serializations, strict=True)
+        )
+
+    def encode(self) -> bytes:
+        """Return the JSON of the items, each preceded by a comma."""
+        parts: list[bytes] = []
+        for entry, (revision, offset, served) in zip(self.entries, self.serializations, strict=True):
+            data = served or entry.value
+            parts += (self.item_head, data[self.stored_head_size : offset], _RESOURCE_VERSION % revision, data[offset:])
+        return b"".join(parts)
+
+
+def _head(info: ResourceInfo, api_version: str) -> bytes:
+    return json.encode({"kind": info.kind, "apiVersion": api_version, "metadata": {}}, sort=not info.typed)[:-2]
+
+
+def _encode_sorted_metadata(metadata: JsonObject) -> tuple[bytes, bytes]:
+    """Encode a custom resource's metadata in two parts, between which responses insert the resourceVersion.
+
+    Keys are sorted, and the opening brace is omitted. An example result is ``(b'"name":"a"', b',"uid":"1"}')``.
+    """
+    stored = metadata.copy()
+    stored.pop("resourceVersion", None)
+    data = json.encode_without_floats(stored, sort=True)
+    offset = data.rindex(b',"uid":') if "uid" in stored else len(data) - 1
+    return data[1:offset], data[offset:]
+
+
+def _encode_struct_metadata(metadata: JsonObject) -> tuple[bytes, bytes]:
+    """Encode a built-in object's metadata in two parts, between which responses insert the resourceVersion.
+
+    Keys are in Go's field order, and the opening brace is omitted. An example result is ``(b'"name":"a"',
+    b',"generation":1}')``.
+    """
+    before, after = _select(metadata, _BEFORE_RESOURCE_VERSION), _select(metadata, _AFTER_RESOURCE_VERSION)
+    if entries := after.get("managedFields"):
+        after["managedFields"] = in_struct_order(entries)
+    return json.encode_without_floats(before)[1:-1], b"," + json.encode_without_floats(after)[1:] if after else b"}"
+
+
+def in_struct_order(managed_fields: list[JsonObject]) -> list[JsonObject]:
+    """Return managedFields entries with their keys in the field order of Go's ManagedFieldsEntry."""
+    return [_select(entry, _MANAGED_FIELDS_ENTRY) for entry in managed_fields]
+
+
+def _select(obj: JsonObject, names: Sequence[str]) -> JsonObject:
+    return {name: obj[name] for name in names if name in obj}

@@ -1,0 +1,31 @@
+"""Handles GET requests for a single object or subresource."""
+
+from __future__ import annotations
+
+from crdkit.apimachinery.meta.status import bad_request, not_found, unknown
+from crdkit.apiserver.registry import metadata
+from crdkit.apiserver.registry.handlers import resource_version
+from crdkit.apiserver.registry.handlers.resource_version import InvalidResourceVersion
+from crdkit.apiserver.registry.options import flag
+from crdkit.apiserver.registry.request import Request, Response
+from crdkit.apiserver.registry.resource import Endpoint
+from crdkit.apiserver.registry.responses import response_formats
+from crdkit.apiserver.registry.store import Store
+
+
+async def get(store: Store, endpoint: Endpoint, request: Request) -> Response:
+    """Return one object from the watch cache, first waiting for the requested resourceVersion if there is one."""
+    resource = endpoint.resource
+    if flag(request.query, "export"):
+        raise bad_request("the export parameter, deprecated since v1.14, is no longer supported")
+    metadata.check_path_segment(request.name)
+    if request.query and (version := request.query.first("resourceVersion")):
+        try:
+            revision = resource_version.parse(version, store.kube)
+        except InvalidResourceVersion as error:
+            raise unknown(str(error)) from error
+        await resource_version.wait_for(store.cache, revision)
+    entry = store.cache.get(resource.info.key(request.namespace, request.name))
+    if entry is None:
+        raise not_found(resource.info.group_resource, request.name)
+    return Response(200, await response_formats.render_entry(endpoint, request, entry))

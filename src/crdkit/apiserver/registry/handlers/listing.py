@@ -1,0 +1,211 @@
+"""The list verb: selectors, pagination and resourceVersion semantics.
+
+See https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-get-and-list.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+from typing import Final
+
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.offload import run_in_thread_if
+from crdkit.apimachinery.meta.status import StatusError, bad_request, unknown
+from crdkit.apimachinery.meta.validation import names
+from crdkit.apiserver.registry.chunked_body import ChunkedBody
+from crdkit.apiserver.registry.handlers import continue_token, resource_version
+from crdkit.apiserver.registry.handlers.list_options import EXACT, ListOptions, has_long_selector, list_options
+from crdkit.apiserver.registry.handlers.resource_version import InvalidResourceVersion
+from crdkit.apiserver.registry.handlers.selection import Selection
+from crdkit.apiserver.registry.request import Request, Response
+from crdkit.apiserver.registry.resource import Resource
+from crdkit.apiserver.registry.responses import list_cache, response_formats
+from crdkit.apiserver.registry.responses.response_formats import ListMeta
+from crdkit.apiserver.registry.store import Store
+from crdkit.apiserver.storage.types import Compacted, Entry, FutureRevision, Page, Revision
+
+_LIST_EXPIRED: Final = "The resourceVersion for the provided list is too old."
+_PAGE_EXPIRED: Final = (
+    "The provided continue parameter is too old to display a consistent list result. You can start a new list without"
+    " the continue parameter, or use the continue token in this response to retrieve the remainder of the results."
+    " Continuing with the provided token results in an inconsistent list - objects that were created, modified, or"
+    " deleted between the time the first chunk was returned and now may show up in the list."
+)
+_SCAN_SIZE: Final = 1_000
+"""Minimum number of entries to scan at a time when filling a page through a selector."""
+
+
+async def list_(store: Store, resource: Resource, request: Request) -> Response:
+    """Return one page of the objects that match the request's selectors."""
+    options = await parse_options(store, resource, request)
+    if not (request.response_format.kind or options.labels or options.fields):
+        return Response(200, await _render_unfiltered(store, resource, request, options))
+    entries, meta = await select(store, resource, request, options)
+    return Response(200, await response_formats.render_list(resource.main, request, entries, meta))
+
+
+async def _render_unfiltered(
+    store: Store, resource: Resource, request: Request, options: ListOptions
+) -> bytes | ChunkedBody:
+    """Return the response body for one page of a list that has no label or field selector.
+
+    If the page is read at the latest revision, JSON cached by earlier lists is reused.
+    """
+    prefix = key_prefix(resource, request, options)
+    snapshot = await _Snapshot.resolve(store, prefix, options)
+    limit = _limit(options)
+    if snapshot.is_current:
+        slices, remaining = store.cache.slices(prefix, after=snapshot.after, limit=limit)
+        meta = (
+            _continue_meta(snapshot, prefix, slices[-1].entries[-1].key, remaining)
+            if remaining
+            else ListMeta(snapshot.revision)
+        )
+        return response_formats.wrap_items(resource, meta, await store.lists.items(resource, slices))
+    page = await snapshot.page(limit)
+    meta = (
+        _continue_meta(snapshot, prefix, page.entries[-1].key, page.remaining)
+        if page.more
+        else ListMeta(snapshot.revision)
+    )
+    return response_formats.wrap_items(resource, meta, await list_cache.items(resource, page.entries))
+
+
+def _limit(options: ListOptions) -> int:
+    """Return the page size, or 0 for no limit. Like kube-apiserver, ignore the limit for resourceVersion 0."""
+    return options.limit if options.limit > 0 and options.resource_version != "0" else 0
+
+
+async def parse_options(store: Store, resource: Resource, request: Request) -> ListOptions:
+    """Parse a request's ListOptions and check that the resource supports its field selector. Raises `StatusError`."""
+    options = await run_in_thread_if(has_long_selector(request.query), list_options, request, store.kube)
+    for term in options.fields.terms:
+        resource.check_selectable(term.field)
+    return options
+
+
+def with_exact_match(options: ListOptions) -> ListOptions:
+    """Return options that make a deletecollection request read the objects at exactly its resourceVersion.
+
+    kube-apiserver behaves this way because it lists them in pages. The options are unchanged if the resourceVersion
+    is unset or 0, or if they have a resourceVersionMatch, limit or continue token.
+    """
+    is_specific = options.resource_version not in ("", "0") and not options.continue_token
+    return (
+        dataclasses.replace(options, match=EXACT) if is_specific and not (options.match or options.limit) else options
+    )
+
+
+def key_prefix(resource: Resource, request: Request, options: ListOptions) -> str:
+    """Return the storage prefix to read, narrowed to a namespace if the path or the field selector names one."""
+    if not resource.info.namespaced:
+        return resource.info.prefix
+    namespace = request.namespace
+    if not namespace:
+        selected = options.fields.exact("metadata.namespace")
+        if selected and not names.dns1123_label(selected):
+            namespace = selected
+    return f"{resource.info.prefix}{namespace}/" if namespace else resource.info.prefix
+
+
+async def select(
+    store: Store, resource: Resource, request: Request, options: ListOptions
+) -> tuple[list[Entry], ListMeta]:
+    """Return one page of the stored objects that match the selectors, and the metadata for the list response.
+
+    Raises `StatusError`, for example if the resourceVersion or continue token has expired.
+    """
+    prefix = key_prefix(resource, request, options)
+    selection = Selection(resource, options)
+    snapshot = await _Snapshot.resolve(store, prefix, options)
+    limit = _limit(options)
+    entries: list[Entry] = []
+    page = await snapshot.page(limit)
+    while True:
+        matching = await selection.filter(page.entries) if selection else page.entries
+        if limit and len(entries) + len(matching) > limit:
+            matching = matching[: limit - len(entries)]
+            entries += matching
+            return entries, _continue_meta(snapshot, prefix, matching[-1].key)
+        entries += matching
+        if not page.more:
+            return entries, ListMeta(snapshot.revision)
+        last = page.entries[-1].key
+        if limit and len(entries) == limit:
+            return entries, _continue_meta(snapshot, prefix, last, None if selection else page.remaining)
+        await asyncio.sleep(0)
+        page = await snapshot.page(max(limit, _SCAN_SIZE), last)
+
+
+def _continue_meta(snapshot: _Snapshot, prefix: str, last: str, remaining: int | None = None) -> ListMeta:
+    return ListMeta(snapshot.revision, continue_token.encode(last, prefix, snapshot.revision), remaining)
+
+
+class _Snapshot:
+    """A consistent view of the objects being listed, fixed at one storage revision and read page by page.
+
+    It covers the storage keys under ``prefix`` that sort after the key ``after``. ``continued`` says that the
+    revision came from a continue token, which selects the error to report if the revision has expired.
+    """
+
+    def __init__(
+        self, store: Store, prefix: str, revision: Revision, after: str = "", *, continued: bool = False
+    ) -> None:
+        self._store, self._prefix, self.after = store, prefix, after
+        self.revision = revision
+        self._is_continued = continued
+
+    @classmethod
+    async def resolve(cls, store: Store, prefix: str, options: ListOptions) -> _Snapshot:
+        """Choose the revision and first key of a list from its resourceVersion options or its continue token.
+
+        Waits briefly for a revision that storage has not reached yet. Raises `StatusError`.
+        """
+        cache, version = store.cache, options.resource_version
+        cache.require_readable(prefix)
+        if options.continue_token:
+            return cls._from_token(store, prefix, options)
+        if not version:
+            return cls(store, prefix, cache.revision)
+        try:
+            revision = resource_version.parse(version, store.kube)
+        except InvalidResourceVersion as error:
+            raise bad_request(f"invalid resource version: {error}") from error
+        exact = options.match == EXACT or (not options.match and options.limit > 0 and revision > 0)
+        if not exact or store.kube.has(Feature.EXACT_LIST_WAITS):
+            await resource_version.wait_for(cache, revision)
+        return cls(store, prefix, revision if exact else cache.revision)
+
+    @classmethod
+    def _from_token(cls, store: Store, prefix: str, options: ListOptions) -> _Snapshot:
+        token = continue_token.decode(options.continue_token, prefix)
+        if options.resource_version not in ("", "0"):
+            raise bad_request("specifying resource version is not allowed when using continue")
+        if token.revision < 0:
+            return cls(store, prefix, store.cache.revision, token.after)
+        return cls(store, prefix, Revision(token.revision), token.after, continued=True)
+
+    @property
+    def is_current(self) -> bool:
+        """Whether the watch cache is still at this snapshot's revision."""
+        return self._store.cache.revision == self.revision
+
+    async def page(self, limit: int, after: str = "") -> Page:
+        after = after or self.after
+        cache = self._store.cache
+        if self.is_current:
+            return cache.list(self._prefix, after=after, limit=limit)
+        try:
+            return await cache.list_at(self._prefix, at=self.revision, after=after, limit=limit)
+        except Compacted as error:
+            raise self._expired(after) from error
+        except FutureRevision as error:
+            raise unknown("etcdserver: mvcc: required revision is a future revision") from error
+
+    def _expired(self, after: str) -> StatusError:
+        if not self._is_continued:
+            return resource_version.expired(_LIST_EXPIRED)
+        error = resource_version.expired(_PAGE_EXPIRED)
+        error.status["metadata"] = {"continue": continue_token.encode(after, self._prefix, continue_token.CURRENT)}
+        return error

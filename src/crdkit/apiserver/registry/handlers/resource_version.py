@@ -1,0 +1,49 @@
+"""Parses the resourceVersion parameter of get, list and watch requests, and waits for storage to reach it."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Final
+
+from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.status import StatusError, failure
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.registry.metadata import parse_revision
+from crdkit.apiserver.storage.cache import Cache
+from crdkit.apiserver.storage.types import Revision
+
+FUTURE_WAIT: Final = 3.0
+"""Seconds that a read waits for the store to reach a requested resourceVersion."""
+
+
+class InvalidResourceVersion(ValueError):
+    """A resourceVersion is not a number. The message is kube-apiserver's."""
+
+
+def parse(version: str, kube: KubeVersion) -> Revision:
+    """Convert a non-empty resourceVersion to a storage revision. Raises `InvalidResourceVersion`."""
+    try:
+        return Revision(parse_revision(version))
+    except ValueError as error:
+        raise InvalidResourceVersion(errors.invalid("resourceVersion", version, str(error)).text(kube)) from error
+
+
+async def wait_for(cache: Cache, revision: Revision) -> None:
+    """Wait until the cache is at least at ``revision``. Raises `StatusError` (504) after `FUTURE_WAIT` seconds."""
+    if cache.revision >= revision:
+        return
+    try:
+        await asyncio.wait_for(cache.wait_for_revision(revision), FUTURE_WAIT)
+    except TimeoutError as error:
+        raise _too_large(revision, cache.revision) from error
+
+
+def _too_large(revision: int, current: int) -> StatusError:
+    cause = {"reason": "ResourceVersionTooLarge", "message": "Too large resource version"}
+    message = f"Timeout: Too large resource version: {revision}, current: {current}"
+    return StatusError(failure(504, "Timeout", message, {"causes": [cause], "retryAfterSeconds": 1}))
+
+
+def expired(message: str) -> StatusError:
+    """Return the 410 error that makes a client list again."""
+    return StatusError(failure(410, "Expired", message))

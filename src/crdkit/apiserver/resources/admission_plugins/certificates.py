@@ -1,0 +1,63 @@
+"""The admission plugins for CertificateSigningRequests."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta.status import forbidden
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.auth.attributes import RequestAttributes
+from crdkit.apiserver.auth.authorization import Authorizer
+from crdkit.apiserver.auth.user import MASTERS
+from crdkit.apiserver.registry.admission import AdmissionPlugin
+from crdkit.apiserver.registry.context import WriteContext
+from crdkit.apiserver.resources.certificates.pem_fields import request_organizations
+
+_CLIENT_SIGNER: Final = "kubernetes.io/kube-apiserver-client"
+
+
+class CertificateApproval(AdmissionPlugin):
+    """Lets a user approve or deny a CertificateSigningRequest only with the ``approve`` permission on its signer."""
+
+    @override
+    async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        _require_signer_permission(self.cluster.access_control.authorizer, ctx, new, "approve")
+
+
+class CertificateSigning(AdmissionPlugin):
+    """Lets a user change a CertificateSigningRequest's status only with the ``sign`` permission on its signer."""
+
+    @override
+    async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if old is not None and new["status"] != old["status"]:
+            _require_signer_permission(self.cluster.access_control.authorizer, ctx, new, "sign")
+
+
+class CertificateSubjectRestriction(AdmissionPlugin):
+    """Rejects requests for client certificates in the group system:masters."""
+
+    @override
+    async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if old is not None or new["spec"]["signerName"] != _CLIENT_SIGNER:
+            return
+        if MASTERS in await ctx.run(request_organizations, new["spec"]["request"]):
+            detail = f"use of {_CLIENT_SIGNER} signer with {MASTERS} group is not allowed"
+            raise forbidden(ctx.info.group_resource, new["metadata"]["name"], detail)
+
+
+def _require_signer_permission(authorizer: Authorizer, ctx: WriteContext, csr: JsonObject, verb: str) -> None:
+    """Raise `StatusError` (403) unless the user may ``approve`` or ``sign`` (``verb``) for a CSR's signerName.
+
+    The permission may name the signer itself or its whole domain, as in ``example.com/*``.
+    """
+    signer = csr["spec"]["signerName"]
+    for name in (signer, f"{signer.partition('/')[0]}/*"):
+        if authorizer.authorize(
+            ctx.request.user, RequestAttributes(verb, ctx.info.group, "signers", name=name)
+        ).allowed:
+            return
+    detail = f"user not permitted to {verb} requests with signerName {fmt.quote(signer)}"
+    raise forbidden(ctx.info.group_resource, csr["metadata"]["name"], detail)

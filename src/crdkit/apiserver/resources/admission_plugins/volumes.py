@@ -1,0 +1,50 @@
+"""The StorageObjectInUseProtection and PersistentVolumeClaimResize admission plugins."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.apimachinery.meta.status import forbidden
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import find_kind
+from crdkit.apiserver.registry.admission import AdmissionPlugin
+from crdkit.apiserver.registry.context import WriteContext
+from crdkit.apiserver.resources.admission_plugins.common import get_object
+from crdkit.apiserver.resources.core.volumes.claim import requested_size
+from crdkit.apiserver.resources.core.volumes.common import storage_class_name
+
+_STORAGE_CLASS: Final = find_kind("storage.k8s.io/v1", "StorageClass")
+PROTECTION_FINALIZERS: Final = {
+    "PersistentVolume": "kubernetes.io/pv-protection",
+    "PersistentVolumeClaim": "kubernetes.io/pvc-protection",
+    "VolumeAttributesClass": "kubernetes.io/vac-protection",
+}
+
+
+class StorageObjectInUseProtection(AdmissionPlugin):
+    """Adds a finalizer to new storage objects, so that they are not removed while they are in use."""
+
+    @override
+    async def mutate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        finalizer, finalizers = PROTECTION_FINALIZERS[ctx.info.kind], new["metadata"].get("finalizers") or []
+        if old is None and finalizer not in finalizers:
+            new["metadata"]["finalizers"] = [*finalizers, finalizer]
+
+
+class PersistentVolumeClaimResize(AdmissionPlugin):
+    """Lets a claim grow only if its StorageClass allows volume expansion."""
+
+    @override
+    async def validate(self, ctx: WriteContext, new: JsonObject, old: JsonObject | None) -> None:
+        if old is None or requested_size(new).compare(requested_size(old)) <= 0:
+            return
+        storage_class = get_object(self.cluster, _STORAGE_CLASS, storage_class_name(old) or "")
+        if storage_class is None or not storage_class.get("allowVolumeExpansion"):
+            raise forbidden(
+                ctx.info.group_resource,
+                new["metadata"]["name"],
+                "only dynamically provisioned pvc can be resized "
+                "and the storageclass that provisions the pvc must support resize",
+            )

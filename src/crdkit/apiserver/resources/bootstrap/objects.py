@@ -1,0 +1,125 @@
+"""Defines the objects that every cluster starts with, such as the system namespaces and default RBAC roles.
+
+Most are read from ``recorded.jsonl``, which ``scripts/record_bootstrap_objects.py`` last recorded from Kubernetes
+1.34. UIDs and timestamps are added when the objects are stored.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Final
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta import time
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import BuiltinKind
+from crdkit.apiserver.registry.cluster_options import ClusterOptions
+from crdkit.apiserver.registry.field_management import APISERVER_MANAGER
+from crdkit.apiserver.resources.apiregistration.availability import LOCAL_CONDITION
+
+SYSTEM_NAMESPACES: Final = ("default", "kube-node-lease", "kube-public", "kube-system")
+
+_GROUP_PRIORITIES: Final = {
+    "": 18000, "apps": 17800, "events": 17750, "authentication": 17700, "authorization": 17600, "autoscaling": 17500,
+    "batch": 17400, "certificates": 17300, "networking": 17200, "policy": 17100, "rbac": 17000, "storage": 16800,
+    "admissionregistration": 16700, "apiextensions": 16700, "scheduling": 16600, "coordination": 16500, "node": 16300,
+    "discovery": 16200, "resource": 16200, "flowcontrol": 16100, "storagemigration": 15800,
+}  # fmt: skip
+"""API group priorities, keyed by the group name up to the first dot. apiregistration.k8s.io has no APIService."""
+_VERSION_PRIORITIES: Final = {
+    "v1": 1,
+    "autoscaling/v2": 30,
+    "flowcontrol.apiserver.k8s.io/v1": 21,
+    "resource.k8s.io/v1": 21,
+}
+_DEFAULT_VERSION_PRIORITY: Final = 15
+
+
+def bootstrap_objects(kinds: Sequence[BuiltinKind], options: ClusterOptions) -> Iterator[JsonObject]:
+    """Yield the objects that a new cluster starts with, such as the system namespaces and default RBAC roles.
+
+    ``kinds`` are the served built-in kinds, whose API versions get APIServices. The caller may modify the objects.
+    """
+    yield from map(new_namespace, SYSTEM_NAMESPACES)
+    with Path(__file__).with_name("recorded.jsonl").open("rb") as lines:
+        yield from map(json.decode, lines)
+    yield from _api_services(kinds)
+    yield _service_cidr(options)
+    yield _kubernetes_service(options)
+    yield {
+        "apiVersion": "v1",
+        "kind": "ConfigMap",
+        "metadata": {"name": "kube-apiserver-legacy-service-account-token-tracking", "namespace": "kube-system"},
+        "data": {"since": time.now().partition("T")[0]},
+    }
+
+
+def new_namespace(name: str) -> JsonObject:
+    """Return an active Namespace as the API server itself would create it."""
+    label = "kubernetes.io/metadata.name"
+    managed_fields = {
+        "manager": APISERVER_MANAGER,
+        "operation": "Update",
+        "apiVersion": "v1",
+        "fieldsType": "FieldsV1",
+        "fieldsV1": {"f:metadata": {"f:labels": {".": {}, f"f:{label}": {}}}},
+    }
+    return {
+        "apiVersion": "v1",
+        "kind": "Namespace",
+        "metadata": {"name": name, "labels": {label: name}, "managedFields": [managed_fields]},
+        "spec": {"finalizers": ["kubernetes"]},
+        "status": {"phase": "Active"},
+    }
+
+
+def _api_services(kinds: Sequence[BuiltinKind]) -> Iterator[JsonObject]:
+    for api_version in dict.fromkeys(kind.api_version for kind in kinds):
+        group, _, version = api_version.rpartition("/")
+        if priority := _GROUP_PRIORITIES.get(group.partition(".")[0]):
+            labels = {"kube-aggregator.kubernetes.io/automanaged": "onstart"}
+            yield {
+                "apiVersion": "apiregistration.k8s.io/v1",
+                "kind": "APIService",
+                "metadata": {"name": f"{version}.{group}", "labels": labels},
+                "spec": {
+                    **({"group": group} if group else {}),
+                    "version": version,
+                    "groupPriorityMinimum": priority,
+                    "versionPriority": _VERSION_PRIORITIES.get(api_version, _DEFAULT_VERSION_PRIORITY),
+                },
+                "status": {"conditions": [dict(LOCAL_CONDITION)]},
+            }
+
+
+def _kubernetes_service(options: ClusterOptions) -> JsonObject:
+    network = options.service_cluster_ip_range[0]
+    labels = {"component": "apiserver", "provider": "kubernetes"}
+    return {
+        "apiVersion": "v1",
+        "kind": "Service",
+        "metadata": {"name": "kubernetes", "namespace": "default", "labels": labels},
+        "spec": {
+            "ports": [{"name": "https", "protocol": "TCP", "port": 443, "targetPort": 6443}],
+            "clusterIP": str(network[1]),
+            "clusterIPs": [str(network[1])],
+            "type": "ClusterIP",
+            "sessionAffinity": "None",
+            "ipFamilies": [f"IPv{network.version}"],
+            "ipFamilyPolicy": "SingleStack",
+            "internalTrafficPolicy": "Cluster",
+        },
+        "status": {"loadBalancer": {}},
+    }
+
+
+def _service_cidr(options: ClusterOptions) -> JsonObject:
+    ready = {"type": "Ready", "status": "True", "reason": "", "message": "Kubernetes default Service CIDR is ready"}
+    return {
+        "apiVersion": "networking.k8s.io/v1",
+        "kind": "ServiceCIDR",
+        "metadata": {"name": "kubernetes"},
+        "spec": {"cidrs": list(map(str, options.service_cluster_ip_range))},
+        "status": {"conditions": [ready]},
+    }

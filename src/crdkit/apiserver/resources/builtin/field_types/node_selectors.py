@@ -1,0 +1,71 @@
+"""Validation of node selectors, which pods and persistent volumes use for node affinity."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.selectors import structured_selectors
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.validation import names
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, LABEL_VALUE, QUALIFIED_NAME
+from crdkit.apiserver.resources.builtin.rules import Required, Scope, each, struct
+
+DEPRECATED_LABELS: Final = {
+    "beta.kubernetes.io/arch": 'deprecated since v1.14; use "kubernetes.io/arch" instead',
+    "beta.kubernetes.io/os": 'deprecated since v1.14; use "kubernetes.io/os" instead',
+    "beta.kubernetes.io/instance-type": 'deprecated since v1.17; use "node.kubernetes.io/instance-type" instead',
+    "failure-domain.beta.kubernetes.io/region": 'deprecated since v1.17; use "topology.kubernetes.io/region" instead',
+    "failure-domain.beta.kubernetes.io/zone": 'deprecated since v1.17; use "topology.kubernetes.io/zone" instead',
+    "node-role.kubernetes.io/master": 'use "node-role.kubernetes.io/control-plane" instead',
+}
+"""The warning for each deprecated node label."""
+
+
+def _validate_label_requirement(requirement: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    if requirement["operator"] not in ("Gt", "Lt"):
+        yield from structured_selectors.validate_operator(requirement, path)
+    elif len(requirement.get("values", ())) != 1:
+        yield errors.required(path / "values", "must be specified single value when `operator` is 'Lt' or 'Gt'")
+    yield from QUALIFIED_NAME(requirement["key"], path / "key", scope)
+
+
+def _validate_field_requirement(requirement: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    values = requirement.get("values", ())
+    if requirement["operator"] not in ("In", "NotIn"):
+        yield errors.invalid(path / "operator", requirement["operator"], "not a valid selector operator")
+    elif len(values) != 1:
+        detail = "must be only one value when `operator` is 'In' or 'NotIn' for node field selector"
+        yield errors.required(path / "values", detail)
+    if requirement["key"] != "metadata.name":
+        yield errors.invalid(path / "key", requirement["key"], "not a valid field selector key")
+    else:
+        yield from each(DNS_SUBDOMAIN)(values, path / "values", scope)
+
+
+def term_warnings(term: JsonObject, path: FieldPath, kube: KubeVersion) -> Iterator[str]:
+    """Warn about deprecated labels and invalid label values in a NodeSelectorTerm."""
+    for index, requirement in enumerate(term.get("matchExpressions", ())):
+        item_path, key = (path / "matchExpressions").index(index), requirement["key"]
+        if key in DEPRECATED_LABELS:
+            yield f"{item_path}.key: {key} is {DEPRECATED_LABELS[key]}"
+        for position, value in enumerate(requirement.get("values", ())):
+            for message in names.label_value(value, kube):
+                yield f"{item_path}.values[{position}]: {value} is invalid, {message}"
+
+
+_REQUIRED_TERM: Final = struct(
+    matchExpressions=each(_validate_label_requirement, struct(values=each(LABEL_VALUE))),
+    matchFields=each(_validate_field_requirement),
+)
+NODE_SELECTOR: Final = struct(
+    nodeSelectorTerms=Required(each(_REQUIRED_TERM), detail="must have at least one node selector term")
+)
+NODE_PREFERENCE: Final = struct(
+    matchExpressions=each(_validate_label_requirement), matchFields=each(_validate_field_requirement)
+)
+"""The check of a preferred NodeSelectorTerm, whose values need not be valid label values."""

@@ -1,0 +1,60 @@
+"""Removes the fields of built-in objects whose feature gates are off, as the type tables mark them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import cache
+from typing import NamedTuple
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.scheme.feature_gates import is_enabled
+from crdkit.apimachinery.scheme.types import json_fields, split_container
+
+
+class _Branch(NamedTuple):
+    """A field that is disabled, or that has disabled fields below it."""
+
+    name: str
+    disabled_by: str
+    container: str
+    children: tuple[_Branch, ...]
+
+
+def drop_disabled_fields(type_name: str, new: JsonObject, old: JsonObject | None, kube: KubeVersion) -> None:
+    """Remove the fields whose feature gates are off from ``new``, an object of a type such as ``core.v1.Pod``.
+
+    If the stored object ``old`` has any field of a gate, all fields of that gate are kept.
+    """
+    branches = _branches(type_name, kube)
+    if found := list(_disabled(new, branches)):
+        in_use = {branch.disabled_by for _, branch in _disabled(old or {}, branches)}
+        for parent, branch in found:
+            if branch.disabled_by not in in_use:
+                parent.pop(branch.name, None)
+
+
+def _disabled(obj: JsonObject, branches: tuple[_Branch, ...]) -> Iterator[tuple[JsonObject, _Branch]]:
+    """Yield each disabled field that is set in or below ``obj``, with the object that holds it."""
+    for branch in branches:
+        if (value := obj.get(branch.name)) is None:
+            continue
+        if branch.disabled_by:
+            yield obj, branch
+        if branch.children:
+            for child in value if branch.container == "[]" else value.values() if branch.container else (value,):
+                yield from _disabled(child, branch.children)
+
+
+@cache
+def _branches(type_name: str, kube: KubeVersion) -> tuple[_Branch, ...]:
+    if type_name.startswith(("meta.", "apiextensions.v1.JSONSchemaProps")):  # No gates; the latter is recursive.
+        return ()
+    branches = []
+    for name, field in json_fields(type_name, kube).items():
+        gates = field.options.get("gates", "")
+        disabled = gates and not all(is_enabled(gate, kube) for gate in gates.split(","))
+        container, element = split_container(field.type)
+        if (children := _branches(element, kube)) or disabled:
+            branches.append(_Branch(name, gates if disabled else "", container, children))
+    return tuple(branches)

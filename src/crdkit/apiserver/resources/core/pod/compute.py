@@ -1,0 +1,79 @@
+"""The total requests and limits of a pod, and its quality of service class."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.resources.builtin.field_types.resource_lists import (
+    HUGE_PAGES,
+    ResourceList,
+    add_lists,
+    max_lists,
+    quantity,
+)
+
+CPU_AND_MEMORY: Final = ("cpu", "memory")
+
+
+def is_sidecar(init_container: JsonObject) -> bool:
+    """Return whether an init container keeps running beside the pod's containers."""
+    return init_container.get("restartPolicy") == "Always"
+
+
+def is_pod_level_resource(name: str) -> bool:
+    """Return whether a resource may be set for a pod as a whole, in ``spec.resources``: CPU, memory or huge pages."""
+    return name in CPU_AND_MEMORY or name.startswith(HUGE_PAGES)
+
+
+def container_total(spec: JsonObject, section: str) -> ResourceList:
+    """Return the peak ``requests`` or ``limits`` of a pod's containers, as ``section`` selects (KEP-753).
+
+    For each resource, this is the larger of two amounts: the sum of all regular containers and sidecars, and the
+    most that one init container needs together with the sidecars started before it.
+    """
+    total: ResourceList = {}
+    sidecars: ResourceList = {}
+    init_peak: ResourceList = {}
+    for container in spec.get("containers") or ():
+        add_lists(total, container["resources"].get(section, {}))
+    for container in spec.get("initContainers", ()):
+        own = container["resources"].get(section, {})
+        if is_sidecar(container):
+            add_lists(total, own)
+            add_lists(sidecars, own)
+        else:
+            running = dict(own)
+            add_lists(running, {name: sidecars[name] for name in own if name in sidecars})
+            max_lists(init_peak, running)
+    max_lists(total, init_peak)
+    return total
+
+
+def pod_requests(spec: JsonObject) -> ResourceList:
+    """Return the effective requests of a pod, including its overhead."""
+    total: ResourceList = container_total(spec, "requests") | spec.get("resources", {}).get("requests", {})
+    add_lists(total, spec.get("overhead", {}))
+    return total
+
+
+def pod_limits(spec: JsonObject) -> ResourceList:
+    """Return a pod's total resource limits. ``spec.overhead`` is added only to resources that have a limit."""
+    total: ResourceList = container_total(spec, "limits") | spec.get("resources", {}).get("limits", {})
+    overhead = spec.get("overhead", {})
+    add_lists(total, {name: overhead[name] for name in overhead if quantity(total.get(name, "0")).number})
+    return total
+
+
+def qos_class(spec: JsonObject) -> str:
+    """Return Guaranteed, Burstable or BestEffort. See https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/."""
+    holders = [spec] if "resources" in spec else [*(spec.get("containers") or ()), *spec.get("initContainers", ())]
+    pairs = [
+        [quantity(holder["resources"].get(section, {}).get(name, "0")) for section in ("requests", "limits")]
+        for holder in holders
+        for name in CPU_AND_MEMORY
+    ]
+    if not any(request.number > 0 or limit.number > 0 for request, limit in pairs):
+        return "BestEffort"
+    guaranteed = all(limit.number > 0 and request.compare(limit) == 0 for request, limit in pairs)
+    return "Guaranteed" if guaranteed else "Burstable"

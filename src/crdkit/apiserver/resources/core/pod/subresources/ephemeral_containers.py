@@ -1,0 +1,40 @@
+"""The pods/ephemeralcontainers subresource, which ``kubectl debug`` uses."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from typing_extensions import override
+
+from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.paths import SPEC
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.equality import semantic_equal
+from crdkit.apiserver.registry.strategy import copy_field
+from crdkit.apiserver.resources.builtin.updates import describe_changes
+from crdkit.apiserver.resources.core.pod.subresources.spec_update import WHOLE_POD, SpecUpdateStrategy
+from crdkit.apiserver.resources.core.pod.validation.annotations import MIRROR_POD
+
+
+class EphemeralContainersStrategy(SpecUpdateStrategy):
+    """Lets ephemeral containers be added, but not changed or removed."""
+
+    @override
+    def copy_changes(self, spec: JsonObject, requested: JsonObject) -> None:
+        copy_field(spec, requested, "ephemeralContainers")
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        if MIRROR_POD in old["metadata"].get("annotations", ()):
+            yield errors.forbidden(WHOLE_POD, "static pods do not support ephemeral containers")
+            return
+        yield from super().validate_update(new, old)
+        path = SPEC / "ephemeralContainers"
+        by_name = {container["name"]: container for container in new["spec"].get("ephemeralContainers", ())}
+        for before in old["spec"].get("ephemeralContainers", ()):
+            subject = f'existing ephemeral containers "{before["name"]}"'
+            if (after := by_name.get(before["name"])) is None:
+                yield errors.forbidden(path, f"{subject} may not be removed\n")
+            elif not semantic_equal("core.v1.EphemeralContainer", after, before, self.kube):
+                yield errors.forbidden(path, f"{subject} may not be changed\n{describe_changes(after, before)}")

@@ -1,0 +1,149 @@
+"""The pods/resize subresource, which changes the CPU and memory of a running pod (KEP-1287)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import SPEC, FieldPath
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.equality import semantic_equal
+from crdkit.apiserver.registry.strategy import copy_field
+from crdkit.apiserver.resources.builtin.field_types.resource_lists import ResourceList, milli_value
+from crdkit.apiserver.resources.builtin.fields import items
+from crdkit.apiserver.resources.core.pod.compute import CPU_AND_MEMORY, is_sidecar, qos_class
+from crdkit.apiserver.resources.core.pod.subresources.spec_update import WHOLE_POD, SpecUpdateStrategy
+from crdkit.apiserver.resources.core.pod.validation.annotations import MIRROR_POD
+
+_LISTS: Final = ("containers", "initContainers")
+_SECTIONS: Final = ("requests", "limits")
+
+
+class ResizeStrategy(SpecUpdateStrategy):
+    """Lets CPU and memory change as long as the pod keeps its quality of service class."""
+
+    @override
+    def copy_changes(self, spec: JsonObject, requested: JsonObject) -> None:
+        if self.kube.has(Feature.POD_LEVEL_RESIZE):
+            copy_field(spec, requested, "resources")
+        for name in _LISTS:
+            if _names(spec, name) != _names(requested, name):
+                copy_field(spec, requested, name)  # Validation rejects this.
+            for container, source in zip(spec.get(name) or (), requested.get(name) or (), strict=True):
+                copy_field(container, source, "resources")
+                copy_field(container, source, "resizePolicy")
+
+    @override
+    def validate_update(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        spec, old_spec = new["spec"], old["spec"]
+        if kind := self._unsupported_kind(old):
+            yield errors.forbidden(WHOLE_POD, f"{kind} cannot be resized")
+            return
+        yield from super().validate_update(new, old)
+        if (qos := old["status"].get("qosClass", "")) != qos_class(spec):
+            yield errors.invalid(SPEC, qos, "Pod QOS Class may not change as a result of resizing")
+        running = [item for item in old["status"].get("containerStatuses", ()) if "running" in item["state"]]
+        if running and "resources" not in running[0]:
+            yield errors.forbidden(SPEC, "Pod running on node without support for resize")
+        yield from self._validate_pod_level(spec, old_spec)
+        if mismatches := list(_validate_same_containers(spec, old_spec)):
+            yield from mismatches
+            return
+        for name in _LISTS:
+            for (container, path), before in zip(items(spec, name, SPEC), old_spec.get(name, ()), strict=True):
+                yield from self._validate_container(container, before, path, is_init=name == "initContainers")
+
+    def _unsupported_kind(self, pod: JsonObject) -> str | None:
+        if "resources" in pod["spec"] and not self.kube.has(Feature.POD_LEVEL_RESIZE):
+            return "pods with pod-level resources"
+        if MIRROR_POD in pod["metadata"].get("annotations", ()):
+            return "static pods"
+        return "windows pods" if pod["spec"].get("os") == {"name": "windows"} else None
+
+    def _validate_pod_level(self, new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+        if old.get("resources") and "resources" not in new:
+            yield errors.forbidden(SPEC / "resources", "pod-level resources cannot be removed")
+            return
+        for section in _shrunk_sections(new, old):
+            yield errors.forbidden(SPEC / "resources" / section, f"pod-level resource {section} cannot be removed")
+        if _fixed_resources(new) != _fixed_resources(old):
+            yield errors.forbidden(SPEC, "only cpu and memory resources are mutable at pod-level")
+
+    def _validate_container(
+        self, new: JsonObject, old: JsonObject, path: FieldPath, *, is_init: bool
+    ) -> Iterator[FieldError]:
+        if is_init and not is_sidecar(old) and not self.kube.has(Feature.INIT_CONTAINER_RESIZE):
+            if not semantic_equal("core.v1.Container", new, old, self.kube):
+                yield errors.forbidden(SPEC, "resources for non-sidecar init containers are immutable")
+            return
+        for section in _shrunk_sections(new, old):
+            yield errors.forbidden(path / "resources" / section, f"resource {section} cannot be removed")
+        if not self.kube.has(Feature.MEMORY_LIMIT_DECREASE):
+            yield from _validate_memory_limit(new, old, path)
+        # kube-apiserver sees the claims of the old container as removed, so it cannot resize one that has any.
+        unchanged = "claims" not in old["resources"] and new.get("resizePolicy") == old.get("resizePolicy")
+        if unchanged and _fixed_resources(new) == _fixed_resources(old):
+            return
+        if not is_init:
+            yield errors.forbidden(SPEC, "only cpu and memory resources are mutable")
+        elif self.kube.has(Feature.INIT_CONTAINER_RESIZE):
+            yield errors.forbidden(path, "only cpu and memory resources for init or sidecar containers are mutable")
+        else:
+            yield errors.forbidden(SPEC, "only cpu and memory resources for sidecar containers are mutable")
+
+
+def _names(spec: JsonObject, name: str) -> list[str]:
+    return [container["name"] for container in spec.get(name) or ()]
+
+
+def _amounts(holder: JsonObject, section: str) -> ResourceList:
+    amounts: ResourceList = holder.get("resources", {}).get(section, {})
+    return amounts
+
+
+def _shrunk_sections(new: JsonObject, old: JsonObject) -> list[str]:
+    """Return which of ``"requests"`` and ``"limits"`` lose an entry in a resize of a container or pod.
+
+    For example, removing ``limits.cpu`` gives ``["limits"]``.
+    """
+    return [section for section in _SECTIONS if _amounts(old, section).keys() - _amounts(new, section).keys()]
+
+
+def _fixed_resources(holder: JsonObject) -> object:
+    """Return the parts of a container's or pod's ``resources`` that a resize may not change, for comparison.
+
+    These are ``claims``, and all requests and limits other than CPU and memory.
+    """
+    amounts = {
+        (section, name): milli_value(value)
+        for section in _SECTIONS
+        for name, value in _amounts(holder, section).items()
+        if name not in CPU_AND_MEMORY
+    }
+    return amounts, holder.get("resources", {}).get("claims")
+
+
+def _validate_same_containers(new: JsonObject, old: JsonObject) -> Iterator[FieldError]:
+    for name in _LISTS:
+        after, before = _names(new, name), _names(old, name)
+        if len(after) != len(before):
+            yield errors.forbidden(SPEC / name, f"{name} may not be added or removed on resize")
+            continue
+        for index, container_name in enumerate(after):
+            if container_name != before[index]:
+                yield errors.forbidden(
+                    f"spec.{name}[{index}].name", f"{name} may not be renamed or reordered on resize"
+                )
+
+
+def _validate_memory_limit(new: JsonObject, old: JsonObject, path: FieldPath) -> Iterator[FieldError]:
+    after, before = _amounts(new, "limits").get("memory"), _amounts(old, "limits").get("memory")
+    restarts = {"resourceName": "memory", "restartPolicy": "RestartContainer"} in new.get("resizePolicy", ())
+    if after and not restarts and (before is None or milli_value(after) < milli_value(before)):
+        detail = f"memory limits cannot be {'decreased' if before else 'added'} unless resizePolicy is RestartContainer"
+        yield errors.forbidden(f"{path}.resources.limits[memory]", detail)

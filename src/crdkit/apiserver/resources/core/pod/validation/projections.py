@@ -1,0 +1,68 @@
+"""Validation of the volumes that project API data into files: secret, configMap, downwardAPI and projected."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import Final
+
+from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.validation import names
+from crdkit.apiserver.resources.builtin.checks import TOKEN_LIFETIME, between, invalid_if
+from crdkit.apiserver.resources.builtin.fields import items
+from crdkit.apiserver.resources.builtin.rules import Required, Scope, each, repeated, reported_as, struct
+from crdkit.apiserver.resources.core.pod.validation.common import RELATIVE_PATH
+from crdkit.apiserver.resources.core.pod.validation.environment import VOLUME_FIELD_REF, validate_resource_ref
+
+
+def _validate_downward_source(item: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    resource_ref = item.get("resourceFieldRef")
+    if "fieldRef" in item:
+        if resource_ref:
+            yield errors.invalid(path, "resource", "fieldRef and resourceFieldRef can not be specified simultaneously")
+    elif not resource_ref:
+        yield errors.required(path, "one of fieldRef and resourceFieldRef is required")
+    elif "containerName" not in resource_ref:
+        yield errors.required(path / "resourceFieldRef" / "containerName")
+    else:
+        yield from validate_resource_ref(resource_ref, path / "resourceFieldRef", scope)
+
+
+def _validate_projections(volume: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    """Validate a projected volume's ``sources``.
+
+    Each may set only one field, such as ``secret`` or ``configMap``, and no two files may have the same path.
+    """
+    files: list[tuple[str, str]] = []
+    for source, source_path in items(volume, "sources", path):
+        if token := source.get("serviceAccountToken"):
+            yield from _FILE_PATH.check(token["path"], path / "path", scope)
+        if len(source) > 1:
+            yield errors.forbidden(source_path, "may not specify more than 1 volume type per source")
+        files += [
+            (item["path"], item["path"] if kind == "downwardAPI" else projection.get("name", ""))
+            for kind, projection in source.items()
+            for item in projection.get("items", ())
+        ]
+    for index, _ in repeated(file_path or None for file_path, _ in files):
+        yield errors.invalid(path, files[index][1][: names.SUBDOMAIN_LIMIT], "conflicting duplicate paths")
+
+
+_MODE: Final = between(0, 0o777, "must be a number between 0 and 0777 (octal), both inclusive")
+_FILE_PATH: Final = Required(RELATIVE_PATH, invalid_if(re.compile(r"\.\.(?!/)").match, "must not start with '..'"))
+_KEYS: Final = each(struct(key=Required(), path=_FILE_PATH, mode=_MODE))
+_DOWNWARD_FILE: Final = struct(_validate_downward_source, path=_FILE_PATH, fieldRef=VOLUME_FIELD_REF, mode=_MODE)
+
+SECRET: Final = struct(secretName=Required(), defaultMode=_MODE, items=_KEYS)
+CONFIG_MAP: Final = struct(name=Required(), defaultMode=_MODE, items=_KEYS)
+DOWNWARD_API: Final = struct(defaultMode=_MODE, items=reported_as("", each(_DOWNWARD_FILE, indexed=False)))
+_PROJECTION: Final = struct(
+    secret=struct(name=Required(), items=_KEYS),
+    configMap=CONFIG_MAP,
+    downwardAPI=DOWNWARD_API,
+    serviceAccountToken=struct(expirationSeconds=TOKEN_LIFETIME),
+)
+PROJECTED: Final = struct(_validate_projections, defaultMode=_MODE, sources=each(_PROJECTION))

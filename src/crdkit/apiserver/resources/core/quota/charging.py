@@ -1,0 +1,78 @@
+"""Decides whether creating or updating an object would exceed a ResourceQuota.
+
+As in Kubernetes, the limits are read from the quota's ``status.hard``, not from ``spec.hard``.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.resources.builtin.field_types.resource_lists import (
+    ResourceList,
+    add_lists,
+    milli_value,
+    subtract_lists,
+)
+from crdkit.apiserver.resources.core.quota.scopes import CPU_AND_MEMORY_QUOTAS, in_scope
+from crdkit.apiserver.resources.core.quota.usage import consumer_of, usage_of
+
+
+class QuotaError(Exception):
+    """A ResourceQuota does not allow an object to be created or updated. The message says why."""
+
+
+def charge(quota: JsonObject, resource: str, new: JsonObject, old: JsonObject | None) -> ResourceList | None:
+    """Return a ResourceQuota's ``status.used`` as it would be after a write, or None if usage does not increase.
+
+    ``new`` is the object being written, ``old`` its stored version (None on create), and ``resource`` its resource,
+    such as ``pods``. Raises `QuotaError` if the quota does not allow the write.
+    """
+    name, hard, used = quota["metadata"]["name"], quota["status"].get("hard", {}), quota["status"].get("used", {})
+    tracked = sorted(key for key in hard if consumer_of(key) == resource)
+    if not tracked or not in_scope(quota, resource, new):
+        return None
+    before = usage_of(resource, old) if old and in_scope(quota, resource, old) else {}
+    after = usage_of(resource, new)
+    if after == before:
+        return None
+    if resource == "pods" and (missing := "; ".join(_unspecified_resources(new["spec"], tracked))):
+        raise QuotaError(f"failed quota: {name}: must specify {missing}")
+    if tracked - used.keys():
+        raise QuotaError(f"status unknown for quota: {name}, resources: {','.join(tracked)}")
+    subtract_lists(after, before)
+    requested = {key: after[key] for key in tracked if milli_value(after.get(key, "0")) > 0}
+    total = dict(used)
+    add_lists(total, requested)
+    if exceeded := [key for key in requested if milli_value(total[key]) > milli_value(hard[key])]:
+        shown = [",".join(f"{key}={amounts[key]}" for key in exceeded) for amounts in (requested, used, hard)]
+        raise QuotaError("exceeded quota: {}, requested: {}, used: {}, limited: {}".format(name, *shown))
+    return total if requested else None
+
+
+def count(used: ResourceList, quota: JsonObject, resource: str, obj: JsonObject) -> None:
+    """Add what an object consumes to the running totals in ``used``, if it matches the ResourceQuota's scopes.
+
+    Only keys that are already in ``used`` are updated. ``resource`` is the object's resource, such as ``pods``.
+    """
+    if in_scope(quota, resource, obj):
+        add_lists(used, {name: value for name, value in usage_of(resource, obj).items() if name in used})
+
+
+def _unspecified_resources(spec: JsonObject, tracked: list[str]) -> Iterator[str]:
+    """Find the containers of a pod that omit a CPU or memory value which a ResourceQuota requires them to set.
+
+    ``tracked`` lists the quota's keys, such as ``limits.cpu``. Yields phrases for the error message, such as
+    ``limits.cpu for: app,proxy``. A pod that sets ``spec.resources`` is exempt.
+    """
+    if spec.get("resources"):
+        return
+    for key in sorted(CPU_AND_MEMORY_QUOTAS.intersection(tracked)):
+        section, _, name = key.rpartition(".")
+        missing = sorted(
+            container["name"]
+            for container in (*spec["containers"], *spec.get("initContainers", ()))
+            if name not in container["resources"].get(section or "requests", ())
+        )
+        if missing:
+            yield f"{key} for: {','.join(missing)}"

@@ -1,0 +1,73 @@
+"""Makes the conversion webhook calls that reads need, and shares them between concurrent readers."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Final
+
+from crdkit.apimachinery.meta.status import StatusError
+from crdkit.apiserver.registry.encoding.serialization import Encoded, Serialization, SerializationCache
+from crdkit.apiserver.storage.types import Entry
+
+MAX_CONCURRENT_CALLS: Final = 32
+"""The number of webhook calls that one list request may have in flight."""
+
+
+class ConversionCalls:
+    """Converts stored custom resources to the requested API version with as few webhook calls as possible.
+
+    ``serialize`` calls the webhook for one object, and its result is kept in ``cache``. Requests that need the same
+    object at the same time share one call, so canceling a request does not cancel the call.
+    """
+
+    def __init__(self, serialize: Callable[[Entry], Awaitable[Encoded]], cache: SerializationCache) -> None:
+        self._serialize, self._cache = serialize, cache
+        self._in_flight: dict[tuple[str, int], asyncio.Task[Serialization | StatusError]] = {}
+
+    async def convert(self, entry: Entry) -> Serialization:
+        """Convert one stored object to the served API version and return its JSON. Raises `StatusError` on failure."""
+        if cached := self._cache.get(entry):
+            return cached
+        if (call := self._in_flight.get((entry.key, entry.revision))) is None:
+            call = self._in_flight[entry.key, entry.revision] = asyncio.create_task(self._call(entry))
+        outcome = await asyncio.shield(call)
+        if isinstance(outcome, StatusError):
+            raise outcome
+        return outcome
+
+    async def convert_all(self, entries: Sequence[Entry]) -> dict[str, Serialization]:
+        """Convert stored objects to the served API version concurrently, and return their JSON by storage key.
+
+        Raises the `StatusError` of the first object that fails.
+        """
+        pending = deque(enumerate(entries))
+        results: dict[str, Serialization] = {}
+        failures: dict[int, StatusError] = {}
+
+        async def worker() -> None:
+            while pending and not failures:
+                index, entry = pending.popleft()
+                try:
+                    results[entry.key] = await self.convert(entry)
+                except StatusError as error:
+                    failures[index] = error
+
+        await asyncio.gather(*(worker() for _ in range(min(MAX_CONCURRENT_CALLS, len(pending)))))
+        if failures:
+            raise failures[min(failures)]
+        return results
+
+    async def _call(self, entry: Entry) -> Serialization | StatusError:
+        """Convert a stored object by webhook, and cache the result.
+
+        An error is returned instead of raised, so that asyncio does not log "exception was never retrieved" when all
+        the requests that wanted the result have been canceled.
+        """
+        try:
+            return self._cache.add(entry, await self._serialize(entry))
+        except StatusError as error:
+            return error
+        finally:
+            del self._in_flight[entry.key, entry.revision]

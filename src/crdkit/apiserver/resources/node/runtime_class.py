@@ -1,0 +1,58 @@
+"""Validation, warnings and table columns for RuntimeClasses (node.k8s.io/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.error_values import error_value
+from crdkit.apiserver.registry.tables.builder import AGE_COLUMN, NAME_COLUMN, column
+from crdkit.apiserver.resources.builtin.checks import DNS_LABEL, LABELS
+from crdkit.apiserver.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
+from crdkit.apiserver.resources.builtin.fields import string_field
+from crdkit.apiserver.resources.builtin.rules import Scope, not_empty, repeated, reported_as, since, struct
+from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy, MetadataRules
+from crdkit.apiserver.resources.core.pod.validation.requirements import validate_overhead
+from crdkit.apiserver.resources.core.pod.validation.scheduling import TOLERATIONS
+
+
+def _validate_tolerations(tolerations: list[JsonObject], path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    yield from TOLERATIONS(tolerations, path / "tolerations", scope)  # kube-apiserver repeats the field name.
+    identities = (tuple(map(item.get, ("key", "operator", "value", "effect"))) for item in tolerations)
+    for index, _ in repeated(identities):
+        yield errors.duplicate(path.index(index), error_value("core.v1.Toleration", tolerations[index], scope.kube))
+
+
+_FIELDS: Final = struct(
+    handler=since(Feature.RUNTIME_HANDLER_REQUIRED, not_empty(DNS_LABEL), before=DNS_LABEL),
+    overhead=struct(podFixed=reported_as("", validate_overhead)),
+    scheduling=struct(nodeSelector=LABELS, tolerations=_validate_tolerations),
+)
+
+
+class RuntimeClassStrategy(BuiltinStrategy):
+    """Validates RuntimeClasses, and defines their ``kubectl get`` columns."""
+
+    allow_create_on_update = True
+    allow_unconditional_update = False
+    metadata_rules = MetadataRules(create_checks_on_update=True)
+    object_check = staticmethod(_FIELDS)
+    immutable_paths = ("handler",)
+    table_columns = (
+        NAME_COLUMN,
+        column("Handler", "The container runtime configuration that runs the pods.", string_field("handler")),
+        AGE_COLUMN,
+    )
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        for key in new.get("scheduling", {}).get("nodeSelector", ()):
+            if key in DEPRECATED_LABELS:
+                yield f"scheduling.nodeSelector: {DEPRECATED_LABELS[key]}"

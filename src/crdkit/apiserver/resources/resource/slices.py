@@ -1,0 +1,238 @@
+"""Validates the spec of ResourceSlices, in the form that v1 and v1beta2 have."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from itertools import pairwise
+from typing import Final
+
+from crdkit.apimachinery.meta import errors
+from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.features import Feature
+from crdkit.apimachinery.meta.paths import FieldPath
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.resources.builtin.checks import (
+    DNS_LABEL,
+    DNS_SUBDOMAIN,
+    LABEL_VALUE,
+    POSITIVE,
+    QUALIFIED_NAME,
+    invalid_if,
+    max_bytes,
+    max_items,
+)
+from crdkit.apiserver.resources.builtin.field_types.node_selectors import NODE_SELECTOR
+from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value
+from crdkit.apiserver.resources.builtin.fields import items
+from crdkit.apiserver.resources.builtin.rules import Required, Scope, all_of, first_failure, repeated, since, struct
+from crdkit.apiserver.resources.resource.common import (
+    BINDING_CONDITIONS,
+    DRIVER,
+    POOL,
+    TAINT_EFFECT,
+    list_of,
+    map_of,
+    set_of,
+    validate_attribute_name,
+)
+
+_NUMBER: Final = "(0|[1-9][0-9]*)"
+_PRERELEASE: Final = "(?!0[0-9]++(?![-A-Za-z]))[-0-9A-Za-z]++"
+_SEMVER: Final = re.compile(
+    rf"{_NUMBER}\.{_NUMBER}\.{_NUMBER}(-{_PRERELEASE}(?>\.{_PRERELEASE})*+)?(\+[-0-9A-Za-z]++(?>\.[-0-9A-Za-z]++)*+)?"
+)
+_NODE_FIELDS: Final = ("nodeName", "nodeSelector", "allNodes")
+_PER_DEVICE: Final = "`perDeviceNodeSelection` is set to true in the ResourceSlice spec"
+
+
+def _exactly_one(
+    obj: JsonObject, path: FieldPath, fields: tuple[str, ...], detail: str, many: str
+) -> Iterator[FieldError]:
+    chosen = [f"`{name}`" for name in fields if obj.get(name) not in (None, "", False)]
+    if not chosen:
+        yield errors.required(path, detail)
+    elif len(chosen) > 1:
+        yield errors.invalid(path, f"{{{', '.join(chosen)}}}", detail + many)
+
+
+def _validate_node_selection(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    detail = "exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required"
+    yield from _exactly_one(
+        spec, path, (*_NODE_FIELDS, "perDeviceNodeSelection"), detail, ", but multiple fields are set"
+    )
+    for device, device_path in items(spec, "devices", path):
+        if spec.get("perDeviceNodeSelection"):
+            yield from _DEVICE_NODES(device, device_path, scope)
+            detail = f"exactly one of `nodeName`, `nodeSelector`, or `allNodes` is required when {_PER_DEVICE}"
+            yield from _exactly_one(device, device_path, _NODE_FIELDS, detail, "")
+        elif not device.keys().isdisjoint(_NODE_FIELDS):
+            detail = f"`nodeName`, `nodeSelector` and `allNodes` can only be set if {_PER_DEVICE}"
+            yield errors.invalid(device_path, None, detail)
+
+
+def _validate_counters_in_one_slice(spec: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    """Validate the counters of releases in which devices consume those of their own slice."""
+    shared = {each["name"]: each.get("counters", {}) for each in spec.get("sharedCounters", ())}
+    if (total := sum(map(len, shared.values()))) > 32:
+        yield errors.invalid(path / "sharedCounters", total, "the total number of shared counters must not exceed 32")
+    total = 0
+    for device, device_path in items(spec, "devices", path):
+        consumed = items(device, "consumesCounters", device_path)
+        total += (count := sum(len(each.get("counters", ())) for each, _ in consumed))
+        if count > 32:
+            yield errors.invalid(device_path, count, "the total number of counters must not exceed 32")
+        for each, each_path in consumed:
+            detail = "must reference a counter%s defined in the ResourceSlice sharedCounters"
+            if (name := each["counterSet"]) not in shared:
+                yield errors.invalid(each_path / "counterSet", name, detail % "Set")
+                continue
+            for counter in sorted(each.get("counters", {}).keys() - shared[name].keys()):
+                yield errors.invalid(each_path / "counters", counter, detail % "")
+    if total > 1024:
+        yield errors.invalid(path / "devices", total, "the total number of counters in devices must not exceed 1024")
+
+
+def _validate_separate_counters(spec: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    devices = spec.get("devices") or ()
+    if devices and "sharedCounters" in spec:
+        yield errors.invalid(path, "", "only one of `sharedCounters` or `devices` is allowed")
+    if any("taints" in device or "consumesCounters" in device for device in devices):
+        yield from max_items(64)(devices, path / "devices", scope)
+
+
+def _validate_capacities(device: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    if (total := len(device.get("attributes", ())) + len(device.get("capacity", ()))) > 32:
+        yield errors.invalid(path, total, "the total number of attributes and capacities must not exceed 32")
+    for name, capacity in device.get("capacity", {}).items():
+        if (policy := capacity.get("requestPolicy")) is None:
+            continue
+        policy_path = (path / "capacity").key(name) / "requestPolicy"
+        kinds = [kind for kind in ("validValues", "validRange") if kind in policy]
+        if not device.get("allowMultipleAllocations"):
+            yield errors.forbidden(policy_path, "allowMultipleAllocations must be true")
+        elif len(kinds) > 1:
+            detail = (
+                'exactly one policy can be specified, cannot specify "validValues" and "validRange" at the same time'
+            )
+            yield errors.forbidden(policy_path, detail)
+        elif kinds and policy.get("default") is None:
+            yield errors.required(policy_path / "default", f"required when {kinds[0]} is defined")
+        elif "validValues" in policy:
+            yield from _validate_values(policy, capacity["value"], policy_path / "validValues", scope)
+        elif kinds:
+            yield from _validate_range(
+                policy["validRange"], policy["default"], capacity["value"], policy_path / "validRange"
+            )
+
+
+def _validate_values(policy: JsonObject, capacity: str, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    values = policy["validValues"]
+    amounts = [milli_value(value) for value in values]
+    yield from max_items(10)(values, path, scope)
+    for index, (earlier, later) in enumerate(pairwise(amounts), 1):
+        if earlier > later:
+            yield errors.invalid(path.index(index), values[index], "values must be sorted in ascending order")
+    for index, amount in enumerate(amounts):
+        if amount > milli_value(capacity):
+            yield errors.invalid(path.index(index), values[index], f"option is larger than capacity value: {capacity}")
+    for index, whole in repeated(map(_whole, values)):
+        yield errors.duplicate(path.index(index), str(whole))
+    if milli_value(policy["default"]) not in amounts:
+        yield errors.invalid(path, policy["default"], "default value is not valid according to the requestPolicy")
+
+
+def _validate_range(bounds: JsonObject, default: str, capacity: str, path: FieldPath) -> Iterator[FieldError]:
+    if (low := bounds.get("min")) is None:
+        yield errors.required(path / "min", "required when validRange is defined")
+        return
+    high, step = bounds.get("max"), bounds.get("step")
+    for field, value, smaller, larger, detail in (
+        ("min", low, low, capacity, f"min is larger than capacity value: {capacity}"),
+        ("min", default, low, default, f"default is less than min: {low}"),
+        ("max", low, low, high, f"min is larger than max: {high}"),
+        ("max", high, high, capacity, f"max is larger than capacity value: {capacity}"),
+        ("max", default, default, high, f"default is more than max: {high}"),
+    ):
+        if smaller and larger and milli_value(smaller) > milli_value(larger):
+            yield errors.invalid(path / field, value, detail)
+    if step and _whole(step) <= 0:
+        yield errors.invalid(path / "step", step, "must be greater than zero")
+    elif step:
+        if milli_value(low) + milli_value(step) > milli_value(capacity):
+            yield errors.invalid(path / "step", step, f"one step is larger than capacity value: {capacity}")
+        for value in (default, high):
+            if value and (_whole(value) - _whole(low)) % _whole(step):
+                yield errors.invalid(
+                    path / "step", value, f"value is not a multiple of a given step ({step}) from ({low})"
+                )
+
+
+def _whole(value: str) -> int:
+    """Round a quantity up to an integer."""
+    return -(-milli_value(value) // 1000)
+
+
+def _validate_single_value(attribute: JsonObject, path: FieldPath, _scope: Scope) -> Iterator[FieldError]:
+    if not attribute:
+        yield errors.required(path, "exactly one value must be specified")
+    elif len(attribute) > 1:
+        yield errors.invalid(path, attribute, "exactly one value must be specified")
+
+
+_TRUE: Final = invalid_if(lambda value: not value, "must be either unset or set to true")
+_VERSION: Final = all_of(
+    invalid_if(
+        lambda version: not _SEMVER.fullmatch(version), "must be a string compatible with semver.org spec 2.0.0"
+    ),
+    max_bytes(64),
+)
+_COUNTERS: Final = Required(since(Feature.SEPARATE_COUNTER_SLICES, max_items(32)), map_of(DNS_LABEL))
+_COUNTER_SET: Final = struct(name=Required(DNS_LABEL), counters=_COUNTERS)
+_CONSUMPTION: Final = struct(counterSet=Required(DNS_LABEL), counters=_COUNTERS)
+TAINT: Final = struct(key=QUALIFIED_NAME, value=LABEL_VALUE, effect=Required(TAINT_EFFECT))
+_DEVICE_NODES: Final = struct(
+    nodeName=first_failure(invalid_if(lambda name: not name, "must not be empty"), DNS_SUBDOMAIN),
+    nodeSelector=NODE_SELECTOR,
+    allNodes=_TRUE,
+)
+_DEVICE: Final = struct(
+    _validate_capacities,
+    BINDING_CONDITIONS,
+    name=DNS_LABEL,
+    attributes=map_of(validate_attribute_name, struct(_validate_single_value, string=max_bytes(64), version=_VERSION)),
+    capacity=map_of(validate_attribute_name),
+    taints=since(Feature.DEVICE_TAINT_EFFECT_NONE, list_of(16, TAINT), list_of(4, TAINT)),
+    consumesCounters=since(
+        Feature.SEPARATE_COUNTER_SLICES, set_of(2, _CONSUMPTION, "counterSet"), set_of(32, _CONSUMPTION, "counterSet")
+    ),
+)
+
+
+def _validate_single_term(selector: JsonObject, path: FieldPath, scope: Scope) -> Iterator[FieldError]:
+    check = invalid_if(
+        lambda terms: len(terms or ()) != 1, "must have exactly one node selector term", "[]core.v1.NodeSelectorTerm"
+    )
+    yield from check(selector.get("nodeSelectorTerms"), path / "nodeSelectorTerms", scope)
+
+
+SLICE_SPEC: Final = struct(
+    _validate_node_selection,
+    since(Feature.SEPARATE_COUNTER_SLICES, _validate_separate_counters, _validate_counters_in_one_slice),
+    driver=DRIVER,
+    pool=struct(
+        name=POOL,
+        resourceSliceCount=POSITIVE,
+        generation=invalid_if(lambda generation: generation < 0, "must be greater than or equal to zero"),
+    ),
+    nodeName=first_failure(
+        invalid_if(lambda name: not name, "must be either unset or set to a non-empty string"), DNS_SUBDOMAIN
+    ),
+    nodeSelector=all_of(NODE_SELECTOR, _validate_single_term),
+    allNodes=_TRUE,
+    perDeviceNodeSelection=_TRUE,
+    devices=set_of(128, _DEVICE, "name"),
+    sharedCounters=since(
+        Feature.SEPARATE_COUNTER_SLICES, set_of(8, _COUNTER_SET, "name"), set_of(32, _COUNTER_SET, "name")
+    ),
+)

@@ -1,0 +1,36 @@
+"""Validation and warnings for CSIStorageCapacities (storage.k8s.io/v1)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.resources.builtin.checks import DNS_SUBDOMAIN, LABEL_SELECTOR
+from crdkit.apiserver.resources.builtin.field_types.node_selectors import DEPRECATED_LABELS
+from crdkit.apiserver.resources.builtin.field_types.resource_lists import NON_NEGATIVE_QUANTITY
+from crdkit.apiserver.resources.builtin.rules import struct
+from crdkit.apiserver.resources.builtin.strategy import CORE_METADATA_RULES, BuiltinStrategy
+
+_CAPACITY: Final = struct(nodeTopology=LABEL_SELECTOR, storageClassName=DNS_SUBDOMAIN, capacity=NON_NEGATIVE_QUANTITY)
+
+
+class CSIStorageCapacityStrategy(BuiltinStrategy):
+    """Validates CSIStorageCapacities on create and update."""
+
+    allow_unconditional_update = False
+    metadata_rules = CORE_METADATA_RULES
+    object_check = staticmethod(_CAPACITY)
+    immutable_paths = ("nodeTopology", "storageClassName")
+
+    @override
+    def warnings(self, new: JsonObject, old: JsonObject | None) -> Iterator[str]:
+        selector = new.get("nodeTopology", {})
+        for index, requirement in enumerate(selector.get("matchExpressions", ())):
+            if (key := requirement["key"]) in DEPRECATED_LABELS:
+                yield f"nodeTopology.matchExpressions[{index}].key: {key} is {DEPRECATED_LABELS[key]}"
+        for key in selector.get("matchLabels", ()):
+            if key in DEPRECATED_LABELS:
+                yield f"nodeTopology.matchLabels.{key}: {DEPRECATED_LABELS[key]}"

@@ -1,0 +1,332 @@
+"""Defines `Server`, which starts and stops all parts of an API server: storage, resources, controllers and HTTP."""
+
+from __future__ import annotations
+
+# ruff: noqa: PLC0415 (optional parts are imported on first use, to keep start-up short)
+import asyncio
+import ssl
+from collections.abc import Callable, Sequence
+from contextlib import AsyncExitStack, nullcontext
+from functools import cache, cached_property, partial
+from pathlib import Path
+from typing import TYPE_CHECKING, Final, NamedTuple, cast
+
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.status import StatusError
+from crdkit.apimachinery.scheme.kinds import CONFIG_MAP, find_kind
+from crdkit.apiserver import kubeconfig
+from crdkit.apiserver.app import Application
+from crdkit.apiserver.auth.access_control import AccessControl
+from crdkit.apiserver.auth.authentication import Authenticator
+from crdkit.apiserver.auth.authorization import AlwaysAllow, Authorizer
+from crdkit.apiserver.auth.escalation import EscalationChecker
+from crdkit.apiserver.auth.rbac import RbacAuthorizer
+from crdkit.apiserver.auth.rule_resolver import RuleResolver
+from crdkit.apiserver.auth.service_accounts.key_source import STORAGE_PREFIX, KeySource
+from crdkit.apiserver.auth.service_accounts.tokens import ServiceAccountTokens
+from crdkit.apiserver.auth.user import MASTERS, User
+from crdkit.apiserver.controllers.manager import ControllerManager, ControllerSet, CRDControllers
+from crdkit.apiserver.conversion.factory import ConverterFactory
+from crdkit.apiserver.directories import ADMIN_TOKEN
+from crdkit.apiserver.endpoints.messages import Filter, HttpRequest, HttpResponse, PathHandler
+from crdkit.apiserver.filters import Observer
+from crdkit.apiserver.http import sockets, tls
+from crdkit.apiserver.http.listener import Listener
+from crdkit.apiserver.observability.metrics import Metrics
+from crdkit.apiserver.resources.bootstrap.address import publish_address
+from crdkit.apiserver.resources.registry import Registry
+from crdkit.apiserver.settings import SHUTDOWN_GRACE_SECONDS, Settings
+from crdkit.apiserver.storage.cache import Cache
+from crdkit.apiserver.storage.types import Entry, SharedDriver
+from crdkit.apiserver.stores import ElectedControllers, open_store
+from crdkit.apiserver.webhooks.caller import Caller
+from crdkit.apiserver.webhooks.client import HttpCaller
+from crdkit.apiserver.webhooks.client_config import Service
+
+if TYPE_CHECKING:
+    from crdkit.apiserver.cluster_components import Routes
+    from crdkit.apiserver.observability.access_log import AccessLog
+    from crdkit.apiserver.observability.audit_log import AuditLog
+    from crdkit.apiserver.storage.etcd.driver import EtcdDriver
+    from crdkit.apiserver.test_hooks.handler import HooksHandler
+
+ADMIN: Final = User("admin", (MASTERS,), "admin")
+
+
+@record
+class Address:
+    """The URL of a running server and its administrator's credentials."""
+
+    url: str
+    token: str
+    kubeconfig: Path
+
+
+class Snapshot(NamedTuple):
+    """The stored objects of a server at one moment, and a function that restores its cluster components."""
+
+    entries: Sequence[Entry]
+    restore_components: Callable[[], None] | None
+
+
+class Server:
+    """An API server on the running event loop. ``registry`` and ``application`` are available after `start`.
+
+    ``filters`` are extra HTTP middleware that runs after authorization. ``wrap_caller`` receives the client that
+    calls webhooks and returns the one to use instead, which lets tests intercept those calls.
+    """
+
+    registry: Registry
+    application: Application
+
+    def __init__(
+        self,
+        settings: Settings,
+        *,
+        filters: Sequence[Filter] = (),
+        wrap_caller: Callable[[Caller], Caller] = lambda caller: caller,
+    ) -> None:
+        self._settings, self._filters, self._wrap_caller = settings, filters, wrap_caller
+        self.hooks = _create_hooks() if settings.fault_injection else None
+        self._logs: dict[str, AccessLog | AuditLog] = {}
+        self._components = settings.components
+        self._routes: Routes | None = None
+        self._controllers: ControllerSet | ElectedControllers | None = None
+        self._backend = AsyncExitStack()
+
+    async def start(self) -> Address:
+        """Open storage, write the kubeconfig and listen. On `OSError` or `StorageError`, nothing is left open."""
+        settings = self._settings
+        async with AsyncExitStack() as cleanup:
+            sock = cleanup.enter_context(sockets.bind(settings.host, settings.port))
+            address = self._address = _address(settings, port=sock.getsockname()[1])
+            cleanup.push_async_callback(self._close)
+            if settings.access_log:
+                from crdkit.apiserver.observability.access_log import AccessLog
+
+                self._logs["access"] = AccessLog()
+            if settings.audit_log is not None:
+                from crdkit.apiserver.observability.audit_log import AuditLog
+
+                audit_log = self._logs["audit"] = AuditLog(settings.audit_log, settings.audit_policy)
+                self._filters = (audit_log.collect_bodies, *self._filters)
+            with self._components.use_clock() if self._components else nullcontext():
+                await self._open(*sock.getsockname()[:2])
+            self._listener = Listener(self.application, sock, self._tls)
+            ca_bundle = settings.certificate.ca_bundle() if settings.certificate else None
+            kubeconfig.write(address.kubeconfig, url=address.url, token=address.token, ca_bundle=ca_bundle)
+            self._listener.start()
+            cleanup.pop_all()
+        return address
+
+    async def stop(self, *, seconds: float = SHUTDOWN_GRACE_SECONDS) -> None:
+        """Stop listening, end all watches, give other requests up to ``seconds`` to finish, and close storage."""
+        self._end_streams()
+        await self._listener.stop(seconds)
+        await self._close()
+
+    async def snapshot(self) -> Snapshot:
+        """Return everything in storage, once the controllers have caught up."""
+        if isinstance(self._controllers, ControllerSet):
+            await self._controllers.drain()
+        return Snapshot(self._cache.list("").entries, self._components.checkpoint() if self._components else None)
+
+    async def roll_back(self, snapshot: Snapshot) -> None:
+        """Reset storage to the contents that an earlier call to `snapshot` returned, for example between tests.
+
+        Open watches end. Connections and the administrator's credentials stay valid.
+        """
+        self._end_streams()
+        await self._stop_controllers()
+        await self._crd_controllers.drain()
+        # The token signing key is generated on first use, so it may be newer than the snapshot.
+        keys = [entry for entry in self._cache.list(STORAGE_PREFIX).entries if entry not in snapshot.entries]
+        await self._cache.roll_back([*snapshot.entries, *keys])
+        if snapshot.restore_components:
+            snapshot.restore_components()
+        await self._start_controllers()
+        self.application = self._listener.app = self._new_application()
+
+    def _end_streams(self) -> None:
+        self.application.stop()
+        if self._routes is not None:
+            self._routes.end_streams()
+
+    async def _open(self, ip: str, port: int) -> None:
+        settings, on_close = self._settings, self._backend.push_async_callback
+        self._driver = await open_store(settings)
+        self._cache = Cache(self._driver)
+        on_close(self._cache.close)
+        await self._cache.start()
+
+        authenticator = self._create_authenticator()
+        rules = RuleResolver(self._cache)
+        authorizer: Authorizer = RbacAuthorizer(rules) if settings.rbac else AlwaysAllow()
+        resolve = self._components.resolve if self._components else None
+        caller: Caller = (http_caller := HttpCaller(settings.services, self._has_service, resolve))
+        on_close(http_caller.close)
+        if self._components:
+            caller = self._components.wrap_caller(caller, settings.services)
+        self.registry = Registry(
+            self._cache,
+            settings.kube,
+            controllers=settings.controllers,
+            access_control=AccessControl(authorizer, authenticator, EscalationChecker(rules, authorizer)),
+            conversion=ConverterFactory(self._wrap_caller(caller)),
+            options=settings.cluster,
+        )
+        self._crd_controllers = CRDControllers(self.registry)
+        await self.registry.start(self._crd_controllers)
+        on_close(self.registry.stop)
+        await publish_address(self._cache, self.registry.builtin(), tls.WILDCARD_HOSTS.get(ip, ip), port)
+        if self._components:
+            self._components.connect(tls.WILDCARD_HOSTS.get(ip, ip), port, settings.directory)
+        if settings.client_ca_file is not None:
+            ca_bundle = settings.client_ca_file.read_text(encoding="utf-8", errors="replace")
+            from crdkit.apiserver.resources.bootstrap.client_ca import publish_client_ca
+
+            await publish_client_ca(self._cache, self.registry.resource_of(CONFIG_MAP), ca_bundle)
+        await self._start_controllers()
+        on_close(self._stop_controllers)
+        self._new_application = partial(self._build_application, authenticator, authorizer)
+        self.application = self._new_application()
+
+    def _has_service(self, service: Service) -> bool:
+        return self._cache.get(f"{find_kind('v1', 'Service').prefix}{service.namespace}/{service.name}") is not None
+
+    async def _start_controllers(self) -> None:
+        if not (self._settings.controllers or self._components):
+            return
+        if isinstance(self._driver, SharedDriver):
+            self._controllers = ElectedControllers(
+                self.registry, cast("EtcdDriver", self._driver), self._new_controllers
+            )
+        else:
+            self._controllers = self._new_controllers()
+        await self._controllers.start()
+
+    def _new_controllers(self) -> ControllerSet:
+        built_in = ControllerSet()
+        if self._settings.controllers:
+            built_in = ControllerManager(
+                self.registry,
+                grace=self._settings.namespace_grace,
+                root_ca=self._root_ca(),
+                has_kubelet=self._components is not None,
+            )
+        return self._components.controllers(self.registry, built_in) if self._components else built_in
+
+    async def _stop_controllers(self) -> None:
+        if self._controllers is not None:
+            await self._controllers.stop()
+
+    @cached_property
+    def _tls(self) -> ssl.SSLContext | None:
+        return _tls_context(self._settings)
+
+    def _root_ca(self) -> str | None:
+        """Return the CA bundle for the ``kube-root-ca.crt`` ConfigMaps, or None if those are turned off.
+
+        The server's CA is generated if it does not exist yet. A server without TLS returns "".
+        """
+        if not self._settings.publish_root_ca:
+            return None
+        certificate = self._settings.certificate
+        return certificate.ca_bundle().decode(errors="replace") if self._tls and certificate else ""
+
+    def _create_authenticator(self) -> Authenticator:
+        options = self._settings.cluster
+        keys = KeySource(self._cache, options.service_account_signing_key_file, options.service_account_key_file)
+        return Authenticator(
+            {self._address.token: ADMIN, **self._settings.tokens},
+            ServiceAccountTokens(self._cache, keys, options.service_account_issuer),
+            options.api_audiences or options.service_account_issuer,
+        )
+
+    async def _close(self) -> None:
+        await self._backend.aclose()
+        for log in self._logs.values():
+            await asyncio.to_thread(log.close)
+
+    def _build_application(self, authenticator: Authenticator, authorizer: Authorizer) -> Application:
+        registry = self.registry
+        metrics = Metrics(partial(_is_served, registry))
+
+        def discovery_handler() -> PathHandler:
+            from crdkit.apiserver.discovery.handler import DiscoveryHandler
+
+            host_port = self._address.url.partition("://")[2]
+            return DiscoveryHandler(
+                registry.crds, registry.kinds(), registry.kube, address=host_port, remote=registry.remote_apis
+            )
+
+        def openapi_handler() -> PathHandler:
+            from crdkit.apiserver.openapi.handler import OpenAPIHandler
+
+            return OpenAPIHandler(registry.crds, registry.kinds(), registry.kube)
+
+        def metrics_handler() -> PathHandler:
+            from crdkit.apiserver.observability.exposition import MetricsHandler
+
+            return MetricsHandler(metrics, registry, self._logs)
+
+        handlers: list[PathHandler] = [
+            _LazyHandler("/api", discovery_handler),
+            _LazyHandler("/openapi", openapi_handler),
+            _LazyHandler("/metrics", metrics_handler),
+        ]
+        observers: list[Observer] = [metrics, *self._logs.values()]
+        filters = list(self._filters)
+        if self.hooks is not None:
+            handlers.append(self.hooks)
+            observers.append(self.hooks.recorder)
+            filters.append(self.hooks.injector)
+        if self._components:
+            self._routes = self._components.routes(registry, authorizer)
+            handlers = [*self._routes.handlers, *handlers]
+            filters += self._routes.filters
+        return Application(
+            registry, authenticator, authorizer, path_handlers=handlers, observers=observers, extra_filters=filters
+        )
+
+
+class _LazyHandler:
+    """Serves the URL paths under ``prefix`` with an HTTP handler that is created only when first needed."""
+
+    def __init__(self, prefix: str, create: Callable[[], PathHandler]) -> None:
+        self._prefix, self._handler = prefix, cache(create)
+
+    async def handle(self, request: HttpRequest) -> HttpResponse | None:
+        return await self._handler().handle(request) if request.path.startswith(self._prefix) else None
+
+
+def _create_hooks() -> HooksHandler:
+    from crdkit.apiserver.test_hooks.handler import HooksHandler
+
+    return HooksHandler()
+
+
+def _address(settings: Settings, port: int) -> Address:
+    scheme = "https" if settings.certificate else "http"
+    host = tls.WILDCARD_HOSTS.get(settings.host, settings.host)
+    return Address(
+        url=f"{scheme}://[{host}]:{port}" if ":" in host else f"{scheme}://{host}:{port}",
+        token=kubeconfig.load_or_create_token(settings.directory / ADMIN_TOKEN),
+        kubeconfig=settings.directory / (f"kubeconfig-{port}" if settings.shared_directory else "kubeconfig"),
+    )
+
+
+def _tls_context(settings: Settings) -> ssl.SSLContext | None:
+    if settings.certificate is None:
+        return None
+    context = settings.certificate.load()
+    if settings.client_ca_file is not None:
+        tls.accept_client_certificates(context, settings.client_ca_file)
+    return context
+
+
+def _is_served(registry: Registry, group: str, version: str, resource: str) -> bool:
+    try:
+        return registry.find(group, version, resource) is not None
+    except StatusError:  # the CRD exists, but its conversion webhook is misconfigured
+        return True

@@ -1,0 +1,67 @@
+"""The configuration of a server."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import field
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
+
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.apiserver.auth.user import User
+from crdkit.apiserver.controllers.namespaces import DELETION_GRACE_SECONDS
+from crdkit.apiserver.http.tls import ServingCertificate
+from crdkit.apiserver.registry.cluster_options import DEFAULT_OPTIONS, ClusterOptions
+from crdkit.apiserver.storage.etcd.settings import EtcdSettings
+from crdkit.apiserver.webhooks.services import ServiceResolver
+
+if TYPE_CHECKING:
+    from crdkit.apiserver.cluster_components import ClusterComponents
+    from crdkit.apiserver.observability.audit_policy import AuditPolicy
+
+LOOPBACK: Final = "127.0.0.1"
+SHUTDOWN_GRACE_SECONDS: Final = 30.0
+DEFAULT_EVENT_TTL: Final = 3600.0
+
+
+@record(kw_only=True)
+class Settings:
+    """Everything a server is started with. Most fields correspond to an option of ``crdkit serve``."""
+
+    directory: Path
+    """Holds the admin token and the kubeconfig, and the database unless ``in_memory`` or ``etcd`` is set."""
+    shared_directory: bool = False
+    """Whether another server uses the directory. If so, the port is added to the name of the kubeconfig."""
+    host: str = LOOPBACK
+    port: int = 6443
+    certificate: ServingCertificate | None
+    """The TLS serving certificate, or None to serve plain HTTP."""
+    client_ca_file: Path | None = None
+    tokens: Mapping[str, User] = field(default_factory=dict)
+    rbac: bool = True
+    """Whether requests are authorized with RBAC. If False, every request is allowed."""
+    in_memory: bool = False
+    fsync: bool = True
+    """Whether SQLite flushes each write to disk."""
+    etcd: EtcdSettings | None = None
+    event_ttl: float = DEFAULT_EVENT_TTL
+    """Seconds after its last write at which an Event is deleted; 0 keeps Events forever."""
+    kube: KubeVersion = DEFAULT
+    """Enables or disables optional built-in APIs."""
+    cluster: ClusterOptions = DEFAULT_OPTIONS
+    controllers: bool = True
+    components: ClusterComponents | None = None
+    """The kubelet, the scheduler and the workload controllers, if the server has any."""
+    publish_root_ca: bool = True
+    namespace_grace: float = DELETION_GRACE_SECONDS
+    """Seconds before a deleted namespace is emptied."""
+    services: ServiceResolver = field(default_factory=ServiceResolver)
+    """Maps the Services that webhooks refer to onto addresses."""
+    shutdown_timeout: float = SHUTDOWN_GRACE_SECONDS
+    """Seconds that requests may take to finish after a signal."""
+    fault_injection: bool = False
+    """Whether to record requests, and to let administrators inject faults."""
+    access_log: bool = False
+    audit_log: Path | None = None
+    audit_policy: AuditPolicy | None = None

@@ -1,0 +1,279 @@
+"""Backs up and restores the server's storage, and repairs a corrupt SQLite store.
+
+A backup is always a SQLite file, and can be restored into either SQLite or etcd. It is a consistent snapshot, even
+if servers are writing while it is taken.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import sqlite3
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Final
+
+from crdkit.apiserver.storage.errors import Corrupted, StorageError, UnknownFormat
+from crdkit.apiserver.storage.lock import DirectoryLock
+from crdkit.apiserver.storage.sqlite import connections, queries
+from crdkit.apiserver.storage.types import ABSENT, INITIAL_REVISION, Conflict, Driver, Entry, Revision
+
+REVISION_BUMP: Final = 1_000_000
+"""A restored store skips this many revisions, so that every client gets 410 and lists again."""
+
+_CONCURRENT_WRITES: Final = 50
+
+
+class NotEmpty(StorageError):
+    """The restore target has objects, and replacing them was not requested."""
+
+
+# Backup
+
+
+def back_up_directory(directory: Path, file: Path) -> int:
+    """Copy a SQLite store, which may be in use, to ``file`` and return the object count. Raises `StorageError`."""
+    source = directory / connections.NAME
+    if not source.exists():
+        raise StorageError(f"there is no store in {directory}")
+    with _atomic_write(file) as temporary, _created(temporary) as copy, _opened(source) as connection:
+        # A single-step copy reads one snapshot. In WAL mode it does not block writers.
+        connection.backup(copy)
+        copy.execute("PRAGMA journal_mode = DELETE")
+        _check(copy, source)
+        return len(_current_entries(copy))
+
+
+async def back_up(driver: Driver, file: Path) -> int:
+    """Write a snapshot of any store to ``file`` and return the object count. Raises `StorageError`."""
+    page = await driver.read("")
+    await asyncio.to_thread(_write, page.entries, page.revision, file)
+    return len(page.entries)
+
+
+def _write(entries: list[Entry], newest: Revision, file: Path) -> None:
+    with _atomic_write(file) as temporary, _created(temporary) as connection:
+        queries.migrate(connection)
+        connection.execute("BEGIN")
+        for revision, entry in _with_unique_revisions(entries):
+            queries.insert(connection, [queries.make_row(revision, entry.key, ABSENT, entry.value)])
+            newest = max(newest, revision)
+        connection.execute("UPDATE compaction SET revision = ?", (max(newest, INITIAL_REVISION),))
+        connection.execute("COMMIT")
+
+
+def _with_unique_revisions(entries: list[Entry]) -> Iterator[tuple[Revision, Entry]]:
+    """Yield ``(revision, entry)`` pairs, oldest first, increasing revisions where needed to make them unique.
+
+    Keys written in one etcd transaction share a revision, but a backup uses the revision as its primary key. For
+    example, the revisions 5, 5, 6 become 5, 6, 7.
+    """
+    last = 0
+    for entry in sorted(entries, key=lambda entry: entry.revision):
+        last = max(last + 1, entry.revision)
+        yield Revision(last), entry
+
+
+# Restore
+
+
+def restore_directory(file: Path, directory: Path, *, replace: bool) -> int:
+    """Restore the backup ``file`` as the SQLite store in ``directory``, and return the number of objects.
+
+    Raises `StorageError` if a server is using the directory, or if it has a store already and ``replace`` is false.
+    """
+    target = directory / connections.NAME
+    with _opened_backup(file) as backup, _locked(directory):
+        if target.exists() and not replace:
+            raise NotEmpty(f"{directory} already contains a store")
+        with _atomic_write(target) as temporary, _created(temporary) as copy:
+            backup.backup(copy)
+            count = len(_current_entries(copy))
+            newest = max(queries.newest(copy), _revision_of(target))
+            queries.compact(copy, Revision(newest + REVISION_BUMP))
+            _remove_wal(target)
+        return count
+
+
+@contextlib.contextmanager
+def _locked(directory: Path) -> Iterator[None]:
+    """Create a store directory if needed and hold its lock."""
+    with connections.translated(directory):
+        connections.make_directory(directory)
+        lock = DirectoryLock(directory)
+    try:
+        yield
+    finally:
+        lock.release()
+
+
+def _revision_of(path: Path) -> Revision:
+    """Return the revision of a store file, or the initial revision if it is missing or unreadable."""
+    if not path.exists():
+        return INITIAL_REVISION
+    try:
+        with _opened(path) as connection:
+            return queries.newest(connection)
+    except StorageError:
+        return INITIAL_REVISION
+
+
+def _remove_wal(path: Path) -> None:
+    """Delete the old store's write-ahead log, which SQLite would otherwise apply to the new file."""
+    for suffix in ("-wal", "-shm"):
+        path.with_name(path.name + suffix).unlink(missing_ok=True)
+
+
+async def restore(file: Path, driver: Driver, *, replace: bool) -> int:
+    """Restore the backup ``file`` into an open store, such as etcd, and return the number of objects.
+
+    With ``replace``, existing objects are overwritten or deleted. Without it, the store must be empty. Raises
+    `StorageError`.
+    """
+    desired = {entry.key: entry for entry in await asyncio.to_thread(_read, file)}
+    existing = {entry.key: entry for entry in (await driver.read("")).entries}
+    if existing and not replace:
+        raise NotEmpty(f"the store already contains {len(existing)} objects")
+    semaphore = asyncio.Semaphore(_CONCURRENT_WRITES)
+    # Delete first, then write CRDs and namespaces before the objects that depend on them.
+    for keys in ((existing.keys() - desired.keys()), *_in_dependency_order(desired)):
+        await asyncio.gather(*(_set(driver, key, desired.get(key), existing.get(key), semaphore) for key in keys))
+    return len(desired)
+
+
+def _in_dependency_order(desired: dict[str, Entry]) -> tuple[list[str], list[str]]:
+    first = ("/registry/apiextensions.k8s.io/", "/registry/namespaces/")
+    return [key for key in desired if key.startswith(first)], [key for key in desired if not key.startswith(first)]
+
+
+async def _set(
+    driver: Driver, key: str, desired: Entry | None, existing: Entry | None, semaphore: asyncio.Semaphore
+) -> None:
+    """Restore one storage key to ``desired``, its entry in the backup, or delete the key if ``desired`` is None.
+
+    ``existing`` is the entry last seen in the store; the write is retried if that has changed. ``semaphore`` limits
+    the number of concurrent writes.
+    """
+    async with semaphore:
+        while (desired.value if desired else None) != (existing.value if existing else None):
+            expected = existing.revision if existing else ABSENT
+            try:
+                if desired is not None:
+                    await driver.put(key, desired.value, expected=expected)
+                else:
+                    await driver.delete(key, expected=expected)
+            except Conflict as conflict:
+                existing = conflict.current
+            else:
+                return
+
+
+def _read(file: Path) -> list[Entry]:
+    with _opened_backup(file) as backup, contextlib.closing(sqlite3.connect(":memory:")) as copy:
+        backup.backup(copy)
+        return _current_entries(copy)
+
+
+def _current_entries(copy: sqlite3.Connection) -> list[Entry]:
+    """Return the latest version of every object in a SQLite store. Raises `Corrupted` if a checksum is wrong.
+
+    The database is first upgraded to the current format, so pass a copy and never the user's backup.
+    """
+    queries.migrate(copy)
+    return queries.read(copy, "", None, "", 0).entries
+
+
+# Repair
+
+
+def repair_directory(directory: Path, *, dry_run: bool) -> dict[str, Path]:
+    """Rebuild a SQLite store without its corrupt objects, saving each of those to a file for inspection.
+
+    Returns the path of that file for each corrupt key. With ``dry_run``, nothing is saved or removed. Raises
+    `StorageError`.
+    """
+    path = directory / connections.NAME
+    if not path.exists():
+        raise StorageError(f"there is no store in {directory}")
+    with _locked(directory), connections.translated(path):
+        with contextlib.closing(connections.create(path)) as connection:
+            intact, corrupt = queries.salvage(connection)
+            newest = queries.newest(connection)
+        files = {entry.key: directory / f"corrupt-{entry.revision}.json" for entry in corrupt}
+        if not dry_run:
+            for entry in corrupt:
+                with _atomic_write(files[entry.key]) as temporary:
+                    temporary.touch(mode=0o600)
+                    temporary.write_bytes(entry.value)
+            _write(intact, Revision(newest + REVISION_BUMP), path)
+    return files
+
+
+# Files
+
+
+@contextlib.contextmanager
+def _atomic_write(path: Path) -> Iterator[Path]:
+    """Give a ``with`` block a temporary path to write to, and atomically replace ``path`` with that file on success."""
+    temporary = path.with_name(f".{path.name}.unfinished")
+    with connections.translated(path):
+        temporary.unlink(missing_ok=True)
+        try:
+            yield temporary
+            with temporary.open("r+b") as file:  # Windows cannot flush a read-only descriptor
+                os.fsync(file)
+            temporary.replace(path)
+            connections.sync_directory(path.parent)
+        finally:
+            temporary.unlink(missing_ok=True)
+
+
+@contextlib.contextmanager
+def _opened(path: Path) -> Iterator[sqlite3.Connection]:
+    with (
+        connections.translated(path),
+        contextlib.closing(sqlite3.connect(f"{path.absolute().as_uri()}?mode=ro", uri=True)) as connection,
+    ):
+        yield connection
+
+
+@contextlib.contextmanager
+def _created(path: Path) -> Iterator[sqlite3.Connection]:
+    os.close(os.open(path, os.O_CREAT | os.O_EXCL | os.O_WRONLY, 0o600))
+    with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
+        yield connection
+
+
+@contextlib.contextmanager
+def _opened_backup(file: Path) -> Iterator[sqlite3.Connection]:
+    """Open and verify a backup. Raises `StorageError`."""
+    if not file.is_file():
+        raise StorageError(f"{file} does not exist")
+    with _opened(file) as connection:
+        version = _format(connection)
+        if not version:
+            raise StorageError(f"{file} is not a crdkit backup")
+        if version > queries.FORMAT:
+            raise UnknownFormat(
+                f"{file} has format {version}: this crdkit reads up to {queries.FORMAT}, use a newer one"
+            )
+        _check(connection, file)
+        yield connection
+
+
+def _format(connection: sqlite3.Connection) -> int:
+    """Return the format version of a backup, or 0 if the file is not a crdkit store."""
+    try:
+        version: int = connection.execute("PRAGMA user_version").fetchone()[0]
+        tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master")}
+    except sqlite3.DatabaseError as error:
+        if error.sqlite_errorcode == sqlite3.SQLITE_NOTADB:
+            return 0
+        raise
+    return version if {"entries", "compaction"} <= tables or version > queries.FORMAT else 0
+
+
+def _check(connection: sqlite3.Connection, path: Path) -> None:
+    if (problem := queries.quick_check(connection)) is not None:
+        raise Corrupted(f"{path} is corrupt: {problem}")

@@ -1,0 +1,63 @@
+"""Connection settings for etcd."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Final
+from urllib.parse import urlsplit
+
+from crdkit.apimachinery.meta.records import record
+
+ROOT: Final = "/registry"
+"""kube-apiserver's default etcd prefix. The driver translates it to the configured prefix."""
+
+_PORT: Final = 2379
+
+
+class BadEndpoint(ValueError):
+    """A string is not a valid etcd endpoint."""
+
+
+@record
+class Endpoint:
+    """An etcd member's ``host:port``, and whether to use TLS."""
+
+    target: str
+    encrypted: bool
+
+    @classmethod
+    def parse(cls, address: str, *, tls: bool = False) -> Endpoint:
+        """Parse ``http://host:port``, ``https://host:port`` or ``host:port``. Raises `BadEndpoint`.
+
+        ``tls`` says that TLS options were given. Then the scheme defaults to ``https``, and ``http`` is an error.
+        """
+        try:
+            url = urlsplit(address if "://" in address else f"{'https' if tls else 'http'}://{address}")
+            port = url.port or _PORT
+        except ValueError as error:
+            raise BadEndpoint(f"{address!r} is not a valid etcd endpoint: {error}") from error
+        if url.scheme not in ("http", "https") or not url.hostname or url.path.strip("/"):
+            raise BadEndpoint(f"{address!r} is not a valid etcd endpoint: expected https://host:2379")
+        if tls and url.scheme == "http":
+            raise BadEndpoint(f"{address!r} would ignore the TLS options: use https://, or remove them")
+        host = f"[{url.hostname}]" if ":" in url.hostname else url.hostname
+        return cls(f"{host}:{port}", url.scheme == "https")
+
+
+@record(kw_only=True)
+class EtcdSettings:
+    """How to connect to etcd. ``root`` is the prefix of all keys there, like kube-apiserver's ``--etcd-prefix``."""
+
+    endpoints: tuple[Endpoint, ...]
+    root: str = ROOT
+    ca_file: Path | None = None
+    """CA bundle used to verify etcd's certificate, instead of the system's."""
+    certificate: Path | None = None
+    key: Path | None = None
+    username: str = ""
+    password: str = ""
+    compacts: bool = True
+    """Whether this server compacts etcd. Off when a kube-apiserver does."""
+
+    def __str__(self) -> str:
+        return f"etcd at {', '.join(endpoint.target for endpoint in self.endpoints)} under {self.root}"

@@ -1,0 +1,132 @@
+"""Opening SQLite connections with durable settings, and converting their errors to storage errors."""
+
+from __future__ import annotations
+
+import errno
+import os
+import sqlite3
+import sys
+from contextlib import contextmanager
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
+
+from crdkit.apiserver.storage.errors import Corrupted, DiskFull, ReadOnly, StorageError, UnknownFormat
+from crdkit.apiserver.storage.sqlite import queries
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+NAME: Final = "state.db"
+WAL_SIZE_LIMIT: Final = 16 * 1024 * 1024
+"""Bytes to which the write-ahead log is truncated after a checkpoint."""
+
+SETTINGS: Final = f"""
+PRAGMA synchronous = FULL;         -- flush the log with every commit
+PRAGMA fullfsync = ON;             -- macOS: also flush the drive's cache
+PRAGMA checkpoint_fullfsync = ON;
+PRAGMA wal_autocheckpoint = 0;     -- the driver checkpoints on another connection
+PRAGMA journal_size_limit = {WAL_SIZE_LIMIT};
+"""
+
+BUSY_TIMEOUT_SECONDS: Final = 0.05
+"""Busy timeout of all but the write connection. Short, because writers wait while a checkpoint waits for readers."""
+
+STATEMENTS: Final = 250
+"""Size of the prepared statement cache: one insert per batch size, plus the other queries."""
+
+WRITE_BUSY_TIMEOUT_MS: Final = 5_000
+"""Busy timeout of the write connection, in case another program is writing to the file."""
+
+
+def create(path: Path) -> sqlite3.Connection:
+    """Open the SQLite database for writing, and create or upgrade its tables. Raises `StorageError`."""
+    with translated(path):
+        _require_writable(path)
+        connection = connect(path)
+        try:
+            connection.execute("PRAGMA journal_mode = WAL")
+            connection.execute(f"PRAGMA busy_timeout = {WRITE_BUSY_TIMEOUT_MS}")
+            version = queries.migrate(connection)
+        except BaseException:
+            connection.close()
+            raise
+    if version > queries.FORMAT:
+        connection.close()
+        raise UnknownFormat(f"{path} has format {version}: this crdkit reads up to {queries.FORMAT}, use a newer one")
+    return connection
+
+
+def connect(path: Path) -> sqlite3.Connection:
+    """Open an autocommit connection, for use by one thread at a time."""
+    connection = sqlite3.connect(
+        path, timeout=BUSY_TIMEOUT_SECONDS, isolation_level=None, check_same_thread=False, cached_statements=STATEMENTS
+    )
+    try:
+        connection.executescript(SETTINGS)
+    except BaseException:
+        connection.close()
+        raise
+    return connection
+
+
+def _require_writable(path: Path) -> None:
+    """Raise `OSError` if the database file is not writable. A missing file is created with mode 0600.
+
+    Without this check, SQLite would silently open an unwritable file as read-only.
+    """
+    os.close(os.open(path, os.O_RDWR | os.O_CREAT, 0o600))
+
+
+def make_directory(directory: Path) -> None:
+    """Create the data directory if it is missing, and flush its parent to disk so that it survives a power failure."""
+    if directory.is_dir():
+        return
+    directory.mkdir(mode=0o700, parents=True, exist_ok=True)
+    sync_directory(directory.parent)
+
+
+def sync_directory(directory: Path) -> None:
+    """Flush a directory's entries to disk, except on Windows, which cannot open directories."""
+    if sys.platform == "win32":
+        return
+    descriptor = os.open(directory, os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+@contextmanager
+def translated(path: Path) -> Iterator[None]:
+    """Convert SQLite and OS errors to `StorageError`."""
+    try:
+        yield
+    except sqlite3.Error as error:
+        raise storage_error(error, path) from error
+    except OSError as error:
+        raise system_error(error, path) from error
+
+
+def storage_error(error: sqlite3.Error, path: Path) -> StorageError:
+    """Convert a SQLite error to a storage error."""
+    # Errors raised by the Python module have no code. The low byte of an extended code is the primary code.
+    match getattr(error, "sqlite_errorcode", 0) & 0xFF:
+        case sqlite3.SQLITE_FULL:
+            return DiskFull(f"cannot write {path}: the disk is full")
+        case sqlite3.SQLITE_READONLY | sqlite3.SQLITE_PERM:
+            return ReadOnly(f"{path} is not writable: {error}")
+        case sqlite3.SQLITE_CORRUPT | sqlite3.SQLITE_NOTADB:
+            return Corrupted(f"{path} is corrupt: {error}")
+        case _:
+            return StorageError(f"{path}: {error}")
+
+
+def system_error(error: OSError, path: Path) -> StorageError:
+    """Convert an OS error to a storage error."""
+    match error.errno:
+        case errno.ENOSPC | errno.EDQUOT:
+            return DiskFull(f"cannot write {path}: the disk is full")
+        case errno.EACCES | errno.EPERM | errno.EROFS:
+            return ReadOnly(f"{path} is not writable: {error.strerror}")
+        case _:
+            return StorageError(f"{path}: {error.strerror}")

@@ -1,0 +1,41 @@
+"""The interface through which webhooks are called."""
+
+from __future__ import annotations
+
+from typing import Final, Protocol
+
+from crdkit.apimachinery.meta.records import record
+from crdkit.apiserver.webhooks.client_config import ClientConfig
+
+JSON: Final = "application/json"
+
+
+class CallFailed(Exception):
+    """A webhook call produced no usable response. The message matches kube-apiserver's."""
+
+
+class UnresolvedService(CallFailed):
+    """A webhook's Service exists, but has no address because there is no cluster network."""
+
+
+class CallSkipped(CallFailed):
+    """A webhook's Service has no address, and the user has chosen to do without such admission webhooks."""
+
+
+@record
+class WebhookResponse:
+    """An HTTP response with any status code. Headers that were not sent are empty strings."""
+
+    body: bytes
+    status: int = 200
+    content_type: str = JSON
+    location: str = ""
+    retry_after: str = ""
+
+
+class Caller(Protocol):
+    """Sends requests to webhooks."""
+
+    async def post(self, config: ClientConfig, body: bytes, *, timeout_seconds: float) -> WebhookResponse:
+        """Post a JSON body to a webhook. Raises `CallFailed` if no complete response arrives in time."""
+        ...

@@ -1,0 +1,43 @@
+"""Static addresses for the Services that webhooks refer to (``--service-resolver``)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import field
+
+from crdkit.apimachinery.meta.records import record
+from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
+
+
+@record
+class ServiceResolver:
+    """Maps the Services that webhooks refer to, written as ``name.namespace``, to a reachable ``host:port``."""
+
+    addresses: Mapping[str, str] = field(default_factory=dict)
+    skip_unresolved: bool = False
+    """Whether to skip, with a warning, the admission webhooks of the other Services."""
+    trust_loopback: bool = False
+    """Whether to accept any certificate from a Service on a loopback address if the webhook has no caBundle."""
+
+    @classmethod
+    def parse(cls, mappings: Iterable[str]) -> ServiceResolver:
+        """Parse mappings such as ``hooks.default=127.0.0.1:9443``. Raises `ValueError`."""
+        return cls(dict(_parse_mapping(mapping) for mapping in mappings))
+
+    def is_trusted(self, config: ClientConfig) -> bool:
+        """Return whether ``trust_loopback`` applies to a webhook."""
+        host = ((config.service and self.find(config.service)) or "").rpartition(":")[0]
+        return self.trust_loopback and not config.ca_bundle and host in ("localhost", "127.0.0.1", "[::1]")
+
+    def find(self, service: Service) -> str | None:
+        """Return the ``host:port`` of a Service, or None if it is unknown."""
+        return self.addresses.get(f"{service.name}.{service.namespace}")
+
+
+def _parse_mapping(mapping: str) -> tuple[str, str]:
+    service, _, address = mapping.partition("=")
+    name, _, namespace = service.partition(".")
+    host, _, port = address.rpartition(":")
+    if not (name and namespace and host and port.isdecimal() and 0 < int(port) <= 65535):
+        raise ValueError(f"{mapping!r} is not of the form name.namespace=host:port")
+    return service, address

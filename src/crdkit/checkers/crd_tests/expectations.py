@@ -1,0 +1,64 @@
+"""Compares the result of a write with the ``expect`` section of a test case."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from crdkit.apimachinery.meta.paths import ROOT, FieldPath
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.checkers.dry_run.result import ValidationResult
+from crdkit.checkers.validate.results import RULES_NOT_CHECKED
+
+_EVALUATION_ERROR: Final = re.compile(r" evaluating rule: |(?:cost exceeds limit|macro signature) for rule: ")
+"""The text between the reason why a rule could not be evaluated and that rule's message."""
+
+
+def failures(expect: JsonObject, result: ValidationResult) -> Iterator[str]:
+    """Yield a message for each way in which the result of a test case differs from its ``expect`` section."""
+    if result.accepted and expect.get("errors"):
+        yield f"expected an error containing {_show(expect['errors'][0])}, but the object was accepted"
+    else:
+        yield from _compare_messages("error", expect.get("errors", ()), [str(error) for error in result.errors])
+    if "warnings" in expect:
+        yield from _compare_messages("warning", expect["warnings"], result.warnings)
+    if result.accepted:
+        yield from _compare_values(expect.get("object", {}), result.object, ROOT)
+
+
+def _compare_messages(noun: str, fragments: Sequence[str], messages: Sequence[str]) -> Iterator[str]:
+    for fragment in fragments:
+        if not any(_satisfies(message, fragment) for message in messages):
+            yield f"no {noun} contains {_show(fragment)}"
+    for message in messages:
+        if not any(_satisfies(message, fragment) for fragment in (*fragments, RULES_NOT_CHECKED)):
+            yield f"unexpected {'evaluation ' if _EVALUATION_ERROR.search(message) else ''}{noun}: {message}"
+
+
+def _satisfies(message: str, fragment: str) -> bool:
+    """Return whether a message is the expected one. For an evaluation error, ``fragment`` must name the reason."""
+    if fragment not in message or not (match := _EVALUATION_ERROR.search(message)):
+        return fragment in message
+    path, separator, rest = message[: match.end()].partition('": ')  # The server quotes the field's type.
+    return fragment in rest or not (fragment in path + separator or fragment in message[match.end() - 2 :])
+
+
+def _compare_values(expected: Json, actual: Json, path: FieldPath) -> Iterator[str]:
+    """Yield a message for each field of ``expected``, at any depth, that has another value in ``actual``.
+
+    Extra fields in ``actual`` are ignored, and an expected null matches a missing field.
+    """
+    if isinstance(expected, dict) and isinstance(actual, dict):
+        for name, value in expected.items():
+            yield from _compare_values(value, actual.get(name), path / name)
+    elif isinstance(expected, list) and isinstance(actual, list) and len(expected) == len(actual):
+        for index, value in enumerate(expected):
+            yield from _compare_values(value, actual[index], path.index(index))
+    elif expected != actual or isinstance(expected, bool) != isinstance(actual, bool):
+        yield f"{path}: expected {_show(expected)}, got {_show(actual)}"
+
+
+def _show(value: Json) -> str:
+    return "no value" if value is None else json.dumps(value, ensure_ascii=False)

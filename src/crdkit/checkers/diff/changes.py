@@ -1,0 +1,117 @@
+"""The data types of ``crdkit diff``: changes, how serious they are, and examples that prove them breaking."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
+
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.checkers.samples.hints import Hints
+from crdkit.checkers.samples.nodes import SchemaPath
+
+
+class Verdict(enum.StrEnum):
+    """How a CRD change affects existing clients: it breaks them, needs a person's review, or is compatible."""
+
+    BREAKING = "breaking"
+    REVIEW = "review"
+    COMPATIBLE = "compatible"
+
+    @classmethod
+    def worst(cls, verdicts: Iterable[Verdict]) -> Verdict:
+        """Return the worst verdict, or `COMPATIBLE` if there are none."""
+        return min(verdicts, key=list(cls).index, default=cls.COMPATIBLE)
+
+
+@dataclass(frozen=True)
+class Proof:
+    """Evidence that a CRD change is breaking: an ``example`` that the old CRD accepts and the new one does not.
+
+    ``outcome`` says how the new CRD rejects or prunes it. If ``old_object`` is set, the example is an update of that
+    object, sent to ``subresource`` if there is one.
+    """
+
+    example: JsonObject
+    outcome: str
+    old_object: JsonObject | None = None
+    subresource: str = ""
+
+
+@dataclass(frozen=True)
+class Change:
+    """One difference between two revisions of a CRD, with its verdict, as ``crdkit diff`` reports it.
+
+    For a schema change, ``path`` is a field of the custom resources in ``version``. Otherwise ``version`` is None,
+    and ``path`` is a field of the CRD itself, such as ``spec.scope``.
+    """
+
+    crd: str
+    version: str | None
+    path: str
+    verdict: Verdict
+    message: str
+    proof: Proof | None = None
+    undecided: bool = False
+    """Whether the change needs review only because it was neither proven breaking nor shown to be safe."""
+
+    @property
+    def label(self) -> str:
+        """The verdict as reports show it."""
+        return "undecided" if self.undecided else self.verdict.value
+
+    def as_json(self) -> JsonObject:
+        """Return the change as ``crdkit diff -o json`` prints it."""
+        result: JsonObject = {
+            "crd": self.crd,
+            "version": self.version,
+            "path": self.path,
+            "verdict": self.verdict.value,
+            "undecided": self.undecided,
+            "message": self.message,
+            "example": self.proof and self.proof.example,
+        }
+        if proof := self.proof:
+            details = {"outcome": proof.outcome, "oldObject": proof.old_object, "subresource": proof.subresource}
+            result |= {name: value for name, value in details.items() if value}
+        return result
+
+
+@dataclass(frozen=True)
+class Probe:
+    """Instructions for finding an example value which proves that a schema change breaks the field at ``path``.
+
+    ``violates(value, old_value)`` returns whether the change rejects a value. If it is None, the goal is instead a
+    value that the new schema prunes.
+
+    The search tries ``values``, a value of length ``size``, and values generated from ``hints``, making at most
+    ``attempts`` tries. Set ``transition`` to try updates too, for CEL rules that use ``oldSelf``.
+    """
+
+    path: SchemaPath
+    violates: Callable[[Json, Json], bool] | None = None
+    hints: Hints = field(default_factory=Hints)
+    values: Sequence[Json] = ()
+    size: int | None = None
+    transition: bool = False
+    attempts: int = 500
+
+
+@dataclass(frozen=True)
+class Difference:
+    """A change to one field's schema, such as a lower maxLength, with a provisional ``verdict`` on its compatibility.
+
+    ``probe`` says how to search for an object that the change breaks. Finding one turns the verdict into "breaking".
+    """
+
+    path: SchemaPath
+    verdict: Verdict
+    message: str
+    probe: Probe | None = None
+    affects_storage: bool = False
+    """Whether the change needs review even if it breaks nothing, because it alters stored values or their managers."""
+
+
+def compatible_if(safe: object) -> Verdict:
+    """Return `COMPATIBLE` if a CRD change is known to be ``safe``, or else `REVIEW`, so that a person checks it."""
+    return Verdict.COMPATIBLE if safe else Verdict.REVIEW

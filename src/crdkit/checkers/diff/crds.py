@@ -1,0 +1,115 @@
+"""Compares a CRD before and after an edit, or two API versions (such as v1beta1 and v1) within one CRD."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+
+from crdkit.apiextensions.crd.model import CRDVersion
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import deep_copy
+from crdkit.checkers.diff.changes import Change, Proof, Verdict, compatible_if
+from crdkit.checkers.diff.constraints import describe
+from crdkit.checkers.diff.versions import VersionComparison
+from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.samples.sampler import SampleError, Sampler
+
+
+def diff_crds(
+    old: CRD, new: CRD, *, stored_versions: Collection[str] = (), checks_objects: bool = False
+) -> list[Change]:
+    """Return the changes from one revision of a CRD to another.
+
+    ``stored_versions`` is the old CRD's ``status.storedVersions`` in a cluster, if known. ``checks_objects`` says
+    that the caller also checks that cluster's objects. Raises `ValueError` if the CRDs have different names.
+    """
+    if old.name != new.name:
+        raise ValueError(f"{old.name} and {new.name} are different CRDs")
+    changes = [*_names(old, new), *_storage(old, new)]
+    for version in old.stored.versions:
+        successor = new.stored.version(version.name)
+        if successor is None or (version.served and not successor.served):
+            changes.append(_withdrawn(old, new, version, stored_versions, checks_objects))
+        # Under another kind every example is rejected, and would prove nothing about the schema.
+        if successor and old.kind == new.kind and (successor.served or version.storage or not version.served):
+            comparison = VersionComparison(Sampler(old, version.name), Sampler(new, version.name))
+            changes += (*comparison.changes(), *comparison.storage_losses())
+    for version in new.stored.versions:
+        is_new = old.stored.version(version.name) is None
+        if is_new or (version.served and version.name not in old.versions):
+            message = "version added" if is_new else "version is now served"
+            changes.append(Change(new.name, None, f"spec.versions[{version.name}]", Verdict.COMPATIBLE, message))
+    return changes
+
+
+def diff_versions(crd: CRD, old: str, new: str) -> list[Change]:
+    """Compare two API versions of one CRD, as seen by a client that changes nothing but its ``apiVersion``.
+
+    Raises `ValueError` if the CRD lacks one of the versions.
+    """
+    return list(VersionComparison(Sampler(crd, old), Sampler(crd, new)).changes())
+
+
+def _names(old: CRD, new: CRD) -> Iterator[Change]:
+    before, after = old.stored.names, new.stored.names
+    for path, verdict, old_value, new_value in (
+        ("spec.scope", Verdict.BREAKING, old.stored.scope, new.stored.scope),
+        ("spec.names.kind", Verdict.BREAKING, before.kind, after.kind),
+        ("spec.names.listKind", Verdict.BREAKING, before.list_kind, after.list_kind),
+        ("spec.names.singular", Verdict.REVIEW, before.singular, after.singular),
+    ):
+        if old_value != new_value:
+            yield Change(new.name, None, path, verdict, describe(path.rpartition(".")[2], old_value, new_value))
+    for name, old_names, new_names in (
+        ("shortNames", before.short_names, after.short_names),
+        ("categories", before.categories, after.categories),
+    ):
+        if set(old_names) != set(new_names):
+            message = describe(name, old_names or None, new_names or None)
+            yield Change(new.name, None, f"spec.names.{name}", compatible_if(set(old_names) < set(new_names)), message)
+
+
+def _storage(old: CRD, new: CRD) -> Iterator[Change]:
+    before, after = old.stored.storage_version.name, new.stored.storage_version.name
+    if before != after:
+        message = f"the storage version changed from {before} to {after}; existing objects need a migration"
+        yield Change(new.name, None, f"spec.versions[{after}].storage", Verdict.REVIEW, message)
+    if _conversion(old) != _conversion(new):
+        before, after = old.stored.conversion["strategy"], new.stored.conversion["strategy"]
+        message = "the conversion webhook changed" if before == after else describe("strategy", before, after)
+        yield Change(new.name, None, "spec.conversion", Verdict.REVIEW, message)
+
+
+def _conversion(crd: CRD) -> JsonObject:
+    """Return the conversion settings without the CA bundle, which is usually injected in the cluster."""
+    conversion: JsonObject = deep_copy(crd.stored.conversion)
+    conversion.get("webhook", {}).get("clientConfig", {}).pop("caBundle", None)
+    return conversion
+
+
+def _withdrawn(
+    old: CRD, new: CRD, version: CRDVersion, stored_versions: Collection[str], checks_objects: bool
+) -> Change:
+    """Report that an API version was removed from a CRD or is no longer served.
+
+    This is breaking if clients could use the version, or if objects are still stored in it.
+    """
+    path = f"spec.versions[{version.name}]"
+    if version.served:
+        message = "version is no longer served" if new.stored.version(version.name) else "served version removed"
+        return Change(new.name, None, path, Verdict.BREAKING, message, _prove_not_served(old, new, version.name))
+    is_stored = version.storage or version.name in stored_versions
+    verdict = Verdict.BREAKING if is_stored else compatible_if(stored_versions and checks_objects)
+    message = "unserved version removed; a cluster rejects this while status.storedVersions lists it"
+    if stored_versions and not is_stored:
+        message = "unserved version removed"
+    if verdict is Verdict.REVIEW:
+        message += "; server-side apply fails for objects whose managedFields name it (check with --objects cluster:)"
+    return Change(new.name, None, path, verdict, message)
+
+
+def _prove_not_served(old: CRD, new: CRD, version: str) -> Proof | None:
+    try:
+        example = Sampler(old, version).sample()
+    except SampleError:
+        return None  # the change is breaking with or without an example
+    return Proof(example, f"rejected: {new.admit(example).message}")

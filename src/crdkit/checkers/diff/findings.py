@@ -1,0 +1,68 @@
+"""Turns the results of ``crdkit diff`` into findings, for baselines and the formats that all checks share."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from fnmatch import fnmatchcase
+from typing import Final
+
+from crdkit.checkers.diff.changes import Change, Verdict
+from crdkit.checkers.diff.objects import AffectedObject
+from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.report.findings import Finding, Severity, Subject
+
+_NAMED_VERSION: Final = re.compile(r"spec\.versions\[([^\[\]]++)\]")
+_ADVICE: Final = {
+    "breaking": "A request that worked with the old CRD is rejected or loses fields.",
+    "review": "Storage, defaults or field ownership change.",
+    "undecided": "The change was neither proven breaking nor shown to be safe.",
+}
+
+
+def is_ignored(change: Change, paths: Sequence[str], versions: Sequence[str]) -> bool:
+    """Return whether a change is to one of ``versions``, or to a field at or below one of ``paths``.
+
+    In both, ``*`` matches any text.
+    """
+    if (version := _version(change)) and any(fnmatchcase(version, pattern) for pattern in versions):
+        return True
+    patterns = (path.removeprefix(".").replace("[", "[[]") + below for path in paths for below in ("", "[.[]*"))
+    return bool(change.version) and any(fnmatchcase(change.path, pattern) for pattern in patterns)
+
+
+def crd_subject(name: str, document: Document) -> Subject:
+    """Return the subject of the findings about a CRD."""
+    return Subject(document.file, 0, name)
+
+
+def change_finding(change: Change, document: Document) -> Finding:
+    """Return the finding for a change that is not compatible, located in the CRD's manifest."""
+    severity = Severity.ERROR if change.verdict is Verdict.BREAKING else Severity.WARNING
+    message = f"{change.message} (in {change.version})" if change.version else change.message
+    line = document.line(_manifest_path(change, document))
+    subject = crd_subject(change.crd, document)
+    return Finding(subject, line, severity, change.path, message, change.label, _ADVICE[change.label])
+
+
+def object_finding(obj: AffectedObject) -> Finding:
+    """Return the finding for an existing object that a change affects."""
+    file, _, line = obj.source.rpartition(":")
+    subject, (effect, *details) = Subject(file, 0, f"{obj.kind} {obj.name}"), obj.describe()
+    return Finding(subject, int(line), Severity.ERROR, "", f"{effect}: {'; '.join(details)}", "affected-object")
+
+
+def _version(change: Change) -> str | None:
+    return match[1] if not change.version and (match := _NAMED_VERSION.match(change.path)) else change.version
+
+
+def _manifest_path(change: Change, document: Document) -> str:
+    names, version = [it.get("name") for it in document.value.get("spec", {}).get("versions", ())], _version(change)
+    if version not in names:
+        return "spec.versions" if version else change.path
+    prefix = f"spec.versions[{names.index(version)}]"
+    if not change.version:
+        return _NAMED_VERSION.sub(prefix, change.path)
+    keywords = {"[*]": ".items", "*": ".additionalProperties"}
+    steps = (keywords.get(step, f".properties[{step}]") for step in re.findall(r"\[\*\]|[^.\[]+", change.path))
+    return f"{prefix}.schema.openAPIV3Schema{''.join(steps)}"

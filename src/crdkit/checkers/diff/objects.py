@@ -1,0 +1,132 @@
+"""The effect of a CRD change on existing custom resources."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.conversion.losses import find_losses
+from crdkit.checkers.diff.revisions import Revision, compared_names
+from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.dry_run.result import ValidationResult
+from crdkit.checkers.dry_run.write import FieldValidation
+from crdkit.checkers.manifests import loading, sources
+from crdkit.checkers.manifests.documents import Document, NoInput, parse, parsed
+from crdkit.checkers.remote.managed_fields import entry_versions
+
+
+@dataclass(frozen=True)
+class AffectedObject:
+    """An existing custom resource that a CRD change makes invalid or causes to lose fields.
+
+    ``errors`` are its new validation errors, and ``pruned`` are the fields it would lose. ``updatable`` means that
+    ratcheting (KEP-4008) still allows updates that leave the invalid values unchanged.
+    """
+
+    source: str
+    kind: str
+    name: str
+    errors: list[str]
+    pruned: list[str]
+    updatable: bool
+    stale_versions: list[str] = field(default_factory=list)
+    """The removed versions that its managedFields name, which make server-side apply fail."""
+
+    def describe(self) -> Iterator[str]:
+        """Yield the effect on the object, and then each of its causes."""
+        if self.errors:
+            allowed = "ratcheting allows updates that leave these values alone"
+            yield f"becomes invalid; {allowed if self.updatable else 'updates are rejected'}"
+        else:
+            yield "loses fields" if self.pruned else "can no longer be changed with server-side apply"
+        yield from self.errors
+        yield from (f"{path}: pruned" for path in self.pruned)
+        for version in self.stale_versions:
+            remedy = "run crdkit versions migrate-storage first"
+            yield f"metadata.managedFields: names the removed version {version}; {remedy}"
+
+
+@dataclass
+class ObjectReport:
+    """The result of checking existing custom resources against changed CRDs.
+
+    ``affected`` lists those that become invalid or lose fields. ``skipped`` counts objects of other kinds or
+    versions.
+    """
+
+    checked: int = 0
+    skipped: int = 0
+    affected: list[AffectedObject] = field(default_factory=list)
+
+
+def check_objects(object_sources: Sequence[str], old: Revision, new: Revision) -> ObjectReport:
+    """Find the custom resources, in files or clusters, that the new CRDs would invalidate or prune.
+
+    Raises `NoInput` if a source is unreadable or the files contain no such resources to check.
+    """
+    crds = [old.load(name) for name in compared_names(old, new) if name in old.documents]
+    served = {(f"{crd.group}/{version}", crd.kind): crd for crd in crds for version in crd.versions}
+    report = ObjectReport()
+    for source in object_sources:
+        for document in _read(source, crds, new):
+            crd = served.get((str(document.value.get("apiVersion")), str(document.value.get("kind"))))
+            if crd is None:
+                report.skipped += 1
+                continue
+            report.checked += 1
+            if affected := _check(document, crd, new.load(crd.name) if crd.name in new.documents else None):
+                report.affected.append(affected)
+    if not report.checked and not any(source.startswith(sources.CLUSTER) for source in object_sources):
+        raise NoInput(f"no custom resources of the old CRDs found in {', '.join(object_sources)}")
+    return report
+
+
+def _read(source: str, crds: list[CRD], new: Revision) -> Iterator[Document]:
+    if not source.startswith(sources.CLUSTER):
+        yield from parsed(loading.load([source], new.options).distinct())
+        return
+    for crd in crds:
+        remaining = new.load(crd.name).versions if crd.name in new.documents else []
+        versions = sorted(crd.stored.served_versions, key=lambda version: version.name not in remaining)
+        for version in versions[:1]:
+            for name, data in sources.fetch_objects(source, version.api_version, crd.kind, crd.stored.names.plural):
+                yield from parsed(parse(data, name))
+
+
+def _check(document: Document, old: CRD, new: CRD | None) -> AffectedObject | None:
+    source, metadata = f"{document.file}:{document.line()}", document.value.get("metadata")
+    if not isinstance(metadata, dict):
+        raise NoInput(f"{source}: the object has no metadata")
+    name = "/".join(str(metadata[key]) for key in ("namespace", "name") if key in metadata)
+    if new is None:
+        return AffectedObject(source, old.kind, name, ["its CRD is removed"], [], updatable=False)
+    identity = {key: metadata[key] for key in ("name", "generateName", "namespace") if key in metadata}
+    stored = old.default(old.prune(document.value | {"metadata": identity}))
+    if (decoded := old.admit(stored, field_validation=FieldValidation.WARN)).code == 400:
+        raise NoInput(f"{source}: {decoded.message}")
+    before, after = _write(old, stored, None), _write(new, stored, None)
+    relabeled = stored | {"metadata": identity | {"labels": {"updated": "true"}}}
+    updates = after if after[0].code == 400 else _write(new, relabeled, stored)
+    known = {error for result in before + _write(old, relabeled, stored) for error in result.errors}
+    errors = sorted({str(error) for result in after + updates for error in result.errors if error not in known})
+    updatable = all(result.accepted for result in updates)
+    # The storage version and nullable also drop values, without reporting them as unknown fields.
+    dropped = [loss.path for loss in find_losses(before[-1].object, after[-1].object) if loss.removed]
+    pruned = sorted({*after[0].unknown_fields, *dropped})
+    stale = sorted(it for it in entry_versions(document.value) if old.stored.version(it) and not new.stored.version(it))
+    affected = AffectedObject(source, old.kind, name, errors, pruned, updatable, stale)
+    return affected if errors or pruned or stale else None
+
+
+def _write(crd: CRD, obj: JsonObject, existing: JsonObject | None) -> list[ValidationResult]:
+    """Simulate creating ``obj``, or replacing ``existing`` with it, and return the API server's responses.
+
+    This takes one request, plus a second to ``/status`` if the CRD has that subresource and ``obj`` has a status.
+    """
+    results = [crd.admit(obj, existing, field_validation=FieldValidation.WARN)]
+    version = crd.stored.version(obj["apiVersion"].rpartition("/")[2])
+    if version and version.has_status and "status" in obj and results[0].code != 400:
+        existing = existing or {name: value for name, value in obj.items() if name != "status"}
+        results.append(crd.admit(obj, existing, subresource="status", field_validation=FieldValidation.WARN))
+    return results

@@ -1,0 +1,311 @@
+"""An in-memory API server with no network listener, to which ``crdkit validate`` applies manifests."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, suppress
+from ipaddress import ip_network
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.status import StatusError
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.validation import names
+from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.scheme.kinds import NAMESPACE
+from crdkit.apiserver.auth.user import AUTHENTICATED, MASTERS, User
+from crdkit.apiserver.controllers.manager import CRDControllers
+from crdkit.apiserver.conversion.converter import Converter, NoneConverter
+from crdkit.apiserver.conversion.factory import ConverterFactory
+from crdkit.apiserver.managedfields import last_applied
+from crdkit.apiserver.registry import metadata
+from crdkit.apiserver.registry.cluster_options import ClusterOptions
+from crdkit.apiserver.registry.encoding.codec import ObjectDecodeError
+from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH
+from crdkit.apiserver.registry.request import Query, Request, Response
+from crdkit.apiserver.registry.resource import Resource
+from crdkit.apiserver.resources.admissionregistration.type_checking import TypeChecker
+from crdkit.apiserver.resources.bootstrap.objects import new_namespace
+from crdkit.apiserver.resources.bootstrap.seeding import seed
+from crdkit.apiserver.resources.builtin.resource import BuiltinResource
+from crdkit.apiserver.resources.builtin.strategy import BuiltinStrategy
+from crdkit.apiserver.resources.registry import Registry
+from crdkit.apiserver.storage.cache import Cache
+from crdkit.apiserver.storage.memory import MemoryDriver
+from crdkit.apiserver.storage.types import ABSENT, Entry
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, status_errors
+from crdkit.checkers.manifests import kubectl_apply
+from crdkit.checkers.manifests.identity import object_key
+
+_ADMIN: Final = User("admin", (MASTERS, AUTHENTICATED))
+_OPTIONS: Final = ClusterOptions(service_cluster_ip_range=(ip_network("0.0.0.0/0"), ip_network("::/0")))
+"""Service networks differ between clusters, so every address of both families is allowed."""
+_WITHOUT_RULES: Final = ("ServiceAccount",)
+"""The kinds of which Kubernetes itself validates only the types and metadata."""
+_UNKNOWN_FIELD: Final = 'unknown field "'
+
+
+class Method(enum.StrEnum):
+    """How manifests are sent to the server."""
+
+    CREATE_OR_UPDATE = "create-or-update"
+    CREATE = "create"
+    CLIENT_SIDE = "client-side"
+    SERVER_SIDE = "server-side"
+
+
+@record
+class Deployer:
+    """The client that deploys manifests. ``force_conflicts`` applies to server-side apply."""
+
+    method: Method = Method.CREATE_OR_UPDATE
+    field_manager: str = last_applied.KUBECTL
+    force_conflicts: bool = False
+    annotates: bool = True
+    """Whether client-side apply records the manifest in an annotation, which limits its size and needs its name."""
+
+
+DEFAULT_DEPLOYER: Final = Deployer()
+
+
+class _WithoutWebhooks(ConverterFactory):
+    @override
+    def converter(self, crd_name: str, conversion: JsonObject, kube: KubeVersion) -> Converter:
+        return NoneConverter()
+
+
+@asynccontextmanager
+async def start_cluster(kube: KubeVersion) -> AsyncIterator[TargetCluster]:
+    """Run an in-memory API server for validating manifests, for the duration of an ``async with`` block."""
+    cache = Cache(MemoryDriver())
+    await cache.start()
+    registry = Registry(cache, kube, controllers=False, conversion=_WithoutWebhooks(), options=_OPTIONS)
+    try:
+        await registry.start(CRDControllers(registry))
+        yield TargetCluster(registry)
+    finally:
+        await registry.stop()
+        await cache.close()
+
+
+class TargetCluster:
+    """An in-memory API server to which manifests are applied as with ``kubectl apply``.
+
+    Namespaces are created when they are first used. The manifests passed in are not modified.
+    """
+
+    def __init__(self, registry: Registry) -> None:
+        self._registry = registry
+        self._resources: dict[tuple[str, str, int], Resource | None] = {}
+        self._last_applied: dict[str, JsonObject] = {}
+        """The manifest of each stored object, by storage key."""
+        self._with_managers: set[str] = set()
+        """The storage keys of the objects that were restored with their managedFields."""
+
+    def find(self, manifest: JsonObject) -> Resource | None:
+        """Return the resource for a manifest's apiVersion and kind, or None if it is not served."""
+        key = string_at(manifest, "apiVersion"), string_at(manifest, "kind"), self._registry.crds.generation
+        if key not in self._resources:
+            self._resources[key] = self._registry.find_kind(*key[:2])
+        return self._resources[key]
+
+    def crd_problems(self, name: str) -> list[str]:
+        """Return the messages of the conditions that keep a stored CRD from being served."""
+        crd = self._registry.crds.get(name)
+        conditions = crd.raw["status"].get("conditions") or () if crd and not crd.established else ()
+        return [condition["message"] for condition in conditions if condition["status"] == "False"]
+
+    def schema(self, resource: Resource) -> Json:
+        """Return the OpenAPI schema of a custom resource's version, or None for a built-in kind."""
+        crd = self._registry.crds.get(str(resource.info.group_resource))
+        version = crd and crd.version(resource.info.version)
+        return version.raw["schema"]["openAPIV3Schema"] if version else None
+
+    def policy_mistakes(self, policy: JsonObject) -> list[tuple[str, str]]:
+        """Return the field path and message of each type error in an accepted ValidatingAdmissionPolicy."""
+        registry = self._registry
+        return TypeChecker(registry.kinds(), registry.crds.served(), registry.kube).mistakes(policy["spec"])
+
+    def uses_conversion_webhook(self, resource: Resource) -> bool:
+        """Return whether a real server would call a webhook to convert the resource's objects."""
+        crd = self._registry.crds.get(str(resource.info.group_resource))
+        return crd is not None and crd.conversion.get("strategy") == "Webhook"
+
+    async def apply(
+        self,
+        resource: Resource,
+        manifest: JsonObject,
+        deployer: Deployer = DEFAULT_DEPLOYER,
+        *,
+        dry_run: bool,
+        retries: int = 10,
+    ) -> ValidationResult:
+        """Send a manifest as ``deployer`` would, with fieldValidation=Warn, and again if an operator wrote first."""
+        if deployer.method is Method.CLIENT_SIDE and deployer.annotates:
+            if not string_at(manifest, "metadata", "name") and string_at(manifest, "metadata", "generateName"):
+                message = "cannot use generate name with apply"
+                return ValidationResult(
+                    400, None, [ValidationError("metadata.generateName", message, "")], message=message
+                )
+            namespace = object_key(manifest, namespaced=resource.info.namespaced).namespace
+            manifest = kubectl_apply.annotated(manifest, namespace)
+        entry = self._stored(resource, manifest)
+        request = await self._request(resource, manifest, deployer, dry_run=dry_run)
+        await self._ensure_namespace(request.namespace)
+        try:
+            response = await self._registry.handle(request)
+        except StatusError as error:
+            if error.code == 409 and retries and self._stored(resource, manifest) != entry:
+                return await self.apply(resource, manifest, deployer, dry_run=dry_run, retries=retries - 1)
+            errors = status_errors(error)
+            return ValidationResult(error.code, None, errors, request.warnings, _unknown_fields(request), str(error))
+        assert isinstance(response, Response)
+        if not dry_run:
+            self._last_applied[_storage_key(resource, manifest)] = manifest
+        obj = json.decode(response.body if isinstance(response.body, bytes) else response.body.joined())
+        if self.uses_conversion_webhook(resource) and resource.info.api_version != resource.info.stored_api_version:
+            obj = _decoded(resource, manifest)  # Without the webhook, the storage version has pruned the response.
+        obj = without_metadata(obj, "uid", "resourceVersion", "creationTimestamp", "managedFields")
+        return ValidationResult(response.code, obj, [], request.warnings, _unknown_fields(request))
+
+    async def restore(self, resource: Resource, manifest: JsonObject) -> None:
+        """Put an object straight into storage, so that later manifests are validated as updates of it.
+
+        It is not validated, since it may predate the current rules. Raises `ObjectDecodeError` if it cannot be
+        decoded.
+        """
+        obj = without_metadata(_decoded(resource, manifest), "resourceVersion")
+        meta, key = metadata.metadata_of(obj), _storage_key(resource, manifest)
+        metadata.ensure_namespace(meta, resource.info, object_key(obj).namespace)
+        if not meta.get("uid"):
+            metadata.fill_system_fields(meta)
+        meta.setdefault("generation", 1)
+        if meta.get("managedFields"):
+            self._with_managers.add(key)
+        data = (await resource.encode(obj)).data if resource.info.typed else json.encode(obj, sort=True)
+        entry = self._stored(resource, manifest)
+        await self._registry.cache.put(key, data, expected=entry.revision if entry else ABSENT)
+        if applied := kubectl_apply.recorded(obj):
+            self._last_applied[key] = applied
+
+    async def forget(self, resource: Resource, manifest: JsonObject) -> None:
+        """Remove an object straight from storage, if it is there."""
+        if entry := self._stored(resource, manifest):
+            await self._registry.cache.delete(entry.key, expected=entry.revision)
+            self._last_applied.pop(entry.key, None)
+            self._with_managers.discard(entry.key)
+
+    async def restore_stored_versions(self, crd: JsonObject) -> None:
+        """Give a stored CRD the ``storedVersions`` of its manifest, which a create has dropped."""
+        versions, resource = items_at(crd, "status", "storedVersions"), self._registry.crd_resource
+        if versions and all(isinstance(it, str) for it in versions) and (entry := self._stored(resource, crd)):
+            stored = json.decode(entry.value)
+            stored["status"]["storedVersions"] = versions
+            await self._registry.cache.put(entry.key, json.encode(stored), expected=entry.revision)
+
+    async def restore_crd(self, crd: JsonObject) -> None:
+        """Put a new CRD, which is valid and established, straight into storage."""
+        meta = dict(crd["metadata"])
+        metadata.fill_system_fields(meta)
+        key = self._registry.crd_resource.info.key("", meta["name"])
+        await self._registry.cache.put(key, json.encode(crd | {"metadata": meta}), expected=ABSENT)
+
+    def _stored(self, resource: Resource, manifest: JsonObject) -> Entry | None:
+        return self._registry.cache.get(_storage_key(resource, manifest)) if resource.info.prefix else None
+
+    async def _request(self, resource: Resource, manifest: JsonObject, deployer: Deployer, *, dry_run: bool) -> Request:
+        info = resource.info
+        key = object_key(manifest, namespaced=info.namespaced)
+        query = Query(fieldManager=[deployer.field_manager], fieldValidation=["Warn"])
+        query.update({"dryRun": ["All"]} if dry_run else {})
+        request = Request("create", info.group, info.version, info.plural, "", key.namespace, query=query, user=_ADMIN)
+        request.content_type = "application/json"
+        is_exported = string_at(manifest, "metadata", "resourceVersion")
+        body = without_metadata(manifest, "resourceVersion") if is_exported else manifest
+        entry = self._stored(resource, manifest)
+        if deployer.method is Method.SERVER_SIDE:
+            request.verb, request.name, request.content_type = "patch", key.name, APPLY_PATCH
+            # Conflicts are known only for an object that was exported with its managedFields.
+            if deployer.force_conflicts or (entry and entry.key not in self._with_managers):
+                request.query = Query(query, force=["true"])
+        elif entry and deployer.method is not Method.CREATE:
+            request.verb, request.name = "update", key.name
+            body = await self._updated(resource, entry, without_metadata(body, "uid"), deployer)
+        elif deployer.method is Method.CLIENT_SIDE:
+            body = kubectl_apply.created(body)
+        request.body = json.encode(body, sort=True)
+        return request
+
+    async def _updated(self, resource: Resource, entry: Entry, manifest: JsonObject, deployer: Deployer) -> JsonObject:
+        """Return the request body that updates the stored object ``entry`` to match a manifest.
+
+        If the tool is unknown, a custom resource is replaced. A built-in object is merged all the same, to keep fields
+        that the server sets, such as a cluster IP, but without the stale defaults and list items that kubectl keeps.
+        """
+        is_kubectl = deployer.method is Method.CLIENT_SIDE
+        if not (is_kubectl or resource.info.typed):
+            return manifest | {"metadata": manifest["metadata"] | {"resourceVersion": str(entry.revision)}}
+        live, previous = await resource.main.read(entry), self._last_applied.get(entry.key, {})
+        if previous and not is_kubectl:
+            with suppress(ObjectDecodeError):
+                previous = _without_empty_metadata(_decoded(resource, previous))
+        kube = self._registry.kube
+        return kubectl_apply.updated(live, previous, manifest, kube, merge_lists=is_kubectl or bool(previous))
+
+    async def _ensure_namespace(self, name: str) -> None:
+        if names.dns1123_label(name) or self._registry.cache.get(NAMESPACE.prefix + name):
+            return
+        namespace = without_metadata(new_namespace(name), "managedFields")
+        await seed(self._registry.cache, self._registry.builtin(), [namespace])
+
+
+def without_metadata(obj: JsonObject, *fields: str) -> JsonObject:
+    """Return a shallow copy of an object without some metadata fields."""
+    if not isinstance(meta := obj.get("metadata"), dict):
+        return obj
+    return obj | {"metadata": {name: value for name, value in meta.items() if name not in fields}}
+
+
+def validates_spec(resource: Resource) -> bool:
+    """Return whether a resource's objects are validated as in Kubernetes, beyond their types and metadata."""
+    if not isinstance(resource, BuiltinResource) or resource.info.kind in _WITHOUT_RULES:
+        return True
+    strategy = type(resource.strategy)
+    return (
+        (strategy.spec_check or strategy.object_check) is not None
+        or strategy.validate_object is not BuiltinStrategy.validate_object
+        or strategy.validate is not BuiltinStrategy.validate
+    )
+
+
+def _storage_key(resource: Resource, manifest: JsonObject) -> str:
+    key = object_key(manifest, namespaced=resource.info.namespaced)
+    return resource.info.key(key.namespace, key.name)
+
+
+def _decoded(resource: Resource, manifest: JsonObject) -> JsonObject:
+    obj: JsonObject = deep_copy(manifest)
+    resource.main.codec.decode_object(obj)
+    return obj
+
+
+def _unknown_fields(request: Request) -> list[str]:
+    return [warning[len(_UNKNOWN_FIELD) : -1] for warning in request.warnings if warning.startswith(_UNKNOWN_FIELD)]
+
+
+def _without_empty_metadata(obj: JsonObject) -> JsonObject:
+    """Return a copy of a last-applied manifest without any empty ``metadata``, at any depth outside lists.
+
+    Decoding adds empty metadata to pod templates. If it stayed, the next apply would conclude that the user had
+    removed it, and would delete server-generated labels such as ``job-name``.
+    """
+    return {
+        name: _without_empty_metadata(value) if isinstance(value, dict) else value
+        for name, value in obj.items()
+        if name != "metadata" or not isinstance(value, dict) or any(value.values())
+    }

@@ -1,0 +1,281 @@
+"""The public `CRD` class, which validates, prunes, defaults and converts custom resources without a server."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import cached_property
+from pathlib import Path
+from typing import Any
+
+from crdkit.apiextensions.crd import decoding, model, status
+from crdkit.apimachinery.meta import time
+from crdkit.apimachinery.meta.offload import run_sync
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import deep_copy, string_at
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.apiserver.conversion.converter import Converter, NoneConverter
+from crdkit.apiserver.conversion.function import ConversionFunction, FunctionConverter
+from crdkit.apiserver.registry.metadata import metadata_of
+from crdkit.apiserver.registry.resource import Endpoint
+from crdkit.apiserver.resources.apiextensions.crd_resource import CRDResource
+from crdkit.apiserver.resources.custom.resource import CustomResource
+from crdkit.checkers.dry_run import conversion
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
+from crdkit.checkers.dry_run.write import DryRunWrite, FieldValidation
+from crdkit.checkers.manifests import documents
+
+KIND = "CustomResourceDefinition"
+GROUP = "apiextensions.k8s.io"
+
+
+class InvalidCRD(ValueError):
+    """The API server would reject the CRD. ``str()`` is the server's message, and ``errors`` lists its causes."""
+
+    def __init__(self, result: ValidationResult) -> None:
+        super().__init__(result.message)
+        self.errors = result.errors
+
+
+class NeedsWebhook(Exception):
+    """Raised when an object must be converted by its CRD's webhook, which offline validation never calls."""
+
+
+def load(source: str | Path | Mapping[str, Any], kube_version: str | KubeVersion | None = None) -> CRD:
+    """Load a CRD from a dictionary, or from a YAML or JSON file that contains exactly one.
+
+    ``kube_version``, such as "1.33", selects the Kubernetes version to emulate; the default is that of ``crdkit
+    serve``. Raises `InvalidCRD` if the server would reject the CRD, `ValueError` if the version is unsupported or
+    the file does not contain exactly one CRD, and `OSError` if it cannot be read.
+    """
+    parsed = KubeVersion.parse(str(kube_version or DEFAULT))
+    kube = kube_version if isinstance(kube_version, KubeVersion) else parsed  # which keeps its feature gates
+    raw = dict(source) if isinstance(source, Mapping) else read_single_crd(Path(source))
+    return CRD.from_manifest(raw, kube)
+
+
+def read_single_crd(path: Path) -> JsonObject:
+    """Return the manifest of the only CRD in a file. Raises `OSError`, or `ValueError` unless there is exactly one."""
+    crds = [document.value for document in documents.read_file(path) if is_crd(document.value)]
+    if len(crds) != 1:
+        names = ", ".join(string_at(crd, "metadata", "name") for crd in crds)
+        msg = f"{path} contains {len(crds)} CRDs ({names}), expected one" if crds else f"{path} contains no CRD"
+        raise ValueError(msg)
+    return crds[0]
+
+
+def is_crd(value: JsonObject) -> bool:
+    """Return whether an object is a CRD, in any version of apiextensions.k8s.io."""
+    return value.get("kind") == KIND and str(value.get("apiVersion")).startswith(f"{GROUP}/")
+
+
+class CRD:
+    """Validates, prunes, defaults and converts the custom resources of one CRD without a server.
+
+    Get one from `load`. No method modifies its arguments. Where ``version`` is optional, it selects
+    the CRD version to use, such as ``v1``, and defaults to the one in the object's apiVersion.
+    """
+
+    def __init__(self, stored: model.CRD, warnings: list[str]) -> None:
+        self.stored = stored
+        """The server's internal representation. Not part of the public API."""
+        self.warnings = warnings
+        """The warnings that the server returns when the CRD is created."""
+        self._resources: dict[str, CustomResource] = {}
+
+    @classmethod
+    def from_manifest(cls, raw: JsonObject, kube: KubeVersion) -> CRD:
+        """Build a `CRD` from its manifest. Raises `InvalidCRD` if the Kubernetes release ``kube`` would reject it."""
+        result = validate_crd(raw, kube)
+        if result.object is None:
+            raise InvalidCRD(result)
+        return cls.from_result(result, kube)
+
+    @classmethod
+    def from_result(cls, result: ValidationResult, kube: KubeVersion) -> CRD:
+        """Build a `CRD` from a successful result of `validate_crd`, without validating the manifest again."""
+        assert result.object is not None
+        return cls(model.CRD(_established(result.object, kube), 0, kube), result.warnings)
+
+    def __repr__(self) -> str:
+        return f"<CRD {self.name} {', '.join(self.versions)}>"
+
+    @property
+    def name(self) -> str:
+        """The CRD's name, ``PLURAL.GROUP``."""
+        return self.stored.name
+
+    @property
+    def group(self) -> str:
+        """The API group of the custom resources."""
+        return self.stored.group
+
+    @property
+    def kind(self) -> str:
+        """The kind of the custom resources."""
+        return self.stored.names.kind
+
+    @property
+    def namespaced(self) -> bool:
+        """Whether the scope is Namespaced."""
+        return self.stored.namespaced
+
+    @property
+    def kube_version(self) -> KubeVersion:
+        """The emulated Kubernetes version."""
+        return self.stored.kube
+
+    @cached_property
+    def versions(self) -> list[str]:
+        """The names of the served versions."""
+        return [version.name for version in self.stored.versions if version.served]
+
+    @property
+    def uses_webhook(self) -> bool:
+        """Whether the conversion strategy is Webhook."""
+        return self.stored.conversion.get("strategy") == "Webhook"
+
+    def validate(
+        self, obj: JsonObject, old: JsonObject | None = None, version: str | None = None
+    ) -> list[ValidationError]:
+        """Return the errors for creating ``obj``, or for updating ``old`` to it. Unknown fields are errors."""
+        return self.admit(obj, old, version=version, field_validation=FieldValidation.STRICT).errors
+
+    def admit(
+        self,
+        obj: JsonObject,
+        old: JsonObject | None = None,
+        *,
+        version: str | None = None,
+        subresource: str = "",
+        field_validation: str = FieldValidation.WARN,
+    ) -> ValidationResult:
+        """Return the server's response to creating ``obj``, or to updating ``old`` to it.
+
+        ``old`` may be a manifest or a stored object. ``subresource="status"`` updates its status.
+        ``field_validation`` is Strict, Warn or Ignore. The namespace defaults to ``default``.
+
+        Raises `NeedsWebhook` if ``old`` would have to be converted by a webhook, and `ValueError` for an unknown
+        subresource.
+        """
+        obj, old, validation = deep_copy(obj), deep_copy(old), FieldValidation(field_validation)
+        name = self._version_of(obj) if version is None else version
+        resource = self._resource(name)
+        if resource is None:
+            return self._not_served(obj, name)
+        warnings = [resource.served.deprecation_warning] if resource.served.deprecation_warning is not None else []
+        write = DryRunWrite(self._endpoint(resource, subresource), obj, validation, warnings)
+        result = write.create() if old is None else write.update(self._as_stored(old, resource))
+        if result.object is not None:
+            self._round_trip_storage(result.object, resource)
+        return result
+
+    def _round_trip_storage(self, obj: JsonObject, resource: CustomResource) -> None:
+        """Apply to ``obj``, in place, the pruning and defaulting caused by saving it in the CRD's storage version."""
+        storage = self.stored.storage_version
+        if resource.served.storage or self.uses_webhook:
+            resource.served.compiled.apply_defaults(obj)  # a status that was dropped may have a default
+            return
+        obj["apiVersion"] = storage.api_version
+        storage.compiled.coerce(obj)
+        storage.compiled.apply_defaults(obj)
+        obj["apiVersion"] = resource.info.api_version
+        resource.served.compiled.coerce(obj)
+
+    def convert(self, obj: JsonObject, version: str, using: ConversionFunction | None = None) -> JsonObject:
+        """Return the object in ``version`` (``v1`` or ``group/v1``), which need not be served.
+
+        ``using(obj, api_version)`` replaces the conversion webhook and returns the converted object, which is
+        validated like a webhook response. Raises `ConversionFailed` if it fails, `NeedsWebhook` if it is required
+        but missing, and `ValueError` if the object or version does not belong to this CRD.
+        """
+        if using is not None:
+            converter: Converter = FunctionConverter(using, kube=self.kube_version)
+        elif self.uses_webhook and conversion.version_of(self.stored, version).api_version != obj.get("apiVersion"):
+            raise NeedsWebhook(f"{self.name} converts with a webhook")
+        else:
+            converter = NoneConverter()
+        return run_sync(conversion.convert(self.stored, deep_copy(obj), version, converter))
+
+    def prune(self, obj: JsonObject, version: str | None = None) -> JsonObject:
+        """Return a copy of the object without unknown fields. Raises `ValueError` if the version is not served."""
+        result: JsonObject = deep_copy(obj)
+        self._require_resource(result, version).served.compiled.prune(result)
+        return result
+
+    def default(self, obj: JsonObject, version: str | None = None) -> JsonObject:
+        """Return a copy of the object with defaults applied. Raises `ValueError` if the version is not served."""
+        result: JsonObject = deep_copy(obj)
+        compiled = self._require_resource(result, version).served.compiled
+        compiled.drop_nulls(result)
+        compiled.apply_defaults(result)
+        return result
+
+    def _version_of(self, obj: JsonObject) -> str:
+        group, _, version = str(obj.get("apiVersion") or "").rpartition("/")
+        return version if group == self.group else ""
+
+    def _resource(self, version: str) -> CustomResource | None:
+        resource = self._resources.get(version)
+        if resource is None:
+            crd_version = self.stored.version(version)
+            if crd_version is None or not crd_version.served:
+                return None
+            resource = self._resources[version] = CustomResource(crd_version, lambda _: self.stored)
+        return resource
+
+    def _require_resource(self, obj: JsonObject, version: str | None) -> CustomResource:
+        name = version or self._version_of(obj) or (self.versions[0] if len(self.versions) == 1 else "")
+        resource = self._resource(name)
+        if resource is None:
+            msg = f"{self.name} serves {', '.join(self.versions)}, not {name or obj.get('apiVersion')!r}"
+            raise ValueError(msg)
+        return resource
+
+    @staticmethod
+    def _endpoint(resource: CustomResource, subresource: str) -> Endpoint:
+        endpoint = resource.endpoint(subresource)
+        if endpoint is None:
+            msg = f"{resource.info.api_version} {resource.info.kind} has no subresource {subresource!r}"
+            raise ValueError(msg)
+        return endpoint
+
+    def _not_served(self, obj: JsonObject, version: str) -> ValidationResult:
+        """Return the error that kubectl reports when discovery does not list a version."""
+        api_version = f"{self.group}/{version}" if version else obj.get("apiVersion") or ""
+        message = f'no matches for kind "{obj.get("kind") or ""}" in version "{api_version}"'
+        return ValidationResult(404, None, [ValidationError("apiVersion", message, "NotFound")], message=message)
+
+    def _as_stored(self, old: JsonObject, resource: CustomResource) -> JsonObject:
+        """Prune, default and convert an update's old object in place, as reading it from storage would."""
+        name = self._version_of(old)
+        version = self.stored.version(name)
+        if version is None:
+            msg = f"the old object's apiVersion {old.get('apiVersion')!r} is not a version of {self.name}"
+            raise ValueError(msg)
+        metadata_of(old)
+        version.compiled.coerce(old, drop_invalid=True)
+        version.compiled.apply_defaults(old)
+        old["metadata"].setdefault("generation", 1)
+        if self.namespaced:
+            old["metadata"].setdefault("namespace", "default")
+        if name != resource.info.version:
+            if self.uses_webhook:
+                msg = f"{self.name} converts {name} to {resource.info.version} with a webhook"
+                raise NeedsWebhook(msg)
+            old["apiVersion"] = resource.info.api_version
+            resource.served.compiled.coerce(old)
+        return old
+
+
+def validate_crd(raw: JsonObject, kube: KubeVersion) -> ValidationResult:
+    """Return the server's response to creating a CRD."""
+    result = DryRunWrite(CRDResource(kube).main, deep_copy(raw)).create()
+    return result if result.object is None else replace(result, object=decoding.normalize(result.object, kube=kube))
+
+
+def _established(raw: JsonObject, kube: KubeVersion) -> JsonObject:
+    """Return a CRD manifest with the status that it would get in a cluster: names accepted, and Established."""
+    while (updated := status.next_status(raw, [raw], time.now(), kube)) is not None:
+        raw = updated
+    return raw

@@ -1,0 +1,90 @@
+"""Lint rules that inspect a whole CRD or compare it with other CRDs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from crdkit.apiextensions.crd.model import CRD, CRDVersion
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.scheme.kinds import all_kinds
+from crdkit.apiserver.conversion.losses import find_pruned_fields
+from crdkit.checkers.lint.rules import Rules, Violation
+from crdkit.checkers.report.findings import Severity
+from crdkit.checkers.report.formats import abbreviate
+
+RULES: Final = Rules[CRD]()
+
+
+@RULES.rule(
+    "conversion-loses-fields",
+    why="With conversion strategy None, fields missing from the target version's schema are silently pruned.",
+    fix="Declare the same fields in all versions, or use a conversion webhook.",
+)
+def conversion_loses_fields(crd: CRD) -> Iterator[Violation]:
+    """Report the fields of a served version that the storage version drops, with the conversion strategy ``None``."""
+    storage = crd.storage_version
+    for path, version in _unconverted_versions(crd):
+        if lost := _pruned_fields(version, storage):
+            yield Violation(path, f"storing as {storage.name} drops these {version.name} fields: {abbreviate(lost)}")
+
+
+@RULES.rule(
+    "version-lacks-fields",
+    why="A client that reads and updates an object in this version removes the fields that the version lacks.",
+    fix="Declare the same fields in all versions, or stop serving this one.",
+    severity=Severity.NOTE,
+)
+def version_lacks_fields(crd: CRD) -> Iterator[Violation]:
+    """Report the fields of the storage version that a served version lacks, as older versions usually do."""
+    storage = crd.storage_version
+    for path, version in _unconverted_versions(crd):
+        if lost := _pruned_fields(storage, version):
+            yield Violation(
+                path, f"writing through {version.name} drops these {storage.name} fields: {abbreviate(lost)}"
+            )
+
+
+def _unconverted_versions(crd: CRD) -> Iterator[tuple[str, CRDVersion]]:
+    """Yield the schema's path and each served version that is stored as another one without a conversion webhook."""
+    for index, version in enumerate(crd.versions):
+        if version.served and not version.storage and crd.conversion.get("strategy") == "None":
+            yield f"spec.versions[{index}].schema", version
+
+
+def _pruned_fields(version: CRDVersion, other: CRDVersion) -> list[str]:
+    """Return the paths of the fields that are lost when an object of ``version`` is converted to ``other``."""
+    return [f".{path}" for path in find_pruned_fields(version.compiled.structural, other.compiled.structural)]
+
+
+@record
+class CRDWithPeers:
+    """A CRD being linted, together with those linted before it, for rules that look for name clashes."""
+
+    crd: CRD
+    previous: Sequence[CRD]
+
+
+PEER_RULES: Final = Rules[CRDWithPeers]()
+
+
+@PEER_RULES.rule(
+    "short-name-taken",
+    why="kubectl resolves a short name to only one resource. Within one group, the second CRD is not served.",
+    fix="Choose another short name.",
+)
+def short_name_taken(target: CRDWithPeers) -> Iterator[Violation]:
+    """Report short names that another resource already uses."""
+    for index, name in enumerate(target.crd.spec_names.short_names):
+        path = f"spec.names.shortNames[{index}]"
+        if any(name in (kind.plural, *kind.short_names) for kind in all_kinds(target.crd.kube)):
+            yield Violation(path, f'short name "{name}" is also used by a built-in resource')
+        if other := next(
+            (peer for peer in target.previous if name in _names(peer) and peer.name != target.crd.name), None
+        ):
+            yield Violation(path, f'short name "{name}" is also used by {other.name}')
+
+
+def _names(crd: CRD) -> tuple[str, ...]:
+    names = crd.spec_names
+    return (*names.short_names, names.plural, names.singular)

@@ -1,0 +1,86 @@
+"""Runs the server's CRD validation, then the lint rules on each valid CRD."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any, Final, TypeVar
+
+from crdkit.apiextensions.crd.model import CRD
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.lint import cel_rules, crd_rules, node_rules, value_rules, version_rules
+from crdkit.checkers.lint.crd_rules import CRDWithPeers
+from crdkit.checkers.lint.rules import Rule, root
+from crdkit.checkers.manifests.documents import Input
+from crdkit.checkers.report.findings import Finding, Report, Severity
+from crdkit.checkers.validate.crds import ValidCRD, check_crds
+
+_NODE_RULES: Final = (*cel_rules.RULES, *value_rules.RULES, *node_rules.RULES)
+RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.PEER_RULES, *version_rules.RULES, *_NODE_RULES)
+DEFAULT_RULES: Final = frozenset(rule.id for rule in RULES if rule.severity is not Severity.NOTE)
+_UNKNOWN_FORMAT_WARNING: Final = "unrecognized format"
+_Target = TypeVar("_Target")
+
+
+def lint(
+    inputs: Iterable[Input],
+    kube: KubeVersion,
+    *,
+    enabled: frozenset[str] = DEFAULT_RULES,
+    errors_only: bool = False,
+    advance: Callable[[], None] = lambda: None,
+) -> Report:
+    """Report the API server's errors and the lint rules' findings for the CRDs in the input.
+
+    ``enabled`` has the IDs of the rules to run, and ``errors_only`` disables all warnings. ``advance`` is called
+    after each document, to show progress.
+    """
+    report, valid_crds = check_crds(inputs, kube, advance)
+    if errors_only:
+        report.findings = [finding for finding in report.findings if finding.severity is Severity.ERROR]
+    else:
+        add_rule_findings(report, valid_crds, enabled)
+    return report
+
+
+def add_rule_findings(report: Report, valid_crds: Iterable[ValidCRD], enabled: frozenset[str]) -> None:
+    """Run the lint rules whose IDs are in ``enabled`` on each valid CRD, and add their findings to ``report``."""
+    report.findings = [
+        finding for finding in report.findings if not finding.message.startswith(_UNKNOWN_FORMAT_WARNING)
+    ]
+    previous: list[CRD] = []
+    for valid in valid_crds:
+        crd = valid.stored
+        report.findings += _findings(valid, _violations(crd, previous, enabled))
+        previous.append(crd)
+
+
+def _findings(valid: ValidCRD, violations: Iterable[tuple[Rule[Any], str, str]]) -> Iterator[Finding]:
+    """Turn a CRD's ``(rule, path, message)`` lint violations into findings with line numbers.
+
+    Repeats are dropped, since several versions or fields often have the same generated schema.
+    """
+    reported: set[tuple[str, str]] = set()
+    for rule, path, message in violations:
+        if (rule.id, message) in reported:
+            continue
+        reported.add((rule.id, message))
+        line = valid.document.line(path)
+        yield Finding(valid.subject, line, rule.severity, path, message, rule.id, rule.why, rule.fix)
+
+
+def _violations(crd: CRD, previous: list[CRD], enabled: frozenset[str]) -> Iterator[tuple[Rule[Any], str, str]]:
+    yield from _apply(crd_rules.RULES, crd, "", enabled)
+    yield from _apply(crd_rules.PEER_RULES, CRDWithPeers(crd, previous), "", enabled)
+    for index, version in enumerate(crd.versions):
+        path = f"spec.versions[{index}]."
+        yield from _apply(version_rules.RULES, version, path, enabled)
+        for node in root(version).walk():
+            yield from _apply(_NODE_RULES, node, path, enabled)
+
+
+def _apply(
+    rules: Iterable[Rule[_Target]], target: _Target, path: str, enabled: frozenset[str]
+) -> Iterator[tuple[Rule[Any], str, str]]:
+    for rule in rules:
+        if rule.id in enabled:
+            yield from ((rule, path + violation.path, violation.message) for violation in rule.check(target))

@@ -1,0 +1,134 @@
+"""The types that lint rules are built from."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import Final, Generic, NamedTuple, TypeVar
+
+from crdkit.apiextensions.crd.model import CRDVersion
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.checkers.report.findings import Severity
+
+Target = TypeVar("Target")
+_KEYWORD_TYPES: Final = {
+    **dict.fromkeys(("required", "properties", "additionalProperties", "minProperties", "maxProperties"), ("object",)),
+    **dict.fromkeys(("items", "minItems", "maxItems"), ("array",)),
+    **dict.fromkeys(("pattern", "minLength", "maxLength"), ("string", "int-or-string")),
+    **dict.fromkeys(("minimum", "maximum", "multipleOf"), ("integer", "number", "int-or-string")),
+    "format": ("string", "integer", "number", "int-or-string"),
+}
+
+
+class Violation(NamedTuple):
+    """A problem that a lint rule found in a CRD.
+
+    ``path`` locates it within an item of ``spec.versions``, or within the whole CRD if the rule checks whole CRDs.
+    """
+
+    path: str
+    message: str
+
+
+@record
+class Rule(Generic[Target]):
+    """A lint rule with its rationale and suggested fix. ``check`` takes a schema node, a version or a CRD."""
+
+    id: str
+    why: str
+    fix: str
+    check: Callable[[Target], Iterator[Violation]]
+    severity: Severity
+    """Warning for a likely bug; note for a style rule, which runs only on request."""
+
+
+class Rules(list[Rule[Target]]):
+    """The lint rules for one kind of target, in the order in which they are defined."""
+
+    def rule(
+        self, name: str, *, why: str, fix: str, severity: Severity = Severity.WARNING
+    ) -> Callable[[Callable[[Target], Iterator[Violation]]], Rule[Target]]:
+        """Return a decorator that turns a check function into a `Rule` and adds it to this list."""
+
+        def add(check: Callable[[Target], Iterator[Violation]]) -> Rule[Target]:
+            self.append(Rule(name, why, fix, check, severity))
+            return self[-1]
+
+        return add
+
+
+@record
+class Node:
+    """The schema of one field, as lint rules see it.
+
+    ``field`` is its path in a custom resource, such as ``.spec.ports[]``. ``path`` is where the schema is written in
+    the CRD version, such as ``schema.openAPIV3Schema.properties[spec]``.
+    """
+
+    schema: JsonObject
+    path: str
+    field: str
+    parent: Node | None = None
+    name: str = ""
+    """The property name; empty for the root, list items and map values."""
+
+    @property
+    def may_be_absent(self) -> bool:
+        """Whether an object can lack this field: it is optional, has no default and is not set by the server."""
+        if (
+            self.parent is None
+            or not self.name
+            or self.field in (".apiVersion", ".kind", ".metadata", ".metadata.name")
+        ):
+            return False
+        return self.schema.get("default") is None and self.name not in (self.parent.schema.get("required") or ())
+
+    @property
+    def is_status(self) -> bool:
+        """Whether this node is the object's status or part of it."""
+        return f"{self.field}.".startswith(".status.")
+
+    @property
+    def is_root(self) -> bool:
+        """Whether this node is the top-level schema of the custom resource."""
+        return self.parent is None
+
+    @property
+    def rules(self) -> Sequence[JsonObject]:
+        """The node's x-kubernetes-validations."""
+        rules: Sequence[JsonObject] = self.schema.get("x-kubernetes-validations") or ()
+        return rules
+
+    def effective(self, keyword: str) -> Json:
+        """Return a keyword's value, or None if it is not set or the API server ignores it for the node's type."""
+        declared = "int-or-string" if self.schema.get("x-kubernetes-int-or-string") else self.schema.get("type")
+        return (
+            self.schema.get(keyword) if not declared or declared in _KEYWORD_TYPES.get(keyword, (declared,)) else None
+        )
+
+    def ancestors(self) -> Iterator[Node]:
+        """Yield the enclosing nodes, innermost first."""
+        if self.parent is not None:
+            yield self.parent
+            yield from self.parent.ancestors()
+
+    def children(self) -> Iterator[Node]:
+        """Yield the schemas of the properties, list items and map values."""
+        for name, schema in (self.schema.get("properties") or {}).items():
+            yield Node(schema or {}, f"{self.path}.properties[{name}]", f"{self.field}.{name}", self, name)
+        items, values = self.schema.get("items"), self.schema.get("additionalProperties")
+        if isinstance(items, dict):
+            yield Node(items, f"{self.path}.items", f"{self.field}[]", self)
+        if isinstance(values, dict):
+            yield Node(values, f"{self.path}.additionalProperties", f"{self.field}.*", self)
+
+    def walk(self) -> Iterator[Node]:
+        """Yield this node and all its descendants."""
+        yield self
+        for node in self.children():
+            yield from node.walk()
+
+
+def root(version: CRDVersion) -> Node:
+    """Return the root node of a version's schema."""
+    return Node(version.schema, "schema.openAPIV3Schema", "")

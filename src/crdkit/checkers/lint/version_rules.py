@@ -1,0 +1,146 @@
+"""Lint rules that inspect one CRD version."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from crdkit.apiextensions.crd.model import CRDVersion
+from crdkit.apiextensions.schema.formats.recognized import is_recognized
+from crdkit.checkers.lint import schema_paths
+from crdkit.checkers.lint.rules import Rules, Violation, root
+from crdkit.checkers.lint.schema_paths import Unresolved
+from crdkit.checkers.report.findings import Severity
+
+_COLUMN_TYPES: Final = {
+    "integer": ("integer",),
+    "number": ("number", "integer"),
+    "boolean": ("boolean",),
+    "date": ("string",),
+}
+"""The field types that each column type can display. A string column displays any type."""
+RULES: Final = Rules[CRDVersion]()
+
+
+@RULES.rule(
+    "status-without-subresource",
+    why="Users can set the status, status changes increment the generation, and requests to /status return 404.",
+    fix="Add subresources: {status: {}} to the version.",
+    severity=Severity.NOTE,
+)
+def status_without_subresource(version: CRDVersion) -> Iterator[Violation]:
+    """Report a CRD version whose schema declares ``status`` but which does not enable the status subresource."""
+    if "status" in (version.schema.get("properties") or {}) and not version.has_status:
+        yield Violation(
+            "schema.openAPIV3Schema.properties[status]", "status is declared without the status subresource"
+        )
+
+
+@RULES.rule(
+    "column-path",
+    why="kubectl get shows an empty column if the field does not exist.",
+    fix="Correct the column's jsonPath, or add the field to the schema.",
+)
+def column_path(version: CRDVersion) -> Iterator[Violation]:
+    """Report printer columns whose field is not in the schema."""
+    for index, column in enumerate(version.raw.get("additionalPrinterColumns") or ()):
+        if schema_paths.find(version.schema, column.get("jsonPath", "")) is Unresolved.MISSING:
+            message = f"column {column.get('name')}: {column.get('jsonPath')} {Unresolved.MISSING.value}"
+            yield Violation(f"additionalPrinterColumns[{index}].jsonPath", message)
+
+
+@RULES.rule(
+    "column-type",
+    why="kubectl get shows an empty column if the value does not have the column's type.",
+    fix="Use the field's type for the column, or string, which displays any value.",
+)
+def column_type(version: CRDVersion) -> Iterator[Violation]:
+    """Report printer columns that cannot display their field's type."""
+    for index, column in enumerate(version.raw.get("additionalPrinterColumns") or ()):
+        node = schema_paths.find(version.schema, column.get("jsonPath", ""))
+        expected = _COLUMN_TYPES.get(column.get("type", ""))
+        if isinstance(node, Unresolved) or expected is None or not node.get("type") or node["type"] in expected:
+            continue
+        message = (
+            f"column {column.get('name')} is of type {column.get('type')}, but its field is of type {node['type']}"
+        )
+        yield Violation(f"additionalPrinterColumns[{index}].type", message)
+
+
+@RULES.rule(
+    "scale-path",
+    why="kubectl scale and autoscalers use these paths. An undeclared field is pruned, so scaling has no effect.",
+    fix="Correct the path, or declare the field: integer for replicas, string for the selector.",
+)
+def scale_path(version: CRDVersion) -> Iterator[Violation]:
+    """Report scale subresource paths whose field is missing or has the wrong type."""
+    if version.scale is None:
+        return
+    paths = zip(
+        ("specReplicasPath", "statusReplicasPath", "labelSelectorPath"),
+        version.scale,
+        ("integer", "integer", "string"),
+        strict=True,
+    )
+    for name, path, expected in paths:
+        node = schema_paths.find(version.schema, path) if path else Unresolved.UNCONSTRAINED
+        if node is Unresolved.MISSING:
+            yield Violation(f"subresources.scale.{name}", f"{path} {Unresolved.MISSING.value}")
+        elif isinstance(node, dict) and node.get("type") not in (expected, None):
+            yield Violation(f"subresources.scale.{name}", f"{path} has type {node['type']}, not {expected}")
+
+
+@RULES.rule(
+    "deprecated-without-replacement",
+    why="Clients get a warning on every request that does not say what to use instead.",
+    fix="Serve a newer version that is not deprecated, or give instructions in deprecationWarning.",
+    severity=Severity.NOTE,
+)
+def deprecated_without_replacement(version: CRDVersion) -> Iterator[Violation]:
+    """Report a deprecated version whose warning names no replacement."""
+    if (
+        version.served
+        and version.deprecated
+        and "deprecationWarning" not in version.raw
+        and "; use " not in (version.deprecation_warning or "")
+    ):
+        yield Violation("deprecated", f"{version.name} is deprecated and no newer version is served")
+
+
+@RULES.rule(
+    "no-description",
+    why="kubectl explain and generated documentation show nothing for these fields.",
+    fix="Add a description to the schema and its fields.",
+    severity=Severity.NOTE,
+)
+def no_description(version: CRDVersion) -> Iterator[Violation]:
+    """Report how many fields of a CRD version lack a description, as a single violation."""
+    standard = (".apiVersion", ".kind", ".metadata")
+    fields = [
+        node
+        for node in root(version).walk()
+        if not node.field.startswith(standard) and not node.field.endswith(("[]", ".*"))
+    ]
+    undocumented = [node for node in fields if not node.schema.get("description")]
+    if undocumented:
+        first = undocumented[0].field or "the root"
+        yield Violation(
+            undocumented[0].path,
+            f"{len(undocumented)} of {len(fields)} fields of {version.name} have no description, including {first}",
+        )
+
+
+@RULES.rule(
+    "unknown-format",
+    why="The API server ignores formats that it does not recognize.",
+    fix="Correct the format, or validate the values with a pattern or a CEL rule.",
+    severity=Severity.NOTE,
+)
+def unknown_format(version: CRDVersion) -> Iterator[Violation]:
+    """Report each schema ``format`` that the API server does not validate, at the first field that uses it."""
+    reported = set()
+    for node in root(version).walk():
+        name = node.schema.get("format")
+        if name and name not in reported and not is_recognized(name, node.schema.get("type", ""), version.crd.kube):
+            reported.add(name)
+            yield Violation(f"{node.path}.format", f"the format {name!r} of {node.field} is not checked")

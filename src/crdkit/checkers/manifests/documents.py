@@ -1,0 +1,274 @@
+"""Reads Kubernetes objects from YAML streams, JSON streams and List objects, keeping their line numbers."""
+
+from __future__ import annotations
+
+import codecs
+import errno
+import json as standard_json
+import re
+import sys
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import nullcontext
+from functools import cached_property
+from pathlib import Path
+from typing import Any, Final, NamedTuple
+
+from crdkit.apimachinery.gocompat import json, yaml
+from crdkit.apimachinery.gocompat.json import JsonError
+from crdkit.apimachinery.gocompat.yaml import YamlError
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.checkers.manifests import lines
+from crdkit.checkers.manifests.origin import PLAIN, Origin
+
+STDIN: Final = "-"
+MAX_BYTES: Final = 128 << 20
+"""The size limit of a file, a download or standard input."""
+SEPARATOR = re.compile(rb"^---[ \t]*(?:#.*)?(?:\r?\n|\Z)", re.MULTILINE)
+_BAD_SEPARATOR: Final = re.compile(rb"^---(.+)", re.MULTILINE)
+_NON_SPACE: Final = re.compile(r"[^ \t\r\n]")
+_LINE_NUMBER = re.compile(r"line (\d+)(?:: )?")
+
+
+class NoInput(Exception):
+    """A source of manifests is missing, unreadable, empty or too malformed for the command to continue."""
+
+
+class DocumentError(ValueError):
+    """Part of a manifest file could not be read as a Kubernetes object. ``line`` is the 1-based line in the file."""
+
+    def __init__(self, message: str, line: int) -> None:
+        super().__init__(message)
+        self.line = line
+
+    def __reduce__(self) -> tuple[type[DocumentError], tuple[str, int]]:
+        return type(self), (str(self), self.line)
+
+
+class DocumentSyntaxError(DocumentError):
+    """A document is neither valid YAML nor valid JSON."""
+
+
+@record(frozen=False)
+class DuplicateKey:
+    """A key that appears twice in the same YAML or JSON mapping, with the error message and line number to report."""
+
+    message: str
+    line: int
+
+
+class Source:
+    """The raw text of one YAML or JSON document and its first line in the file, for finding fields' line numbers."""
+
+    def __init__(self, data: bytes, first_line: int) -> None:
+        self.data = data
+        self.first_line = first_line
+
+    @cached_property
+    def node(self) -> Any:
+        """The document's PyYAML node tree, which has the line number of each field, or None if the YAML is invalid."""
+        return yaml.Document(None, [], self.data.decode(errors="replace")).node
+
+
+@record(frozen=False)
+class Document:
+    """An object read from a file. ``list_path`` is its position in a List (``items[3]``), or empty."""
+
+    file: str
+    value: JsonObject
+    source: Source
+    list_path: str = ""
+    duplicates: tuple[DuplicateKey, ...] = ()
+    origin: Origin = PLAIN
+    is_stored: bool = False
+    """Whether the object is a CRD that has been validated, in the form in which a server stores it."""
+    unresolved: frozenset[str] | None = None
+    """The variables that substitution left without a value, or None if the object was not substituted."""
+    values: Sequence[Document] = ()
+    """The Helm values that the object was rendered with, in increasing precedence, or the patches of a HelmRelease."""
+    is_uncertain: bool = False
+    """Whether it was rendered without some of its input, so that it may have errors which the deployed one lacks."""
+    is_kept: bool = False
+    """Whether an existing object would stay as it is, as the CRDs in a chart's ``crds`` do."""
+
+    def line(self, path: str = "") -> int:
+        """Return the 1-based line of a field, or of its nearest existing ancestor."""
+        full_path = f"{self.list_path}.{path}" if self.list_path and path else self.list_path or path
+        return self.source.first_line + lines.find(self.source.node, full_path)
+
+
+ScanResult = Document | DocumentError
+
+
+class Input(NamedTuple):
+    """One item read from a manifest file: either a Kubernetes object or the error from trying to parse it."""
+
+    file: str
+    document: ScanResult
+
+
+def read_file(path: str | Path) -> Iterator[Document]:
+    """Yield the objects in a file. Raises `OSError`, or `DocumentError` with the file and line in its message."""
+    for document in scan_bytes(read_bytes(str(path)), str(path)):
+        if isinstance(document, DocumentError):
+            msg = f"{path}:{document.line}: {document}"
+            raise DocumentError(msg, document.line)
+        yield document
+
+
+def read_bytes(path: str) -> bytes:
+    """Return the content of a file, or of standard input for ``-``. Raises `OSError`, also beyond `MAX_BYTES`."""
+    content = bytearray()
+    with nullcontext(sys.stdin.buffer) if path == STDIN else Path(path).open("rb") as stream:
+        while chunk := stream.read(1 << 16):
+            content += chunk
+            if len(content) > MAX_BYTES:
+                raise OSError(errno.EFBIG, f"larger than {MAX_BYTES} bytes", path)
+    return bytes(content)
+
+
+def parse(data: bytes, file: str, line: int = 1) -> list[Input]:
+    """Return the documents and parse errors in the content of a file, or in its YAML documents from ``line`` on."""
+    found = scan_bytes(data, file) if line == 1 else _yaml_documents(data, file, line)
+    return [Input(file, document) for document in found]
+
+
+def pieces(data: bytes, size: int) -> Iterator[tuple[bytes, int]]:
+    """Cut a file between its YAML documents into pieces of at least ``size`` bytes, each with its first line."""
+    start, line, may_be_json = 0, 1, data.lstrip()[:1] in (b"{", b"[")
+    while not may_be_json and (match := SEPARATOR.search(data, start + size)):
+        yield data[start : match.start()], line
+        line += data.count(b"\n", start, match.end())
+        start = match.end()
+    yield data[start:], line
+
+
+def objects(inputs: Iterable[Input]) -> Iterator[Document]:
+    """Yield the parsed manifests in ``inputs``, passing over those that could not be parsed."""
+    return (document for _, document in inputs if isinstance(document, Document))
+
+
+def parsed(inputs: Iterable[Input]) -> Iterator[Document]:
+    """Yield the parsed manifests in ``inputs``. Raises `NoInput` on reaching one that could not be parsed."""
+    for file, document in inputs:
+        if isinstance(document, DocumentError):
+            raise NoInput(f"{file}:{document.line}: {document}")
+        yield document
+
+
+def to_utf8(data: bytes) -> bytes:
+    """Return a file's content as UTF-8 without a byte order mark. UTF-16 is recognized by its mark and converted."""
+    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return data.decode("utf-16", "replace").encode()
+    return data.removeprefix(codecs.BOM_UTF8)
+
+
+def scan_bytes(data: bytes, file: str) -> Iterator[ScanResult]:
+    """Parse a file's content as JSON or YAML. Yield each object, with a `DocumentError` for each malformed one."""
+    data = to_utf8(data)
+    if data.lstrip()[:1] in (b"{", b"["):
+        try:
+            yield from list(_json_documents(data, file))
+        except DocumentError as error:
+            if not file.endswith(".json"):
+                as_yaml = list(_yaml_documents(data, file))
+                if not any(isinstance(document, DocumentError) for document in as_yaml):
+                    yield from as_yaml
+                    return
+            yield error
+    else:
+        yield from _yaml_documents(data, file)
+
+
+def _json_documents(data: bytes, file: str) -> Iterator[Document]:
+    for part, first_line in _split_json(data):
+        try:
+            value, errors = json.decode_strict(part)
+        except JsonError as error:
+            msg = f"json parse error: {error}"
+            raise DocumentSyntaxError(msg, first_line) from error
+        source = Source(part, first_line)
+        yield from _objects(file, value, source, [_json_duplicate(message, source) for message in errors])
+
+
+def _json_duplicate(message: str, source: Source) -> DuplicateKey:
+    """Add a line number to an error such as ``duplicate field "spec.a"``, by finding the field in ``source``."""
+    return DuplicateKey(message, source.first_line + lines.find(source.node, message.split('"')[1]))
+
+
+def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
+    """Split concatenated JSON values, yielding the text of each and the number of the line on which it starts."""
+    text = data.decode("utf-8", "replace")
+    decoder = standard_json.JSONDecoder()
+    start, end, line = 0, 0, 1
+    while match := _NON_SPACE.search(text, end):
+        line += text.count("\n", start, match.start())
+        start = match.start()
+        try:
+            end = decoder.raw_decode(text, start)[1]
+        except (ValueError, RecursionError):
+            end = len(text)  # the caller's decoder reports the error
+        yield text[start:end].encode(), line
+
+
+def _yaml_documents(data: bytes, file: str, line: int = 1) -> Iterator[ScanResult]:
+    for part, first_line in split(data, line):
+        if b"---" in part and (separator := _BAD_SEPARATOR.search(part)):
+            message = f"invalid Yaml document separator: {separator[1].strip().decode(errors='replace')}"
+            yield DocumentSyntaxError(message, first_line + part.count(b"\n", 0, separator.start()))
+            continue
+        try:
+            document = yaml.read(part, strict_merges=False)
+        except YamlError as error:
+            match = _LINE_NUMBER.search(str(error))
+            # The line in the message is relative to the document, and would contradict the line in the file.
+            yield DocumentSyntaxError(
+                _LINE_NUMBER.sub("", str(error), count=1), first_line + (int(match[1]) - 1 if match else 0)
+            )
+            continue
+        if document.value is None:
+            continue
+        duplicates = [_yaml_duplicate(message, first_line) for message in document.duplicates]
+        try:
+            yield from _objects(file, document.value, Source(part, first_line), duplicates)
+        except DocumentError as error:
+            yield error
+
+
+def split(data: bytes, line: int = 1) -> list[tuple[bytes, int]]:
+    """Split YAML at its ``---`` lines as kubectl does, into each document's text and starting line number."""
+    parts, start = [], 0
+    for match in SEPARATOR.finditer(data):
+        parts.append((data[start : match.start()], line))
+        line += data.count(b"\n", start, match.end())
+        start = match.end()
+    parts.append((data[start:], line))
+    return parts
+
+
+def _yaml_duplicate(message: str, first_line: int) -> DuplicateKey:
+    match = _LINE_NUMBER.match(message)
+    assert match is not None
+    return DuplicateKey(message[match.end() :], first_line + int(match[1]) - 1)
+
+
+def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateKey]) -> Iterator[Document]:
+    """Yield the Kubernetes object in a parsed document, or each item if it is a List. Raises `DocumentError`."""
+    if type(value) is not dict:
+        msg = f"not an object, but {'a list' if type(value) is list else 'a single value'}"  # It may be a secret.
+        raise DocumentError(msg, source.first_line + lines.find(source.node, ""))
+    items = value.get("items")
+    if value.get("kind") == "List" and value.get("items", ()) is None:
+        return
+    if type(items) is not list:
+        yield Document(file, value, source, "", tuple(duplicates))
+        return
+    kind = value.get("kind")
+    item_kind = kind.removesuffix("List") if isinstance(kind, str) and kind != "List" else ""
+    for index, item in enumerate(items):
+        if type(item) is not dict:
+            msg = f"items[{index}] is not an object"
+            raise DocumentError(msg, source.first_line + lines.find(source.node, f"items[{index}]"))
+        if item_kind and not item.get("kind"):
+            item = {"apiVersion": value.get("apiVersion"), "kind": item_kind, **item}  # noqa: PLW2901 (items may omit their type)
+        yield Document(file, item, source, f"items[{index}]", tuple(duplicates) if index == 0 else ())

@@ -1,0 +1,180 @@
+"""Finds the manifest files below directories, without following links out of the checkout."""
+
+from __future__ import annotations
+
+import glob
+import os
+from collections.abc import Callable, Iterable
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from crdkit.checkers.manifests.documents import STDIN, NoInput
+from crdkit.checkers.manifests.exclusions import Exclusions
+from crdkit.checkers.report.formats import NOT_YAML
+
+EXCLUDED: Final = "excluded"
+OUTSIDE: Final = "link that leads out of the checkout"
+_SUFFIXES: Final = (".yaml", ".yml", ".json")
+_NO_EXCLUSIONS: Final = Exclusions()
+
+
+class Checkout(NamedTuple):
+    """The directory tree that the files of an untrusted author may refer to."""
+
+    root: Path
+    is_repository: bool
+
+    @classmethod
+    def around(cls, path: str | Path) -> Checkout:
+        """Return the git repository that contains a path, or else the working directory, or else the path itself."""
+        path = absolute(path)
+        for directory in (path, *path.parents):
+            if os.path.lexists(directory / ".git") and not directory.is_symlink():
+                return cls(directory, is_repository=True)
+        return cls(Path.cwd() if path.is_relative_to(Path.cwd()) else path, is_repository=False)
+
+    def check(self, path: str | Path) -> None:
+        """Raise `NoInput` if a path leads out of the checkout.
+
+        Without a repository, the extent of the project is unknown, so only links are rejected, and not ``../base``.
+        """
+        is_bound = self.is_repository or absolute(path).is_relative_to(self.root)
+        if is_bound and not self.contains(path):
+            raise NoInput(f"{relative_path(str(path))} leads out of the checkout; name its target to read it")
+
+    def contains(self, path: str | Path) -> bool:
+        """Return whether a path is in the checkout, and not in ``.git``, which may have credentials."""
+        if "\0" in str(path) or not (target := real(path)).is_relative_to(root := real(self.root)):
+            return False
+        return ".git" not in target.relative_to(root).parts
+
+
+class Scope(NamedTuple):
+    """The limits that apply to everything that is found through one path that the user named."""
+
+    checkout: Checkout
+    is_excluded: Callable[[Path], bool]
+    """Takes a path from `locate`."""
+
+
+class Listing:
+    """The files at some paths: ``found`` may be manifests, and ``skipped`` gives the reason for each of the others.
+
+    A path is a file, a directory, a glob pattern or ``-``. Raises `NoInput` if a path is missing, or if a manifest is
+    a link that leads out of the checkout.
+    """
+
+    def __init__(self, paths: Iterable[str], exclusions: Exclusions = _NO_EXCLUSIONS) -> None:
+        self.found: dict[Path, str] = {}
+        """The name of each file as the user would write it, by `locate`."""
+        self.skipped: dict[str, str] = {}
+        self.scopes: dict[Path, Scope] = {}
+        self._exclusions = exclusions
+        self._visited: set[Path] = set()
+        self._links: list[tuple[str, Scope]] = []
+        for path in paths:
+            self._add_path(path)
+        for link, scope in self._links:  # Last, so that files keep their own names. The list grows meanwhile.
+            try:
+                scope.checkout.check(link)
+            except NoInput:
+                self.skipped[link] = OUTSIDE
+            else:
+                self._add_directory(link, scope)
+
+    def _scope(self, found: str, named: str) -> Scope:
+        checkout = Checkout.around(found)
+        is_alone = not checkout.is_repository and checkout.root != Path.cwd()
+        root = real(checkout.root.parent if is_alone else checkout.root)
+        return Scope(checkout, self._exclusions.matcher(locate(absolute(named)), root))
+
+    def _add_path(self, path: str) -> None:
+        if path == STDIN:
+            self.found[Path(STDIN)], self.scopes[Path(STDIN)] = STDIN, self._scope(path, path)
+        elif os.path.lexists(path):
+            scope = self._scope(path, path)
+            scope.checkout.check(path)
+            if scope.is_excluded(locate(absolute(path))):
+                self.skipped[path] = EXCLUDED
+            elif Path(path).is_dir():
+                self._add_directory(path, scope)
+            else:
+                self._add_file(path, scope)
+        elif matched := sorted(glob.glob(path, recursive=True)):  # noqa: PTH207 (Path.glob takes no absolute patterns)
+            for entry in matched:
+                self._add_entry(Path(entry), self._scope(entry, path))
+        else:
+            raise NoInput(f"the path {path} does not exist")
+
+    def _add_directory(self, directory: str, scope: Scope) -> None:
+        if real(directory) in self._visited:
+            return
+        self._visited.add(real(directory))
+        try:
+            entries = sorted(Path(directory).iterdir(), key=lambda entry: f"{entry.name}{'/' * entry.is_dir()}")
+        except OSError as error:
+            raise NoInput(f"cannot read {error.filename}: {error.strerror}") from error
+        for entry in entries:
+            if not entry.name.startswith("."):
+                self._add_entry(entry, scope)
+            elif entry.name not in (".git", ".crdkit.yaml"):
+                self.skipped[str(entry)] = "hidden"
+
+    def _add_entry(self, entry: Path, scope: Scope) -> None:
+        name = str(entry)
+        if self._exclusions.patterns and scope.is_excluded(locate(entry)):
+            self.skipped[name] = EXCLUDED
+        elif entry.is_dir() and entry.is_symlink():
+            self._links.append((name, scope))
+        elif entry.is_dir():
+            self._add_directory(name, scope)
+        elif not (name.lower().endswith(_SUFFIXES) or entry.name == "Kustomization"):
+            self.skipped[name] = NOT_YAML
+        elif not entry.is_file():
+            self.skipped[name] = "not a regular file"
+        else:
+            scope.checkout.check(name)
+            self._add_file(name, scope)
+
+    def _add_file(self, name: str, scope: Scope) -> None:
+        path = locate(name)
+        self.found.setdefault(path, name)
+        self.scopes.setdefault(path, scope)
+
+
+def expand_paths(paths: Iterable[str]) -> list[str]:
+    """Expand files, directories (recursively) and glob patterns to a list of distinct files. Raises `NoInput`."""
+    found: dict[Path, str] = {}
+    for path in paths:
+        if not (listing := Listing([path])).found:
+            raise NoInput(f"no YAML or JSON files in {path}")
+        found |= {file: name for file, name in listing.found.items() if file not in found}
+    return list(found.values())
+
+
+def absolute(path: str | Path) -> Path:
+    """Return an absolute path without ``..``. Links are not resolved."""
+    return Path(os.path.abspath(path))  # noqa: PTH100 (Path.absolute keeps "..")
+
+
+def real(path: str | Path) -> Path:
+    """Return a path with all links resolved. Unlike `Path.resolve`, this tolerates loops."""
+    return Path(os.path.realpath(path))
+
+
+def is_file(path: Path) -> bool:
+    """Return whether a path is a regular file. Unlike `Path.is_file`, this tolerates names that are too long."""
+    return os.path.isfile(path)  # noqa: PTH113
+
+
+def locate(file: str | Path) -> Path:
+    """Return the identity of a file: its name in its real directory, which stays the same if the file is a link."""
+    return real(Path(file).parent) / Path(file).name
+
+
+def relative_path(path: str) -> str:
+    """Return a path relative to the working directory, or unchanged if it is on another Windows drive."""
+    try:
+        return os.path.relpath(path)
+    except ValueError:
+        return path

@@ -1,0 +1,84 @@
+"""Reads the kind, namespace and name of unvalidated manifests, tolerating missing or mistyped fields."""
+
+from __future__ import annotations
+
+from functools import cache
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
+from crdkit.apimachinery.scheme.kinds import all_kinds
+
+DEFAULT_NAMESPACE: Final = "default"
+
+
+class GroupKind(NamedTuple):
+    """An API group and a kind, without a version. ``str()`` gives ``Deployment.apps``."""
+
+    group: str
+    kind: str
+
+    def __str__(self) -> str:
+        return f"{self.kind}.{self.group}" if self.group else self.kind
+
+
+class ObjectKey(NamedTuple):
+    """The identity of an object in a cluster."""
+
+    group_kind: GroupKind
+    namespace: str
+    name: str
+
+
+@cache
+def builtin_groups() -> frozenset[str]:
+    """Return the API groups that Kubernetes has or had, in which no CRD is expected."""
+    return frozenset({"extensions", *(kind.group for kind in all_kinds(max(SUPPORTED)))})
+
+
+def group_kind(value: JsonObject, *path: str) -> GroupKind:
+    """Return the API group and kind that a manifest's ``apiVersion`` and ``kind`` fields name.
+
+    ``path`` selects a nested object to read instead, as in ``group_kind(policy, "spec", "paramKind")``.
+    """
+    return GroupKind(string_at(value, *path, "apiVersion").rpartition("/")[0], string_at(value, *path, "kind"))
+
+
+def defined_kind(crd: JsonObject) -> GroupKind:
+    """Return the kind that a CRD defines."""
+    return GroupKind(string_at(crd, "spec", "group"), string_at(crd, "spec", "names", "kind"))
+
+
+def served_versions(crd: JsonObject) -> list[str]:
+    """Return the apiVersions that a CRD serves."""
+    versions = spec.get("versions") if isinstance(spec := crd.get("spec"), dict) else None
+    served = [it for it in versions if isinstance(it, dict) and it.get("served")] if isinstance(versions, list) else []
+    return [f"{defined_kind(crd).group}/{version.get('name')}" for version in served]
+
+
+def object_key(value: JsonObject, *, namespaced: bool = True) -> ObjectKey:
+    """Return the kind, namespace and name that identify a manifest. A missing namespace is ``default``."""
+    namespace = string_at(value, "metadata", "namespace") or DEFAULT_NAMESPACE
+    return ObjectKey(group_kind(value), namespace if namespaced else "", string_at(value, "metadata", "name"))
+
+
+def display_name(value: JsonObject, *, namespaced: bool = False) -> str:
+    """Return an object's name for reports (``CronTab default/nightly``), or "" if it has neither kind nor name."""
+    kind, name = string_at(value, "kind"), string_at(value, "metadata", "name")
+    if not (kind or name):
+        return ""
+    kind, name = kind or "object", name or f"{string_at(value, 'metadata', 'generateName')}*"
+    namespace = string_at(value, "metadata", "namespace") or (DEFAULT_NAMESPACE if namespaced else "")
+    return f"{kind} {namespace}/{name}" if namespace else f"{kind} {name}"
+
+
+def is_installed(manifest: JsonObject) -> bool:
+    """Return whether a manifest is part of an installation, unlike a Helm hook for a test, an upgrade or a deletion."""
+    hooks = string_at(manifest, "metadata", "annotations", "helm.sh/hook")
+    return not hooks or "install" in hooks
+
+
+def needs_operator(manifest: JsonObject, kube: KubeVersion) -> bool:
+    """Return whether a manifest is a custom resource, other than the certificates that an operator starts with."""
+    return group_kind(manifest).group not in {"cert-manager.io", *(kind.group for kind in all_kinds(kube))}

@@ -1,0 +1,104 @@
+"""Maps the field paths in validation errors to lines in a YAML document."""
+
+from __future__ import annotations
+
+import re
+from typing import Any, Final
+
+from crdkit.apimachinery.gocompat.yaml.scalars import resolve
+
+_INDEX: Final = re.compile(r"\[(\d+)\]")
+_VALIDATED: Final = re.compile(r'"([^"]+)" must validate')
+_STRUCT_FIELD: Final = re.compile(r"Go struct field (\w*)\.([\w.]+)")
+_APPLIED_FIELD: Final = re.compile(r"\s\.([^\s:]+):")
+_LIST_KEYS: Final = re.compile(r"\[(\w+=[^\]]*)\]")
+
+
+def find(root: Any, path: str) -> int:
+    """Return the 0-based line of a path such as ``spec.ports[1].name`` or ``properties[spec]`` under a YAML node.
+
+    If the field does not exist, return the line of its nearest existing ancestor.
+    """
+    if root is None:
+        return 0
+    node, line, rest = root, int(root.start_mark.line), path
+    while rest:
+        step = _item(node, rest) if isinstance(node.value, list) and node.id == "sequence" else _field(node, rest)
+        if step is None:
+            break
+        line, node, rest = step
+    return line
+
+
+def _item(node: Any, rest: str) -> tuple[int, Any, str] | None:
+    """Find the item of a YAML list that the field path ``rest`` starts with, such as ``[1]`` or ``[name="a"]``.
+
+    Returns the item's line, its node and the remaining path, or None unless exactly one item matches. The paths in
+    JSON decoding errors have no indexes, so they can be followed only through a list of one item.
+    """
+    items = node.value
+    if match := _INDEX.match(rest):
+        items = items[int(match[1]) : int(match[1]) + 1]
+    elif match := _LIST_KEYS.match(rest):
+        name, _, value = match[1].partition(",")[0].partition("=")
+        items = [item for item in items if (key := _field(item, name)) and key[1].value == value.strip('"')]
+    if len(items) != 1:
+        return None
+    return int(items[0].start_mark.line), items[0], rest[match.end() :] if match else rest
+
+
+def _field(node: Any, rest: str) -> tuple[int, Any, str] | None:
+    """Follow the first field name of the path ``rest`` into a YAML mapping.
+
+    Returns the key's line, its value node and the remaining path, or None if no key matches. Since keys may contain
+    dots, the longest matching key wins.
+    """
+    if node.id != "mapping":
+        return None
+    rest = rest.removeprefix(".")
+    best: tuple[int, Any, str] | None = None
+    for key, value in node.value:
+        after = _after(_key_name(key), rest)
+        if after is not None and (best is None or len(after) <= len(best[2])):
+            best = int(key.start_mark.line), value, after
+    return best
+
+
+def _key_name(key: Any) -> str:
+    """Return the JSON field name for a YAML key.
+
+    Under YAML 1.1, an unquoted ``y`` gives "true" and ``010`` gives "8".
+    """
+    name = str(key.value)
+    is_unquoted = key.id == "scalar" and not key.style
+    return str(value).lower() if is_unquoted and isinstance(value := resolve(name), int) else name
+
+
+def _after(name: str, rest: str) -> str | None:
+    """Remove the field ``name`` from the start of the path ``rest``, or return None if the path starts differently.
+
+    For the name ``spec``, both ``spec.a`` and ``[spec].a`` give ``.a``.
+    """
+    if rest.startswith(f"[{name}]"):
+        return rest[len(name) + 2 :]
+    if rest.startswith(name) and (len(rest) == len(name) or rest[len(name)] in ".["):
+        return rest[len(name) :]
+    return None
+
+
+def error_path(path: str, message: str) -> str:
+    """Return the path of the field that a validation error is about, such as ``spec.size``, or "" if it is unknown.
+
+    Normally this is the error's own ``path``. Some errors have none and name the field only in their ``message``.
+    """
+    if path not in ("", "<nil>"):
+        return path
+    if "Checked value must be of type " in message:
+        return message.partition(" in ")[2]
+    if named := _VALIDATED.search(message) or _APPLIED_FIELD.search(message):
+        return named[1]
+    if field := _STRUCT_FIELD.search(message):
+        # The metadata of a custom resource is decoded on its own, so the path starts there.
+        is_relative = field[1] == "ObjectMeta" and "metadata." not in field[2]
+        return f"metadata.{field[2]}" if is_relative else field[2]
+    return ""

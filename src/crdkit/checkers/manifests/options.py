@@ -1,0 +1,106 @@
+"""The options that control how manifests are read, and the configuration file that can set them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import Any, Final
+
+import yaml
+
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.checkers.manifests import documents, files
+from crdkit.checkers.manifests.exclusions import Exclusions
+
+CONFIG_FILE: Final = Path(".crdkit.yaml")
+SHARED_KEYS: Final = (
+    *("allow-remote", "crds", "exclude", "feature-gates", "helm-option", "helm-values", "jobs"),
+    *("kube-version", "kustomize-option", "render", "runtime-config", "substitute"),
+)
+"""The options that the top level of the configuration file can set for all commands."""
+NEEDS_NETWORK: Final = "needs the network: use --allow-remote"
+_SAFE_FLAGS: Final = {
+    "helm-option": (
+        *("--api-versions", "--is-upgrade", "--name-template", "--namespace", "--no-hooks", "--set", "--set-json"),
+        *("--set-literal", "--set-string", "--skip-schema-validation", "--skip-tests"),
+    ),
+    "kustomize-option": ("--enable-helm", "--load-restrictor"),
+}
+"""The flags that a configuration file may give to the renderers. Others could run programs or read any file."""
+
+
+@record(kw_only=True)
+class ReadOptions:
+    """How to read manifests. Most fields are named after the command-line options that set them."""
+
+    kube: KubeVersion = DEFAULT
+    exclude: tuple[str, ...] = ()
+    exclude_named: bool = False
+    """Whether ``exclude`` also applies to the paths that the user named."""
+    render: bool = True
+    allow_remote: bool = False
+    kustomize_option: tuple[str, ...] = ()
+    helm_option: tuple[str, ...] = ()
+    helm_values: tuple[str, ...] = ()
+    substitute: tuple[str, ...] = ()
+    """Variables as ``NAME=VALUE``."""
+    jobs: int = 1
+    follow_releases: bool = False
+    """Whether to render what HelmReleases and Applications deploy, and to report Flux builds that would fail."""
+    is_update: bool = False
+    """Whether the objects will be compared with existing ones, so that Helm would upgrade its releases."""
+    is_base: bool = False
+    """Whether this is the state before a change, which may lack the paths and files that the change adds."""
+
+    @property
+    def exclusions(self) -> Exclusions:
+        """The files not to read."""
+        return Exclusions(self.exclude, self.exclude_named)
+
+    @property
+    def variables(self) -> dict[str, str]:
+        """The values of ``substitute``, by name."""
+        return dict(setting.partition("=")[::2] for setting in self.substitute)
+
+    @classmethod
+    def from_config(cls, values: Mapping[str, Any], kube: KubeVersion) -> ReadOptions:
+        """Build the options from the keys of a configuration file, ignoring those that are not about reading."""
+        lists = ("exclude", "kustomize-option", "helm-option", "helm-values", "substitute")
+        given: dict[str, Any] = {key: tuple(map(str, as_list(values[key]))) for key in lists if key in values}
+        for key in values.keys() & {"render", "allow-remote"}:
+            given[key] = str(values[key]).lower() in ("true", "yes", "on", "1")
+        return cls(kube=kube, **{key.replace("-", "_"): value for key, value in given.items()})
+
+
+def read_config(path: Path) -> dict[str, Any]:
+    """Return the shared options and the commands' sections of a configuration file, with all scalars as strings.
+
+    Raises `ValueError` if the file is unreadable or malformed, or passes an unsafe flag to a renderer.
+    """
+    try:
+        files.Checkout.around(path).check(path)
+        # BaseLoader leaves scalars as strings, so that version 1.40 does not become 1.4.
+        config = yaml.load(documents.read_bytes(str(path)), yaml.BaseLoader) or {}  # noqa: S506
+    except (OSError, RecursionError, yaml.YAMLError, documents.NoInput) as error:
+        raise ValueError(str(error)) from error
+    if not isinstance(config, dict):
+        raise ValueError("expected a mapping of options and command names")  # noqa: TRY004 (a fault of the file)
+    for section in (config, *(value for value in config.values() if isinstance(value, dict))):
+        for key, safe in _SAFE_FLAGS.items():
+            _check_flags(key, as_list(section.get(key, [])), safe)
+    return config
+
+
+def _check_flags(key: str, flags: Iterable[Any], safe: tuple[str, ...]) -> None:
+    for flag in flags:
+        if not isinstance(flag, str) or flag.partition("=")[0] not in safe:
+            allowed = ", ".join(safe)
+            raise ValueError(f"{key} takes only {allowed}, with any value after '='; give others on the command line")
+
+
+def as_list(value: Any) -> list[Any]:
+    """Return the values of a repeatable option, which may be a list, a single value or a mapping of variables."""
+    if isinstance(value, dict):
+        return [f"{name}={item}" if isinstance(item, str | int) else item for name, item in value.items()]
+    return list(value) if isinstance(value, list | tuple) else [value]

@@ -1,0 +1,76 @@
+"""Runs independent tasks in several processes, and reports their progress."""
+
+from __future__ import annotations
+
+import os
+import signal
+import sys
+import threading
+import time
+from collections.abc import Callable, Sequence
+from typing import Any, Final, TypeVar
+
+from crdkit.checkers.report.progress import NO_PROGRESS, Progress
+
+_Result = TypeVar("_Result")
+_BATCHES_PER_JOB: Final = 16
+_SAMPLE_SECONDS: Final = 0.03
+_WORTH_FORKING_SECONDS: Final = 0.25
+_inherited: list[Callable[[], Any]] = []
+"""In a worker process, the tasks of its parent."""
+
+
+def available_cores() -> int:
+    """Return the number of CPUs that this process may use."""
+    return len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count() or 1
+
+
+def can_fork() -> bool:
+    """Return whether worker processes can be forked safely, which needs Linux and a process without threads."""
+    return sys.platform == "linux" and threading.active_count() == 1
+
+
+def run_all(
+    tasks: Sequence[Callable[[], _Result]], jobs: int, progress: Progress = NO_PROGRESS, *, at_once: bool = False
+) -> list[_Result]:
+    """Call each task, and return the results in order. Each task counts as one step of ``progress``.
+
+    If `can_fork`, up to ``jobs`` processes take over, ``at_once`` or when the first tasks have proved slow enough.
+    Results and exceptions must therefore be picklable.
+    """
+    results: list[_Result] = []
+    started = time.monotonic()
+    for done, task in enumerate(tasks):
+        spent, left = time.monotonic() - started, len(tasks) - done
+        is_slow = spent > _SAMPLE_SECONDS and spent * left > _WORTH_FORKING_SECONDS * done
+        if (at_once or is_slow) and min(jobs, left) > 1 and can_fork():
+            return results + _run_forked(tasks[done:], jobs, progress)
+        results.append(task())
+        progress.advance()
+    return results
+
+
+def _run_forked(tasks: Sequence[Callable[[], _Result]], jobs: int, progress: Progress) -> list[_Result]:
+    from concurrent.futures import ProcessPoolExecutor  # noqa: PLC0415 (small inputs need no workers)
+    from multiprocessing import get_context  # noqa: PLC0415
+
+    results = []
+    pool = ProcessPoolExecutor(min(jobs, len(tasks)), get_context("fork"), _start_worker, (tasks,))
+    try:
+        batch = max(1, len(tasks) // (jobs * _BATCHES_PER_JOB))
+        for result in pool.map(_run_task, range(len(tasks)), chunksize=batch):
+            results.append(result)
+            progress.advance()
+    finally:
+        pool.shutdown(cancel_futures=True)
+    return results
+
+
+def _start_worker(tasks: Sequence[Callable[[], Any]]) -> None:
+    if signal.getsignal(signal.SIGINT) is not signal.SIG_IGN:  # A background job ignores it.
+        signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C ends a worker at once and without a traceback.
+    _inherited[:] = tasks
+
+
+def _run_task(index: int) -> Any:
+    return _inherited[index]()

@@ -1,0 +1,84 @@
+"""Findings that a team has accepted, which are not reported again."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+from collections import Counter
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Final
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.report.findings import Finding
+from crdkit.checkers.report.formats import finding_json
+
+_ANY_OBJECT: Final = "*"
+_INDEX: Final = re.compile(r"\[[0-9]+\]")
+_RENDERED_FROM: Final = re.compile(r" \(rendered from .*")
+_OTHER_PLACE: Final = re.compile(r"^(also defined) at [^;]*+")
+_POSITION: Final = re.compile(r":[0-9]++|\bline [0-9]++")
+_KEYS: Final = ("object", "severity", "rule", "field", "message")
+
+
+class Baseline:
+    """The accepted findings of any command that produces `Finding` objects.
+
+    Files, lines, overlays and list indexes are not compared, so moving an object does not bring its findings back. An
+    entry accepts one finding, or any number if its ``object`` is ``*``.
+    """
+
+    def __init__(self, data: bytes) -> None:
+        """Load the output of `encode` or of ``-o json``. Raises `ValueError` if it is neither."""
+        try:
+            self._entries = Counter(map(_identity, map(_without_places, json.loads(data)["findings"])))
+        except (ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
+            raise ValueError("expected a file from --write-baseline or -o json") from error
+        self._used: Counter[tuple[str, ...]] = Counter()
+
+    def accepts(self, finding: Finding) -> bool:
+        """Return whether an entry that has not been used up matches a finding, and use that entry."""
+        exact = _identity(_entry(finding))
+        key = exact if self._used[exact] < self._entries[exact] else (_ANY_OBJECT, *exact[1:])
+        if key not in self._entries:
+            return False
+        self._used[key] += 1
+        return True
+
+    @property
+    def accepted(self) -> int:
+        """The number of findings accepted so far."""
+        return self._used.total()
+
+    @property
+    def unused(self) -> int:
+        """The number of entries that have matched no finding."""
+        return (self._entries - self._used).total()
+
+
+def encode(findings: Iterable[Finding]) -> bytes:
+    """Return a baseline that accepts ``findings``, sorted so that it changes little from one run to the next."""
+    return json.dumps({"findings": sorted(map(_entry, findings), key=_identity)}, indent=2).encode() + b"\n"
+
+
+def _entry(finding: Finding) -> JsonObject:
+    return _without_places(finding_json(finding))
+
+
+def _without_places(finding: JsonObject) -> JsonObject:
+    """Return the parts of a finding that stay the same if it moves, or if its path is written in another way.
+
+    The file stands in for the object if there is none. The message of a parser or a renderer can name places too.
+    """
+    entry = {key: finding[key] for key in _KEYS if finding.get(key)}
+    message = entry.get("message", "")
+    if "object" in entry:
+        return entry | {"object": _RENDERED_FROM.sub("", entry["object"]), "message": _OTHER_PLACE.sub(r"\1", message)}
+    file, message = (text.replace(f"{Path.cwd()}{os.sep}", "") for text in (finding["file"], message))
+    return entry | {"file": os.path.normpath(file), "message": _POSITION.sub("", message)}
+
+
+def _identity(entry: JsonObject) -> tuple[str, ...]:
+    """Return the values by which findings are compared."""
+    return entry.get("object") or entry["file"], *(_INDEX.sub("[]", entry.get(key, "")) for key in _KEYS[1:])

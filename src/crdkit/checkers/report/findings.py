@@ -1,0 +1,120 @@
+"""The results of `crdkit validate` and `crdkit lint`, independent of the output format."""
+
+from __future__ import annotations
+
+import enum
+from collections import Counter
+from dataclasses import field, replace
+
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import JsonObject
+
+
+class Severity(enum.StrEnum):
+    """How serious a finding is. The members are ordered from most to least serious.
+
+    ``ERROR`` is for failures such as an object that the API server would reject, malformed YAML or a failed test
+    case.
+    """
+
+    ERROR = "error"
+    WARNING = "warning"
+    NOTE = "note"
+
+
+@record
+class Subject:
+    """The object that a reported error or warning is about, or just its file if that could not be parsed."""
+
+    file: str
+    number: int
+    """Distinguishes objects with the same name."""
+    name: str = ""
+    """Such as ``CronTab default/nightly``."""
+
+
+@record
+class Finding:
+    """An error, warning or note about a manifest.
+
+    ``field`` is a path such as ``spec.size``, or "" for the whole object. A finding from ``crdkit lint`` also has
+    the lint rule's ID (``rule``), an explanation (``why``) and a suggested ``fix``.
+    """
+
+    subject: Subject
+    line: int
+    severity: Severity
+    field: str
+    message: str
+    rule: str = ""
+    why: str = ""
+    fix: str = ""
+    place: str = ""
+    """The file with the cause, if that is not the subject's."""
+    can_fail: bool = True
+    """Whether the finding can fail a run. One about the state before a change cannot."""
+
+    @property
+    def file(self) -> str:
+        """The name of the file in which the problem was found."""
+        return self.place or self.subject.file
+
+    @property
+    def text(self) -> str:
+        """The finding as ``field.path: message [lint-rule-id]``. The path and the ID are omitted if empty."""
+        message = f"{self.field}: {self.message}" if self.field else self.message
+        return f"{message} [{self.rule}]" if self.rule else message
+
+
+@record(frozen=False)
+class Report:
+    """The result of validating or linting manifests: the problems found, and the objects checked or skipped."""
+
+    findings: list[Finding] = field(default_factory=list)
+    checked: list[Subject] = field(default_factory=list)
+    skip_reasons: dict[Subject, str] = field(default_factory=dict)
+    objects: dict[Subject, JsonObject] = field(default_factory=dict)
+    """The defaulted and pruned form of each object that passed validation, apart from unknown fields."""
+    partial: dict[Subject, str] = field(default_factory=dict)
+    """Why a checked object was checked only in part, as ``reason`` or ``reason: details``."""
+    files: dict[str, str] = field(default_factory=dict)
+    """Every file in the input, with the reason why it was skipped, or "" if it was used."""
+    hints: list[str] = field(default_factory=list)
+    """Advice on how to check what was skipped."""
+
+    def skip(self, subject: Subject, reason: str) -> None:
+        """Record that an object or file was not checked."""
+        self.skip_reasons[subject] = reason
+
+    @property
+    def skipped(self) -> Counter[str]:
+        """The number of skipped objects by reason, such as ``no CRD for Issuer.cert-manager.io``."""
+        return Counter(self.skip_reasons.values())
+
+    def fails_at(self, severity: Severity) -> bool:
+        """Return whether any finding has the given severity or a higher one."""
+        rank = list(Severity).index
+        return any(rank(finding.severity) <= rank(severity) for finding in self.findings if finding.can_fail)
+
+    @property
+    def has_errors(self) -> bool:
+        """Whether any finding is an error."""
+        return self.fails_at(Severity.ERROR)
+
+    def ordered(self) -> list[Finding]:
+        """Return the findings sorted by file and then by line. Files come in the order in which they were checked."""
+        files = {subject.file: None for subject in self.checked} | {finding.file: None for finding in self.findings}
+        order = {file: position for position, file in enumerate(files)}
+        return sorted(self.findings, key=lambda finding: (order[finding.file], finding.line))
+
+    def grouped(self) -> list[Finding]:
+        """Return the `ordered` findings, with one entry for a line that causes the same finding in several objects."""
+        groups: dict[Finding, dict[Subject, None]] = {}
+        for finding in self.ordered():
+            groups.setdefault(replace(finding, subject=Subject("", 0), place=finding.file), {})[finding.subject] = None
+        return [
+            replace(finding, subject=replace(first, name=f"{first.name} and {len(others)} more"))
+            if others and first.name
+            else replace(finding, subject=first)
+            for finding, (first, *others) in groups.items()
+        ]

@@ -1,0 +1,241 @@
+"""Formats reports as text, Markdown, JSON, JUnit XML, SARIF or GitHub Actions annotations."""
+
+from __future__ import annotations
+
+import enum
+import html
+import os
+import re
+from collections import Counter
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+from itertools import accumulate
+from typing import Final
+from xml.etree import ElementTree as ET
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.report import sarif
+from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
+
+_MAX_TALLY_LENGTH: Final = 110
+_MAX_ALIKE: Final = 3
+NOT_YAML: Final = "not YAML or JSON"
+_CONTROL: Final = re.compile(r"[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028\u2029]")
+_MARKDOWN_SYNTAX: Final = re.compile(r"[\\`*_\[\]|~$]")
+_ILLEGAL_IN_XML: Final = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
+
+
+class Output(enum.StrEnum):
+    """A report format."""
+
+    TEXT = "text"
+    MARKDOWN = "markdown"
+    JSON = "json"
+    JUNIT = "junit"
+    GITHUB = "github"
+    SARIF = "sarif"
+
+
+def render(report: Report, output: Output) -> str:
+    """Return a report in the ``output`` format, such as text or JSON, without a trailing newline.
+
+    The result may be empty if there are no findings.
+    """
+    return _RENDERERS[output](report)
+
+
+def summary(report: Report) -> str:
+    """Return a line with the numbers of checked objects, errors, warnings and skipped objects.
+
+    Further lines count the objects that were checked only in part and the skipped files, and give hints.
+    """
+    errors = sum(finding.severity is Severity.ERROR for finding in report.findings)
+    warnings = sum(finding.severity is Severity.WARNING for finding in report.findings)
+    parts = [
+        f"{counted(len(report.checked), 'object')} checked",
+        counted(errors, "error"),
+        counted(warnings, "warning"),
+    ]
+    if notes := len(report.findings) - errors - warnings:
+        parts.append(counted(notes, "note"))
+    if report.skipped:
+        parts.append(f"{report.skipped.total()} skipped ({_tally(report.skip_reasons.values())})")
+    lines = [", ".join(parts)]
+    if report.partial:
+        reasons = _tally(reason.partition(": ")[0] for reason in report.partial.values())
+        lines.append(f"{counted(len(report.partial), 'object')} checked only in part ({reasons})")
+    if skipped := [reason for reason in report.files.values() if reason]:
+        lines.append(f"{counted(len(skipped), 'file')} skipped ({_tally(skipped)}); --verbose lists them")
+    return "\n".join(map(printable, [*lines, *report.hints]))
+
+
+def _tally(reasons: Iterable[str]) -> str:
+    counts = sorted(Counter(reasons).items(), key=lambda item: (-item[1], item[0]))
+    texts = [f"{reason}: {count}" for reason, count in counts]
+    shown = max(1, sum(length <= _MAX_TALLY_LENGTH for length in accumulate(map(len, texts))))
+    others = [f"other reasons: {sum(count for _, count in counts[shown:])}"] if counts[shown:] else []
+    return "; ".join(texts[:shown] + others)
+
+
+def without_repeats(report: Report) -> Report:
+    """Return a report with only the first few warnings of each sort."""
+    counts, shown = Counter[str](), []
+    for finding in report.grouped():
+        sort = " ".join([word for word in finding.message.split() if word.rstrip(":").isalpha()][:3])
+        counts[sort] += finding.severity is Severity.WARNING
+        shown += [finding] if finding.severity is not Severity.WARNING or counts[sort] <= _MAX_ALIKE else []
+    return replace(report, findings=shown)
+
+
+def unchecked(report: Report) -> list[JsonObject]:
+    """Return each file or object that was ``skipped`` or is ``partial``, with the reason, as ``-o json`` prints it."""
+    entries = [
+        *((file, "", "skipped", reason) for file, reason in report.files.items() if reason),
+        *((subject.file, subject.name, "skipped", reason) for subject, reason in report.skip_reasons.items()),
+        *((subject.file, subject.name, "partial", reason) for subject, reason in report.partial.items()),
+    ]
+    return [dict(zip(("file", "object", "status", "reason"), entry, strict=True)) for entry in sorted(entries)]
+
+
+def unchecked_text(report: Report) -> str:
+    """Return a line for each entry of `unchecked`, apart from files that cannot be manifests if there are many."""
+    fields, entries = ("file", "status", "object", "reason"), unchecked(report)
+    if len(others := [it for it in entries if it["reason"] != NOT_YAML]) + _MAX_ALIKE < len(entries):
+        entries = others
+    return "\n".join(printable(": ".join(filter(None, map(entry.get, fields)))) for entry in entries)
+
+
+def printable(text: str) -> str:
+    """Escape text from a manifest, so that a terminal or a CI runner cannot take any part of it for a command."""
+    escaped = _CONTROL.sub(lambda match: match[0].encode("unicode_escape").decode(), text).replace("##[", "##\\[")
+    return escaped.replace("::", "\\::", 1) if escaped.lstrip().startswith("::") else escaped
+
+
+def counted(number: int, noun: str) -> str:
+    """Format a count with its noun: ``1 object``, ``2 objects``."""
+    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
+
+
+def abbreviate(items: list[str], limit: int = 3) -> str:
+    """Join the first ``limit`` items and count the rest: ``a, b, c and 2 more``."""
+    shown = ", ".join(items[:limit])
+    return f"{shown} and {len(items) - limit} more" if len(items) > limit else shown
+
+
+def _format_finding(finding: Finding) -> str:
+    """Format a finding as ``file:line: severity: object: message``, followed by its lint rule's advice."""
+    name = f"{finding.subject.name}: " if finding.subject.name else ""
+    first, *rest = f"{printable(f'{finding.file}:{finding.line}: {finding.severity}: {name}')}{finding.text}".split(
+        "\n"
+    )
+    return "\n".join(
+        [
+            *map(printable, (first, *rest)),
+            *(f"    {label}: {text}" for label, text in (("why", finding.why), ("fix", finding.fix)) if text),
+        ]
+    )
+
+
+def _text(report: Report) -> str:
+    """Format a report as text, one finding per line. A lint rule's "why" and "fix" are printed only the first time."""
+    lines, explained = [], set[str]()
+    for finding in report.grouped():
+        lines.append(_format_finding(replace(finding, why="", fix="") if finding.rule in explained else finding))
+        explained.add(finding.rule)
+    return "\n".join(lines)
+
+
+def _markdown(report: Report) -> str:
+    lines = [f"{escape_markdown(line)}\n" for line in summary(report).split("\n")]
+    for it in report.grouped():
+        text = ": ".join(filter(None, (f"{it.file}:{it.line}", it.subject.name, it.text)))
+        lines.append(f"- **{it.severity}** {escape_markdown(text)}")
+    return "\n".join(lines)
+
+
+def escape_markdown(text: str) -> str:
+    """Return text from a manifest as one line of literal Markdown."""
+    return _MARKDOWN_SYNTAX.sub(r"\\\g<0>", html.escape(printable(text.replace("\n", " ")), quote=False))
+
+
+def finding_json(finding: Finding) -> JsonObject:
+    """Return a finding as ``-o json`` prints it."""
+    return {
+        "file": finding.file,
+        "line": finding.line,
+        "severity": finding.severity.value,
+        "object": finding.subject.name,
+        "field": "" if finding.field == "<nil>" else finding.field,
+        "message": finding.message,
+        **{key: text for key, text in (("rule", finding.rule), ("why", finding.why), ("fix", finding.fix)) if text},
+    }
+
+
+def _json(report: Report) -> str:
+    findings = [finding_json(finding) for finding in report.ordered()]
+    counts = {"checked": len(report.checked), "skipped": dict(report.skipped)}
+    used = [file for file, reason in report.files.items() if not reason]
+    coverage = {"files": used, "unchecked": unchecked(report)} | ({"hints": report.hints} if report.hints else {})
+    return json.encode({"findings": findings, **counts, **coverage}).decode()
+
+
+def _github(report: Report) -> str:
+    return "\n".join(_annotation(finding) for finding in report.grouped())
+
+
+def _annotation(finding: Finding) -> str:
+    advice = "".join(f"\n{text}" for text in (finding.why, finding.fix) if text)
+    title = _escape_property(finding.subject.name or "crdkit")
+    location = f"file={_escape_property(finding.file.replace(os.sep, '/'))},line={finding.line},title={title}"
+    command = "notice" if finding.severity is Severity.NOTE else finding.severity
+    return f"::{command} {location}::{_escape_data(finding.text + advice)}"
+
+
+def _escape_data(text: str) -> str:
+    return text.replace("%", "%25").replace("\r", "%0D").replace("\n", "%0A")
+
+
+def _escape_property(text: str) -> str:
+    return _escape_data(text).replace(":", "%3A").replace(",", "%2C")
+
+
+def _junit(report: Report) -> str:
+    """Format a report as JUnit XML, with a suite per file and a test case per object. Only errors fail a case."""
+    by_subject: dict[Subject, list[Finding]] = {subject: [] for subject in (*report.checked, *report.skip_reasons)}
+    for finding in report.ordered():
+        by_subject.setdefault(finding.subject, []).append(finding)
+    root = ET.Element("testsuites")
+    files = dict.fromkeys(subject.file for subject in by_subject)
+    suites = {file: ET.SubElement(root, "testsuite", name=file) for file in files}
+    for subject, findings in by_subject.items():
+        suites[subject.file].append(_case(subject, findings, report.skip_reasons.get(subject)))
+    for element in (root, *root):
+        element.set("tests", str(len(element.findall(".//testcase"))))
+        element.set("failures", str(len(element.findall(".//testcase[failure]"))))
+    for suite in root:
+        suite.set("skipped", str(len(suite.findall("testcase[skipped]"))))
+    ET.indent(root)
+    return '<?xml version="1.0" encoding="UTF-8"?>\n' + _ILLEGAL_IN_XML.sub("\ufffd", ET.tostring(root, "unicode"))
+
+
+def _case(subject: Subject, findings: Iterable[Finding], skip_reason: str | None) -> ET.Element:
+    case = ET.Element("testcase", classname=subject.file, name=subject.name or "file")
+    if skip_reason:
+        ET.SubElement(case, "skipped", message=skip_reason)
+    for finding in findings:
+        if finding.severity is Severity.ERROR:
+            ET.SubElement(case, "failure", message=finding.text).text = _format_finding(finding)
+        else:
+            ET.SubElement(case, "system-out").text = _format_finding(finding)
+    return case
+
+
+_RENDERERS: Final[dict[Output, Callable[[Report], str]]] = {
+    Output.TEXT: _text,
+    Output.MARKDOWN: _markdown,
+    Output.JSON: _json,
+    Output.JUNIT: _junit,
+    Output.GITHUB: _github,
+    Output.SARIF: sarif.render,
+}

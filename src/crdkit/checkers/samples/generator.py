@@ -1,0 +1,270 @@
+"""Generates example values for a schema, by building a simple one and editing it until the CEL rules pass."""
+
+from __future__ import annotations
+
+import heapq
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
+from itertools import chain, cycle, islice, takewhile
+from typing import Final
+
+from crdkit.apiextensions.schema.structural import ABSENT, RESOURCE_FIELDS, TYPE_FIELDS
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import deep_equal
+from crdkit.checkers.samples import scalars
+from crdkit.checkers.samples.hints import Hints
+from crdkit.checkers.samples.nodes import Element, Node, SchemaPath, Step, value_at
+
+_MAX_REPAIR_ATTEMPTS: Final = 600
+_MAX_RESIZE_ATTEMPTS: Final = 20
+_MAX_ELEMENTS: Final = 10_001
+"""The size of the largest generated list or map."""
+_MAX_EDITED_ELEMENTS: Final = 300
+"""The size of the largest list or map to try while repairing a value. It is lower, as each try is validated."""
+_MAX_NESTED_VALUES: Final = 100_000
+"""Stops nested minItems from multiplying into a huge object."""
+_MAP_KEY: Final = "key"
+_EMBEDDED_TYPE: Final = {"apiVersion": "example.com/v1", "kind": "Example"}
+
+
+class Generator:
+    """Generates example values for the custom resource schema ``root`` and for the fields in it.
+
+    Each method tries a limited number of candidates, always in the same order. It may return an invalid value if
+    none fits, so callers must validate. Results share their nested parts and must not be modified.
+    """
+
+    def __init__(self, root: Node, api_version: str, kind: str) -> None:
+        self._root = root
+        self._root_type = {"apiVersion": api_version, "kind": kind}
+        self._minimal: dict[Node, Json] = {}
+
+    def minimal(self, node: Node) -> Json:
+        """Generate a value for the schema ``node`` with as few fields as possible."""
+        if node not in self._minimal:
+            self._minimal[node] = self._build_minimal(node)
+        return self._minimal[node]
+
+    def _build_minimal(self, node: Node) -> Json:
+        schema = node.schema
+        if schema.type == "array" and not schema.enum:
+            return self.repair(node, self._resize_list(node, [], schema.min_items or 0))
+        if schema.type in ("object", "") and not (schema.int_or_string or schema.enum):
+            return self.repair(node, self._grow_object(node, self._required_fields(node), schema.min_properties or 0))
+        documented = [value for value in (schema.example, schema.default) if value is not ABSENT and value]
+        options = chain(documented, scalars.candidates(schema, node.hints))
+        return next(filter(node.accepts, options), next(scalars.candidates(schema, node.hints), 0))
+
+    def _required_fields(self, node: Node) -> JsonObject:
+        fields = {name: self.minimal(child) for name in node.required if (child := node.child(name))}
+        if node.schema.embedded_resource:
+            type_fields = self._root_type if node is self._root else _EMBEDDED_TYPE
+            fields |= {name: value for name, value in type_fields.items() if node.properties[name].accepts(value)}
+            fields["metadata"] = {"name": self.minimal(node.properties["metadata"].properties["name"])}
+        return fields
+
+    def full(self, node: Node) -> Json:
+        """Generate a value for a schema with as many fields as can be valid together, and non-empty lists and maps."""
+        value = self.minimal(node)
+        implicit = RESOURCE_FIELDS if node.schema.embedded_resource else ()
+        children = {step: self.full(child) for step, child in node.children.items() if step not in implicit}
+        usable = {step: child for step, child in children.items() if node.children[step].accepts(child)}
+        complete = value
+        for step, child in usable.items():
+            complete = self._with_child(node, complete, step, child)
+        if not usable or node.accepts(complete):
+            return complete
+        for step, child in usable.items():
+            for option in (child, self.minimal(node.children[step])):
+                extended = self.repair(node, self._with_child(node, value, step, option), (step,), attempts=30)
+                if _count_values(extended) >= _count_values(value) and node.accepts(extended):
+                    value = extended
+                    break
+        return value
+
+    def embed(self, node: Node, path: SchemaPath, value: Json) -> Json:
+        """Build a small example for the schema ``node`` around ``value``, which is placed at ``path``.
+
+        For example, 3 at ``spec.replicas`` gives ``{"spec": {"replicas": 3}}``, plus any required fields.
+        """
+        if not path:
+            return value
+        child = node.child(path[0])
+        assert child is not None
+        parent = self._with_child(node, self.minimal(node), path[0], self.embed(child, path[1:], value))
+        return self.repair(node, parent, path)
+
+    def variants(self, node: Node, hints: Hints) -> Iterator[Json]:
+        """Yield distinct example values for a schema: the simplest, then copies with one change, with two, and so on.
+
+        ``hints`` supplies the fields to change and the constants to try. Some of the values may be invalid, and the
+        sequence may be infinite.
+        """
+        pending = deque([self.minimal(node)])
+        seen = {repr(pending[0])}
+        yield pending[0]
+        while pending:
+            for variant in _unseen(self._edits(node, pending.popleft(), hints), seen):
+                if isinstance(variant, dict | list):
+                    pending.append(variant)
+                yield variant
+
+    def _with_child(self, node: Node, parent: Json, step: Step, child: Json) -> Json:
+        if step is Element.ITEM:
+            return self._resize_list(node, [child], max(len(parent), 1))
+        fields = parent if isinstance(parent, dict) else {}
+        if step is Element.VALUE:
+            key = next(name for name in chain(fields, _map_keys()) if name not in node.properties)
+            return {key: child} | fields | {key: child}  # `value_at` follows the first key
+        return fields | {step: child}
+
+    def repair(
+        self,
+        node: Node,
+        value: Json,
+        keep: SchemaPath = (),
+        attempts: int = _MAX_REPAIR_ATTEMPTS,
+        condition: Callable[[Json], bool] | None = None,
+    ) -> Json:
+        """Try to make an invalid example ``value`` satisfy the schema ``node`` through a series of small changes.
+
+        Returns the first valid copy, or ``value`` itself after ``attempts`` tries. The field at the path ``keep`` is
+        never changed, and only copies that satisfy ``condition`` are considered.
+        """
+        if not node.relates_children or node.accepts(value):
+            return value
+        queue, seen, kept = [(0, 0, value)], {repr(value)}, value_at(value, keep)
+        while queue:
+            for edited in _unseen(self._edits(node, heapq.heappop(queue)[2], node.hints), seen):
+                if len(seen) > attempts:
+                    return value
+                if (keep and not deep_equal(value_at(edited, keep), kept)) or (condition and not condition(edited)):
+                    continue
+                if not (errors := node.count_errors(edited)):
+                    return edited
+                heapq.heappush(queue, (errors, len(seen), edited))
+        return value
+
+    def _edits(self, node: Node, value: Json, hints: Hints) -> Iterator[Json]:
+        """Yield variations of an example ``value`` that each differ in one way, such as by an added field.
+
+        ``hints`` says which fields to change and which constants to try.
+        """
+        if isinstance(value, dict):
+            names = [name for name in node.properties if name in hints.fields]
+            edits = [self._field_edits(node, value, name, hints) for name in names]
+            yield from _interleave([*edits, self._map_edits(node, value, hints)])
+        elif isinstance(value, list):
+            yield from self._list_edits(node, value, hints)
+        combined = Hints(set(), hints.constants + node.hints.constants, hints.patterns + node.hints.patterns)
+        yield from filter(node.accepts, _unseen(scalars.candidates(node.schema, combined), {repr(value)}))
+
+    def _field_edits(self, node: Node, fields: JsonObject, name: str, hints: Hints) -> Iterator[JsonObject]:
+        child = node.child(name)
+        if child is None or (node is self._root and name in TYPE_FIELDS):
+            return
+        if name not in fields:
+            fields = fields | {name: self.minimal(child)}
+            yield fields
+        elif name not in node.required and child is not self._root.find(("metadata", "name")):
+            yield {key: value for key, value in fields.items() if key != name}
+        for edited in self._edits(child, fields[name], hints):
+            yield fields | {name: self.repair(child, edited, attempts=20) if isinstance(edited, dict) else edited}
+
+    def _map_edits(self, node: Node, fields: JsonObject, hints: Hints) -> Iterator[JsonObject]:
+        if node.schema.values:
+            keys = [*(list(fields)[:1] or [_MAP_KEY]), *hints.strings, *sorted(hints.fields), "Not valid!", ""]
+            yield from ({key: value} for value in islice(fields.values(), 1) for key in keys)
+            yield from _interleave(self._field_edits(node, fields, key, hints) for key in keys)
+            for size in hints.sizes(_MAX_EDITED_ELEMENTS):
+                yield self._grow_object(node, fields, size)
+
+    def _list_edits(self, node: Node, items: list[Json], hints: Hints) -> Iterator[list[Json]]:
+        if node.items is None:
+            return
+        items = items or [self.minimal(node.items)]
+        yield from (items, items[:-1], [*items, items[-1]])
+        for edited in self._edits(node.items, items[-1], hints):
+            item = self.repair(node.items, edited, attempts=20)
+            yield from ([*items[:-1], item], [*items, item], [*items[:-1], item, item])
+        for size in hints.sizes(min(node.schema.max_items or _MAX_ELEMENTS, _MAX_EDITED_ELEMENTS)):
+            yield self._resize_list(node, items, size)
+
+    def sized(self, node: Node, size: int) -> Json:
+        """Try to generate a string, list or object with ``size`` characters, items or fields for the schema ``node``.
+
+        If the value cannot be resized, the schema's simplest example is returned.
+        """
+        value = self.minimal(node)
+        if isinstance(value, str) and value and size <= scalars.MAX_STRING_LENGTH:
+            return next(filter(node.accepts, islice(scalars.resized(value, size), _MAX_RESIZE_ATTEMPTS)), value)
+        if isinstance(value, list):
+            return self._resize_list(node, value, size)
+        return self._grow_object(node, value, size) if isinstance(value, dict) else value
+
+    def _grow_object(self, node: Node, fields: JsonObject, size: int) -> JsonObject:
+        grown = dict(fields)
+        for name in chain(node.properties, _map_keys()):
+            if len(grown) >= size or (child := node.child(name)) is None:
+                break
+            grown.setdefault(name, self.minimal(child))
+            size = min(size, _MAX_NESTED_VALUES // _count_values(grown[name]))
+        return grown
+
+    def _resize_list(self, node: Node, items: list[Json], size: int) -> list[Json]:
+        if node.items is None or size <= len(items):
+            return items[:size]
+        items = items or [self.minimal(node.items)]
+        size = min(size, _MAX_ELEMENTS, _MAX_NESTED_VALUES // _count_values(items[0]))
+        more: Iterator[Json] = iter(())
+        if node.schema.list_type in ("set", "map") or node.schema.validations:
+            others = self._distinct(node.items, items[0], {*node.schema.list_map_keys, *node.hints.fields})
+            more = _unseen(others, set(map(repr, items)))
+        return list(islice(chain(items, more, cycle(items)), size))
+
+    def _distinct(self, node: Node, value: Json, keys: set[str]) -> Iterator[Json]:
+        """Yield variations of an item, such as ``a1`` and ``a2`` for ``a``, to fill a list with unique items.
+
+        If the item is an object, the fields named in ``keys`` are varied if possible.
+        """
+        if isinstance(value, dict):
+            names = [name for name in node.properties if name in keys] or list(node.properties)
+            fields = {name: node.properties[name] for name in [name for name in names if name in value] or names[:1]}
+            free = {name: child for name, child in fields.items() if not child.schema.enum} or fields
+            columns = {
+                name: self._distinct(child, value.get(name, self.minimal(child)), keys) for name, child in free.items()
+            }
+            while row := {name: other for name, column in columns.items() for other in islice(column, 1)}:
+                yield value | row
+            return
+        if type(value) in (str, int) and not node.schema.enum:
+            numbered = (value + type(value)(number) for number in range(1, _MAX_ELEMENTS))
+            yield from takewhile(node.accepts, numbered)
+        yield from self._edits(node, value, Hints())
+
+
+def _map_keys() -> Iterator[str]:
+    yield _MAP_KEY
+    yield from (f"{_MAP_KEY}{number}" for number in range(1, _MAX_ELEMENTS))
+
+
+def _count_values(value: Json) -> int:
+    children = value.values() if isinstance(value, dict) else value if isinstance(value, list) else ()
+    return 1 + sum(map(_count_values, children))
+
+
+def _unseen(values: Iterable[Json], seen: set[str]) -> Iterator[Json]:
+    for value in values:
+        if (key := repr(value)) not in seen:
+            seen.add(key)
+            yield value
+
+
+def _interleave(iterators: Iterable[Iterator[Json]]) -> Iterator[Json]:
+    """Yield one item from each iterator in rotation, so that a long iterator does not delay the others."""
+    pending = deque(iterators)
+    while pending:
+        iterator = pending.popleft()
+        for value in islice(iterator, 1):
+            yield value
+            pending.append(iterator)

@@ -1,0 +1,193 @@
+"""Navigates a CRD's schema and validates sample values for single fields, without building a whole custom resource."""
+
+from __future__ import annotations
+
+import enum
+from dataclasses import replace
+from functools import cached_property
+from typing import Final, TypeAlias
+
+from crdkit.apiextensions.schema import pruning
+from crdkit.apiextensions.schema.defaulting import Defaulter
+from crdkit.apiextensions.schema.list_types import UniqueLists
+from crdkit.apiextensions.schema.rules.rule_set import SchemaRules
+from crdkit.apiextensions.schema.structural import ABSENT, TYPE_FIELDS, Structural
+from crdkit.apiextensions.schema.validation.validator import Validator
+from crdkit.apimachinery.meta.errors import ErrorKind
+from crdkit.apimachinery.meta.paths import ROOT
+from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.meta.values import deep_copy
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.samples.hints import Hints, junctor_branches
+
+ANY: Final = Structural(preserve_unknown_fields=True, nullable=True)
+"""The schema of a preserved unknown field."""
+_STRING: Final = Structural(type="string")
+
+
+class Element(enum.Enum):
+    """A wildcard in a path like ``spec.ports[*].labels.*``: ``[*]`` is any list item and ``.*`` any map value."""
+
+    ITEM = "[*]"
+    VALUE = ".*"
+
+
+Step: TypeAlias = str | Element
+SchemaPath: TypeAlias = tuple[Step, ...]
+
+
+def format_path(path: SchemaPath) -> str:
+    """Return a path such as ``spec.ports[*].labels.*``; the root is ``.``."""
+    return "".join(step.value if isinstance(step, Element) else f".{step}" for step in path)[1:] or "."
+
+
+def value_at(value: Json, path: SchemaPath) -> Json:
+    """Return the part of a value at a path, or `ABSENT`. A wildcard step selects the first list item or map value."""
+    for step in path:
+        if not isinstance(value, list if step is Element.ITEM else dict) or not value:
+            return ABSENT
+        if isinstance(value, list):
+            value = value[0]
+        elif isinstance(value, dict):
+            value = next(iter(value.values())) if step is Element.VALUE else value.get(step, ABSENT)
+    return value
+
+
+class Node:
+    """The schema of one field or of a whole resource, with methods to navigate it and validate values against it.
+
+    A resource's apiVersion, kind and metadata appear as properties even if the CRD does not declare them.
+    """
+
+    def __init__(self, schema: Structural, kube: KubeVersion) -> None:
+        self.schema: Final = _with_resource_fields(schema) if schema.embedded_resource else schema
+        self.kube: Final = kube
+
+    def replace(self, **keywords: Json) -> Node:
+        """Return a copy of this schema node with some keywords changed, as in ``node.replace(max_length=3)``."""
+        return Node(replace(self.schema, **keywords), self.kube)
+
+    @cached_property
+    def properties(self) -> dict[str, Node]:
+        """The schemas of an object's declared properties, by name."""
+        return {name: Node(child, self.kube) for name, child in self.schema.properties.items()}
+
+    @cached_property
+    def items(self) -> Node | None:
+        """The schema of this list's items, or None if it has none.
+
+        If the list preserves unknown fields, so does the returned schema.
+        """
+        if self.schema.items is None:
+            return None
+        items = Node(self.schema.items, self.kube)
+        return items.replace(preserve_unknown_fields=True) if self.schema.preserve_unknown_fields else items
+
+    @cached_property
+    def values(self) -> Node | None:
+        """The schema of a map's values or an object's undeclared fields, or None if those are pruned or forbidden."""
+        schema = self.schema
+        if schema.additional_properties:
+            return Node(schema.values or Structural(nullable=True), self.kube)
+        preserves = schema.preserve_unknown_fields and schema.additional_properties is None
+        return Node(ANY, self.kube) if preserves and schema.type in ("object", "") else None
+
+    def child(self, step: Step) -> Node | None:
+        """Return the schema one level down, or None if the server would prune a value there.
+
+        ``step`` is a field name, `Element.ITEM` for a list's items, or `Element.VALUE` for a map's values.
+        """
+        if isinstance(step, str):
+            return self.properties.get(step, self.values)
+        return self.items if step is Element.ITEM else self.values
+
+    def find(self, path: SchemaPath) -> Node | None:
+        """Return the schema of the nested field at ``path``, or None if the server would prune that field."""
+        node: Node | None = self
+        for step in path:
+            node = node and node.child(step)
+        return node
+
+    @cached_property
+    def children(self) -> dict[Step, Node]:
+        """The schemas directly below this one.
+
+        The keys are property names, `Element.ITEM` for a list's items, and `Element.VALUE` for a map's values.
+        """
+        steps: list[Step] = [*self.properties, Element.VALUE if self.schema.values else Element.ITEM]
+        return {step: child for step in steps if (child := self.child(step))}
+
+    @cached_property
+    def required(self) -> list[str]:
+        """The fields that a client must send: those that are required and have no default."""
+        return [name for name in self.schema.required if not self.schema.properties.get(name, ANY).has_default]
+
+    @cached_property
+    def finite_values(self) -> list[Json]:
+        """Every value that a boolean, or an enum of strings or integers, can have. Empty for other nodes."""
+        schema = self.schema
+        if schema.type == "boolean":
+            return [True, False, None] if schema.nullable else [True, False]
+        return list(schema.enum) if schema.type in ("string", "integer") else []
+
+    @cached_property
+    def hints(self) -> Hints:
+        """Clues for generating sample values: the field names, constants and patterns that this schema node mentions.
+
+        The schemas of nested fields are not searched.
+        """
+        return Hints.of(self.schema)
+
+    @cached_property
+    def relates_children(self) -> bool:
+        """Whether this schema has a constraint that can span several fields or items, like a CEL rule or oneOf."""
+        schema = self.schema
+        counts_fields = schema.min_properties or schema.max_properties is not None
+        return bool(schema.validations or schema.enum or counts_fields or any(junctor_branches(schema)))
+
+    def count_errors(self, value: Json, old: Json = None) -> int:
+        """Count the validation errors that ``value`` would have after defaulting. ``old`` is ``oldSelf`` in CEL."""
+        value = self._defaulted(value)
+        errors = [*self._validator.validate(value, ROOT), *self._unique_lists.validate(value)]
+        if self._rules and not any(error.kind is ErrorKind.TYPE_INVALID for error in errors):
+            errors += self._rules.validate_value(value, self._defaulted(old), ROOT).errors
+        return len(errors)
+
+    def accepts(self, value: Json) -> bool:
+        """Return whether a value is valid."""
+        return not self.count_errors(value)
+
+    def _defaulted(self, value: Json) -> Json:
+        if isinstance(value, dict | list):
+            value = deep_copy(value)
+            pruning.drop_nulls(self.schema, value)
+            self._defaulter.apply(value)
+        return value
+
+    @cached_property
+    def _defaulter(self) -> Defaulter:
+        return Defaulter(self.schema)
+
+    @cached_property
+    def _validator(self) -> Validator:
+        return Validator(self.schema, self.kube)
+
+    @cached_property
+    def _unique_lists(self) -> UniqueLists:
+        return UniqueLists(self.schema)
+
+    @cached_property
+    def _rules(self) -> SchemaRules | None:
+        return SchemaRules.of(self.schema, self.kube, is_root=self.schema.embedded_resource)
+
+
+def _with_resource_fields(schema: Structural) -> Structural:
+    """Return a resource's schema with apiVersion, kind and metadata added, since CRDs need not declare them."""
+    metadata = schema.properties.get("metadata", Structural(type="object"))
+    names = {"name": _STRING, "generateName": _STRING, **metadata.properties}
+    metadata = replace(metadata, properties=names, preserve_unknown_fields=True)
+    return replace(
+        schema,
+        properties={**dict.fromkeys(TYPE_FIELDS, _STRING), **schema.properties, "metadata": metadata},
+        required=tuple(dict.fromkeys((*TYPE_FIELDS, *schema.required))),
+    )

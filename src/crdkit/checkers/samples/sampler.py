@@ -1,0 +1,126 @@
+"""Generates sample custom resources for a CRD, and checks that the API server would accept them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Final
+
+from crdkit.apiextensions.schema.structural import ABSENT, RESOURCE_FIELDS
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import deep_copy
+from crdkit.checkers.dry_run.conversion import version_of
+from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.dry_run.result import ValidationResult
+from crdkit.checkers.dry_run.write import FieldValidation
+from crdkit.checkers.samples.generator import Generator
+from crdkit.checkers.samples.nodes import Node, SchemaPath, format_path, value_at
+
+
+class SampleError(ValueError):
+    """No valid custom resource could be generated. The message gives the reason."""
+
+
+def sample(crd: CRD, version: str | None = None, *, full: bool = False) -> JsonObject:
+    """Generate a valid custom resource for a CRD, or raise `SampleError` if none is found.
+
+    ``version`` defaults to the CRD's preferred version. Only the fields needed to pass the schema and its CEL rules
+    are set. With ``full``, other fields are set too, as far as the object stays valid.
+    """
+    if not crd.versions:
+        raise SampleError(f"{crd.name} serves no version")
+    version = (version or crd.stored.served_versions[0].name).removeprefix(f"{crd.group}/")
+    if version not in crd.versions:
+        raise SampleError(f"{crd.name} serves {', '.join(crd.versions)}, not {version!r}")
+    return Sampler(crd, version).sample(full=full)
+
+
+def omitted_fields(crd: CRD, obj: JsonObject) -> list[str]:
+    """Return the paths of the fields that a CRD declares but the sample object ``obj`` does not set.
+
+    If ``spec.tls`` is missing, its children are not listed separately. ``status`` is not listed if it is a
+    subresource, since a manifest cannot set it.
+    """
+    sampler = Sampler(crd, obj["apiVersion"])
+    return [
+        format_path(path)
+        for path, _ in _descendants(sampler.root, ())
+        if value_at(obj, path) is ABSENT and value_at(obj, path[:-1]) is not ABSENT
+        if not (path == ("status",) and sampler.version.has_status)
+    ]
+
+
+class Sampler:
+    """Generates and validates custom resources of one version of a CRD."""
+
+    def __init__(self, crd: CRD, version: str) -> None:
+        self.crd: Final = crd
+        self.version: Final = version_of(crd.stored, version)
+        schema = self.version.compiled.structural
+        resource = replace(schema, embedded_resource=True, required=("metadata", *schema.required))
+        self.root: Final = Node(resource, crd.kube_version)
+        self.generator: Final = Generator(self.root, self.version.api_version, crd.kind)
+
+    def sample(self, *, full: bool = False) -> JsonObject:
+        """Generate a valid custom resource with only its required fields, or with ``full`` as many as possible.
+
+        Raises `SampleError` if no valid object is found.
+        """
+        if full:
+            candidates = [self.embed((), self.generator.full(self.root))]
+        else:
+            # An object without a spec is often valid, but shows nothing.
+            paths = [("spec",), ()] if "spec" in self.root.properties else [()]
+            candidates = [self.with_field(path) for path in paths]
+        for obj in candidates:
+            if self.version.has_status:
+                obj.pop("status", None)
+            result = self.write(obj)
+            if result.accepted:
+                return obj
+        raise SampleError(f"cannot generate a valid {self.crd.kind} in {self.version.api_version}: {result.message}")
+
+    def embed(self, path: SchemaPath, value: Json) -> JsonObject:
+        """Generate a small custom resource that has ``value`` at the field ``path``. It may be invalid."""
+        obj: JsonObject = deep_copy(self.generator.embed(self.root, path, value))
+        return obj
+
+    def with_field(self, path: SchemaPath) -> JsonObject:
+        """Generate a small custom resource in which the field at ``path`` is set. It may be invalid."""
+        node = self.root.find(path)
+        assert node is not None
+        return self.embed(path, self.generator.minimal(node))
+
+    def write(self, obj: JsonObject, old: JsonObject | None = None, subresource: str = "") -> ValidationResult:
+        """Return how the API server would respond to creating ``obj``, or to an update from ``old`` to ``obj``.
+
+        Both objects are treated as being in this sampler's CRD version, whatever their apiVersion says.
+        """
+        version = {"apiVersion": self.version.api_version}
+        return self.crd.admit(
+            obj | version, old and old | version, subresource=subresource, field_validation=FieldValidation.WARN
+        )
+
+    def covering_samples(self) -> tuple[list[JsonObject], list[SchemaPath]]:
+        """Generate valid objects that between them set every field of the schema, including the status.
+
+        Also returns the paths of the fields for which no valid object was found.
+        """
+        full = self.embed((), self.generator.full(self.root))
+        objects = [full] if self.root.accepts(full) else []
+        missing = []
+        for path, node in _descendants(self.root, ()):
+            if all(value_at(obj, path) is ABSENT for obj in objects):
+                options = (self.embed(path, build(node)) for build in (self.generator.full, self.generator.minimal))
+                if obj := next(filter(self.root.accepts, options), None):
+                    objects.append(obj)
+                else:
+                    missing.append(path)
+        return objects, missing
+
+
+def _descendants(node: Node, path: SchemaPath) -> Iterator[tuple[SchemaPath, Node]]:
+    for step, child in node.children.items():
+        if not (node.schema.embedded_resource and step in RESOURCE_FIELDS):
+            yield (*path, step), child
+            yield from _descendants(child, (*path, step))

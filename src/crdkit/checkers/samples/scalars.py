@@ -1,0 +1,158 @@
+"""Suggests strings, numbers and booleans for the fields of a sample object. Callers must validate the suggestions."""
+
+from __future__ import annotations
+
+import functools
+import math
+import random
+import re
+import warnings
+from collections.abc import Iterator
+from itertools import permutations
+from typing import Any, Final
+
+from rstr.xeger import Xeger
+from typing_extensions import override
+
+from crdkit.apiextensions.schema.patterns import compile_pattern
+from crdkit.apiextensions.schema.structural import Structural
+from crdkit.apimachinery.meta.types import Json
+from crdkit.checkers.samples.hints import Hints
+
+MAX_STRING_LENGTH: Final = 1_100_000
+"""Long enough to exceed a maxLength of 1 MiB, and short enough for etcd to store."""
+_MATCHES_PER_PATTERN: Final = 12
+_UUID: Final = "123e4567-e89b-{}2d3-a456-426614174000"
+_FORMAT_EXAMPLES: Final = {
+    "bsonobjectid": "0123456789abcdef01234567",
+    "byte": "ZXhhbXBsZQ==",
+    "cidr": "192.0.2.0/24",
+    "creditcard": "4111111111111111",
+    "date": "2025-01-01",
+    "datetime": "2025-01-01T00:00:00Z",
+    "duration": "1h",
+    "email": "user@example.com",
+    "hexcolor": "#336699",
+    "hostname": "example.com",
+    "ipv4": "192.0.2.1",
+    "ipv6": "2001:db8::1",
+    "isbn": "0306406152",
+    "isbn10": "0306406152",
+    "isbn13": "9780306406157",
+    "mac": "00:00:5e:00:53:01",
+    "rgbcolor": "rgb(0,0,0)",
+    "ssn": "000-00-0000",
+    "uri": "https://example.com",
+    "uuid": _UUID.format(4),
+    **{f"uuid{version}": _UUID.format(version) for version in (3, 4, 5)},
+}
+_COMMON_STRINGS: Final = (
+    *(
+        "other",
+        "Example",
+        "1",
+        "1s",
+        "1500ms",
+        "b3RoZXI=",
+        "/example",
+        "example.com/name",
+        "1.0.0",
+        "2026-01-01T00:00:00Z",
+    ),
+    *(_FORMAT_EXAMPLES[name] for name in ("duration", "hostname", "uri", "ipv4", "ipv6", "cidr")),
+)
+_UNUSUAL_STRINGS: Final = ("", "Not valid!")
+_AMOUNT: Final = re.compile(r"([0-9]{1,18})([.a-zA-Z][.0-9a-zA-Z]{0,16}|)")
+"""A quantity, duration or version that a rule may compare with, such as ``1Mi``."""
+_RE2_SYNTAX: Final = {
+    re.compile(r"\[:(?:alnum|alpha|ascii|graph|lower|print|word|xdigit):\]|\\p\{Ll?\}|\\pL"): "a",
+    re.compile(r"\[:upper:\]|\\p\{Lu\}"): "A",
+    re.compile(r"\[:digit:\]|\\p\{Nd?\}|\\pN"): "1",
+    re.compile(r"\[:(?:blank|space):\]|\\p\{Zs?\}"): " ",
+    re.compile(r"\\z|\(\?[ims]{1,3}\)"): "",
+}
+"""RE2 syntax that Python lacks, and a string that it matches."""
+
+
+def candidates(schema: Structural, hints: Hints) -> Iterator[Json]:
+    """Yield strings, numbers or booleans that might satisfy a schema, the most readable first."""
+    if schema.enum:
+        yield from sorted(schema.enum, key=lambda value: not value)
+        return
+    if schema.type in ("integer", "number", ""):
+        yield from _numbers(schema, hints)
+    if schema.type in ("string", ""):
+        yield from _strings(schema, hints)
+    if schema.type in ("boolean", ""):
+        yield from (True, False)
+
+
+def _numbers(schema: Structural, hints: Hints) -> Iterator[float]:
+    numbers = [1, *hints.numbers, 2, 0, -1, 0.5, 2**31]
+    if schema.minimum is not None and schema.maximum is not None:
+        numbers.append(schema.minimum / 2 + schema.maximum / 2)
+    if step := schema.multiple_of:
+        numbers = [(number // step + offset) * step for number in numbers for offset in (0, 1)]
+    for number in filter(math.isfinite, numbers):
+        yield int(number) if number == int(number) and abs(number) < 2**63 else float(number)
+
+
+def _strings(schema: Structural, hints: Hints) -> Iterator[str]:
+    usual = _FORMAT_EXAMPLES.get(schema.format.replace("-", ""), "example")
+    seeds = [usual, *(string for string in hints.strings if string and string not in hints.patterns), *_COMMON_STRINGS]
+    yield from seeds
+    for pattern in hints.patterns:
+        seeds += _matching_strings(pattern)
+        yield from _matching_strings(pattern)
+    for match in filter(None, map(_AMOUNT.fullmatch, hints.strings)):
+        yield from (f"{int(match[1]) + offset}{match[2]}" for offset in (1, -1))
+    yield from _UNUSUAL_STRINGS
+    for affix in hints.strings:
+        yield from (affix + usual, usual + affix)
+    yield from map(usual.join, permutations(hints.strings[:4], 2))
+    matches = compile_pattern(schema.pattern).matches
+    seeds = [seed for seed in seeds if seed and matches(seed)][:4]
+    for length in hints.sizes(MAX_STRING_LENGTH):
+        yield next((string for seed in seeds for string in resized(seed, length) if matches(string)), "")
+
+
+def resized(seed: str, length: int) -> Iterator[str]:
+    """Yield ways to stretch or cut ``seed`` to ``length``, such as ``abab`` and ``aaab`` for ``ab`` and 4."""
+    for separator in ("", "."):
+        yield ((seed + separator) * (length // len(seed) + 1))[:length]
+    if length > len(seed):
+        for index, character in enumerate(seed):
+            yield seed[:index] + character * (length - len(seed)) + seed[index:]
+
+
+class _ReadableRandom(random.Random):
+    """A random number generator, biased so that example strings generated from a regular expression are readable.
+
+    It picks letters and digits over other characters, and repeats a part like ``a+`` only a few times.
+    """
+
+    @override
+    def choice(self, seq: Any) -> Any:
+        if all(isinstance(option, str) for option in seq):
+            seq = sorted(filter(str.isalnum, seq)) or sorted(seq)
+        return super().choice(seq)
+
+    @override
+    def randint(self, a: int, b: int) -> int:
+        return super().randint(a, max(a, min(b, a + 2)))
+
+
+@functools.lru_cache(maxsize=256)
+def _matching_strings(pattern: str) -> tuple[str, ...]:
+    """Generate example strings for a schema's ``pattern``, or none if Python cannot parse it.
+
+    The pattern is only roughly translated from Go's syntax to Python's, so some of the strings may not match it.
+    """
+    for syntax, replacement in _RE2_SYNTAX.items():
+        pattern = syntax.sub(replacement, pattern)
+    generator = Xeger(_ReadableRandom(0))
+    with warnings.catch_warnings(action="ignore", category=FutureWarning):
+        try:
+            return tuple(generator.xeger(pattern) for _ in range(_MATCHES_PER_PATTERN))
+        except (re.error, IndexError):  # IndexError: a character class has no printable member
+            return ()

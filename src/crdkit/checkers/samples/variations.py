@@ -1,0 +1,176 @@
+"""Derives valid variations of a sample custom resource, from its values and from its CRD."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+from itertools import islice
+from typing import Final, NamedTuple
+
+from crdkit.apiextensions.schema.structural import ABSENT
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import deep_copy
+from crdkit.checkers.samples.nodes import ANY, Node
+from crdkit.checkers.samples.sampler import Sampler
+
+MAX_VARIATIONS: Final = 100
+_MAX_NEW_PARENTS: Final = 5
+_NEAR: Final = 2
+"""Below this many absent parents, only the usual fields are added, since an embedded pod spec has thousands."""
+_FIXED: Final = ("apiVersion", "kind", "metadata", "status")
+_REQUESTS: Final = (("requests", "cpu"), ("requests", "memory"))
+"""These are lowered, since they must not exceed the limits."""
+_MAX_ITEMS: Final = 2
+_PER_NAME: Final = 2
+"""After this many variations of fields with the same name, others come first."""
+_LAST_NUMBER: Final = re.compile(r"\d++(?=\D*+$)")
+_OPPOSITES: Final = {"true": "false", "false": "true", "Always": "IfNotPresent", "IfNotPresent": "Always"} | {
+    "ClusterIP": "NodePort",
+    "NodePort": "ClusterIP",
+    "LoadBalancer": "ClusterIP",
+}
+_USUAL_VALUES: Final[dict[str, Json]] = {
+    "annotations": {"example.com/edited": "yes"},
+    "labels": {"example.com/edited": "yes"},
+    "nodeselector": {"example.com/edited": "yes"},  # No Node has this label, so that the pods are unschedulable.
+    "tolerations": [{"key": "example.com/edited", "operator": "Exists"}],
+    "env": [{"name": "EDITED", "value": "yes"}],
+    "envs": [{"name": "EDITED", "value": "yes"}],
+    "envvars": [{"name": "EDITED", "value": "yes"}],
+    "args": ["--edited"],
+    "flags": ["--edited"],
+    "resources": {"requests": {"cpu": "10m"}},
+    "pullpolicy": "Never",
+    "pullsecrets": [{"name": "edited"}],
+    "servicetype": "NodePort",
+}
+"""Values for the fields that most operators pass on to their objects, by the end of the name in lower case."""
+_OPAQUE: Final = ("affinity", "securitycontext", "lifecycle", "selector", "valuefrom", "ref", "datasource", "status")
+"""The ends of the names of large embedded types. Their fields are passed on together, so none is added."""
+_USUAL, _CHANGED, _REMOVED, _ADDED, _GUESSED = range(5)
+
+
+class Variation(NamedTuple):
+    """A new ``value`` at a path of keys and indexes, or `ABSENT` to remove the field. A low ``rank`` is promising."""
+
+    path: tuple[str | int, ...]
+    value: Json
+    rank: int = 0
+
+    @property
+    def field(self) -> str:
+        """The path in the form ``spec.pools[0].size``."""
+        return "".join(f"[{step}]" if isinstance(step, int) else f".{step}" for step in self.path)[1:]
+
+    def apply(self, sample: JsonObject) -> JsonObject:
+        """Return a copy of the sample with the variation."""
+        edited: JsonObject = deep_copy(sample)
+        parent: Json = edited
+        for step in self.path[:-1]:
+            parent = parent[step] if isinstance(step, int) else parent.setdefault(step, {})
+        if self.value is ABSENT:
+            del parent[self.path[-1]]
+        else:
+            parent[self.path[-1]] = self.value
+        return edited
+
+    def __str__(self) -> str:
+        if self.value is ABSENT:
+            return f"remove {self.field}"
+        return f"set {self.field} to {json.encode(self.value).decode()[:100]}"
+
+
+def variations(sample: JsonObject, sampler: Sampler) -> list[tuple[Variation, JsonObject]]:
+    """Return at most `MAX_VARIATIONS` that the CRD accepts on a create and on an update, the most promising first.
+
+    Each comes with the edited sample, which has the CRD's defaults, as the stored object does.
+    """
+    original = sampler.write(sample)
+    content = {key: value for key, value in (original.object or sample).items() if key not in _FIXED}
+    candidates = sorted(_vary(sampler, sampler.root, content, ()), key=lambda it: (it.rank, len(it.path)))
+    seen, ranked = Counter[object](), []
+    for each in candidates:
+        if each.path[0] not in _FIXED and each.path != ("spec",):
+            ranked.append((each.rank + seen[each.path[-1], each.rank] // _PER_NAME, each))
+            seen[each.path[-1], each.rank] += 1
+
+    def is_valid(edited: JsonObject) -> bool:
+        created = sampler.write(edited)
+        if not original.accepted:  # A mutating webhook may complete the sample.
+            return len(created.errors) <= len(original.errors)
+        if created.object is None or any("unknown field" in it for it in created.warnings):
+            return False
+        is_same = content == {key: value for key, value in created.object.items() if key not in _FIXED}
+        return not is_same and sampler.write(edited, original.object).accepted
+
+    pairs = ((each, each.apply(sample | content)) for _, each in sorted(ranked, key=lambda it: it[0]))
+    return list(islice((pair for pair in pairs if is_valid(pair[1])), MAX_VARIATIONS))
+
+
+def _vary(sampler: Sampler, node: Node, value: Json, path: tuple[str | int, ...]) -> Iterator[Variation]:
+    """Yield the variations of a value that the sample has."""
+    unknown = Node(ANY, node.kube)
+    if (usual := _usual(node, path)) and type(usual) is type(value) and type(value) in (dict, list):
+        more = value + usual if isinstance(usual, list) else usual | value
+        yield from [Variation(path, more, _USUAL)] if more != value else []
+    if isinstance(value, dict):
+        for key, item in value.items():
+            if item is not None and not (key == "name" and path and isinstance(path[-1], int)):
+                yield Variation((*path, key), ABSENT, _REMOVED)
+                yield from _vary(sampler, node.child(key) or unknown, item, (*path, key))
+        for key in (key for key in node.properties if key not in value):
+            yield from _add(sampler, node.properties[key], (*path, key), 0)
+    elif isinstance(value, list):
+        yield from [Variation((*path, len(value) - 1), ABSENT, _REMOVED)] if len(value) > 1 else []
+        for index, item in enumerate(value[:_MAX_ITEMS]):
+            yield from _vary(sampler, node.items or unknown, item, (*path, index))
+    elif (changed := _changed(node, value, -1 if path[-2:] in _REQUESTS else 1)) is not None:
+        yield Variation(path, changed, _GUESSED if changed == f"{value}-edited" else _CHANGED)
+
+
+def _add(sampler: Sampler, node: Node, path: tuple[str | int, ...], parents: int) -> Iterator[Variation]:
+    """Yield values for a field that the sample lacks, and for the fields in it below ``parents`` that it lacks too."""
+    schema = node.schema
+    if (usual := _usual(node, path)) is not None:
+        yield Variation(path, usual, _USUAL + min(parents, _NEAR))
+    elif node.properties:
+        is_opaque = (
+            parents == _MAX_NEW_PARENTS or str(path[-1]).lower().endswith(_OPAQUE) or "httpGet" in node.properties
+        )
+        for key, child in () if is_opaque else node.properties.items():
+            if set(node.required) <= {key}:
+                yield from _add(sampler, child, (*path, key), parents + 1)
+    elif parents > _NEAR:
+        return
+    elif schema.type in ("boolean", "integer") or schema.enum or (schema.type == "string" and schema.has_default):
+        implied = False if schema.type == "boolean" else sampler.generator.minimal(node)
+        if (value := _changed(node, schema.default if schema.has_default else implied)) is not None:
+            yield Variation(path, value, _ADDED)
+    elif schema.type == "string" and (schema.pattern or schema.format):
+        yield Variation(path, sampler.generator.minimal(node), _GUESSED)
+
+
+def _usual(node: Node, path: tuple[str | int, ...]) -> Json:
+    """Return the usual value for a field, or None if there is none that its schema accepts."""
+    name = str(path[-1]).lower() if path else ""
+    if name == "matchlabels":  # A selector must go on matching the labels, which a single edit cannot ensure.
+        return None
+    return next((value for end, value in _USUAL_VALUES.items() if name.endswith(end) and node.accepts(value)), None)
+
+
+def _changed(node: Node, value: Json, step: int = 1) -> Json:
+    """Return a scalar that is close to a given one and valid, or None if there is none."""
+    options: list[Json] = list(node.schema.enum)
+    if isinstance(value, bool):
+        options.append(not value)
+    elif isinstance(value, int | float):
+        options += [value + step, value - step]
+    elif value in _OPPOSITES:
+        options.append(_OPPOSITES[value])
+    elif isinstance(value, str) and _LAST_NUMBER.search(value):
+        options.append(_LAST_NUMBER.sub(lambda number: str(int(number[0][:18]) + step), value))
+    elif isinstance(value, str) and not value[:1].isupper():  # Others are probably from a set that the CRD omits.
+        options.append(f"{value}-edited")
+    return next((each for each in options if each != value and node.accepts(each)), None)

@@ -1,0 +1,154 @@
+"""Upgrades the v1beta1 CRDs in a file, leaving every other document unchanged byte for byte."""
+
+from __future__ import annotations
+
+import io
+import json as standard_json
+import re
+from dataclasses import field
+from typing import Any, Final
+
+from ruamel.yaml import YAML
+from ruamel.yaml.error import YAMLError
+from ruamel.yaml.representer import RoundTripRepresenter
+
+from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.checkers.dry_run.crd import validate_crd
+from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.documents import DocumentSyntaxError
+from crdkit.checkers.upgrade import v1beta1
+from crdkit.checkers.upgrade.notes import Note, Notes
+from crdkit.checkers.upgrade.trees import fields
+
+_mentions_v1beta1 = re.compile(rb"apiextensions\.k8s\.io/v1beta1").search
+_LIST_UNDER_KEY = re.compile(r"^( *)[^\s#-][^\n]*:[ \t]*\n((?: *#[^\n]*\n)*)( *)- ", re.MULTILINE)
+_FOLD_COLUMN: Final = 80
+"""Generators fold long strings at the first space after this column."""
+_NO_FOLDING: Final = 1 << 20
+
+
+class NotUpgradable(ValueError):
+    """Raised when a manifest that may be a v1beta1 CRD cannot be upgraded, because its YAML cannot be parsed."""
+
+
+@record
+class Rewritten:
+    """A CRD that was converted from v1beta1 to v1: its name, its line in the file, and messages for the user."""
+
+    name: str
+    line: int
+    notes: list[Note]
+
+
+@record(frozen=False)
+class Upgraded:
+    """The result of converting the v1beta1 CRDs in a file to v1.
+
+    ``data`` is the file's new content, and ``rewritten`` lists the converted CRDs. YAML documents that could not be
+    parsed are copied unchanged, and their errors are in ``malformed``.
+    """
+
+    data: bytes
+    rewritten: list[Rewritten] = field(default_factory=list)
+    malformed: list[DocumentSyntaxError] = field(default_factory=list)
+
+
+def upgrade(data: bytes, *, kube: KubeVersion = DEFAULT, prune: bool = False) -> Upgraded:
+    """Convert the v1beta1 CRDs in a YAML or JSON file's content to v1. Raises `NotUpgradable` if one is unreadable.
+
+    With ``prune``, the new CRDs drop unknown fields even if the old ones preserved them.
+    """
+    data, result = documents.to_utf8(data), Upgraded(b"")
+    parts = []
+    separators = [*documents.SEPARATOR.findall(data), b""]
+    for (document, line), separator in zip(documents.split(data), separators, strict=True):
+        malformed = [error for error in documents.scan_bytes(document, "") if isinstance(error, DocumentSyntaxError)]
+        result.malformed += [DocumentSyntaxError(str(error), line + error.line - 1) for error in malformed]
+        parts.append(
+            document if malformed else _upgrade_document(document, line, result.rewritten, kube=kube, prune=prune)
+        )
+        parts.append(separator)
+    result.data = b"".join(parts)
+    return result
+
+
+def _upgrade_document(data: bytes, line: int, rewritten: list[Rewritten], *, kube: KubeVersion, prune: bool) -> bytes:
+    if not _mentions_v1beta1(data):
+        return data
+    text = data.decode("utf-8", "replace").replace("\r\n", "\n")
+    writer = _writer(text)
+    try:
+        document = writer.load(text)
+    except YAMLError as error:
+        msg = f"the document at line {line} cannot be read: {str(error).splitlines()[-1].strip()}"
+        raise NotUpgradable(msg) from error
+    crds = [crd for crd in _objects(document) if v1beta1.is_v1beta1(crd)]
+    if not crds:
+        return data
+    for crd in crds:
+        notes = Notes()
+        v1beta1.rewrite(crd, notes, prune=prune, indent=writer.sequence_indent)
+        _validate(crd, notes, kube)
+        name = str(fields(crd.get("metadata")).get("name"))
+        rewritten.append(Rewritten(name, line + crd.lc.line, notes.notes))
+    if text.lstrip().startswith("{"):
+        upgraded = (standard_json.dumps(document, indent=2, ensure_ascii=False) + "\n").encode()
+    else:
+        upgraded = _dump(writer, document)
+    return upgraded.replace(b"\n", b"\r\n") if b"\r\n" in data else upgraded
+
+
+def _objects(document: Any) -> list[Any]:
+    items = document.get("items") if isinstance(document, dict) else None
+    return list(items) if isinstance(items, list) else [document]
+
+
+def _validate(crd: Any, notes: Notes, kube: KubeVersion) -> None:
+    """Validate the upgraded CRD, and add a note for each error and unknown field."""
+    value = yaml.decode(_dump(YAML(), crd))[0]
+    result = validate_crd(value, kube)
+    for error in result.errors:
+        notes.require_action(str(error))
+    for path in result.unknown_fields:
+        notes.info(f"the server will drop the unknown field {path}")
+
+
+def _dump(writer: Any, document: Any) -> bytes:
+    out = io.BytesIO()
+    writer.dump(document, out)
+    return out.getvalue()
+
+
+class _Representer(RoundTripRepresenter):
+    """Writes None as ``null``, as most manifests do."""
+
+    def represent_null(self, _: None) -> Any:
+        return self.represent_scalar("tag:yaml.org,2002:null", "null")
+
+
+_Representer.add_representer(type(None), _Representer.represent_null)
+
+
+def _writer(text: str) -> Any:
+    """Return a ruamel.yaml instance that writes YAML with the same quoting, indentation and wrapping as ``text``."""
+    writer = YAML()
+    writer.Representer = _Representer
+    writer.preserve_quotes = True
+    offset = _list_offset(text)
+    writer.width = _FOLD_COLUMN if _is_folded(text) else _NO_FOLDING
+    writer.indent(mapping=2, sequence=2 + offset, offset=offset)
+    return writer
+
+
+def _is_folded(text: str) -> bool:
+    """Return whether a YAML document wraps its long strings at about 80 columns, as generated files do."""
+    lines = [line for line in text.splitlines() if len(line) > _FOLD_COLUMN and not line.lstrip().startswith("#")]
+    return bool(lines) and not any(" " in line[_FOLD_COLUMN + 2 :] for line in lines)
+
+
+def _list_offset(text: str) -> int:
+    """Return how far a YAML document indents a list's dashes: 0 if ``- a`` starts in the same column as ``items:``."""
+    match = _LIST_UNDER_KEY.search(text)
+    return max(len(match[3]) - len(match[1]), 0) if match else 0

@@ -1,0 +1,119 @@
+"""Looks up CRDs and JSON Schemas by a path or URL template, and caches what it downloads."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import time
+from collections.abc import Collection, Mapping
+from pathlib import Path
+from typing import Final
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.dry_run.crd import is_crd
+from crdkit.checkers.manifests import crossplane, documents, files, sources
+from crdkit.checkers.manifests.documents import Document, Input, NoInput, Source
+from crdkit.checkers.manifests.identity import GroupKind, defined_kind
+from crdkit.checkers.validate import crd_cache, json_schemas
+
+CACHE_SECONDS: Final = 24 * 60 * 60
+_PLACEHOLDER: Final = re.compile(r"\{\{ *\.(\w+) *\}\}|\{(\w+)\}")
+_ALIASES: Final = {"Group": "group", "Kind": "kind", "ResourceKind": "kind"} | dict.fromkeys(
+    ("Version", "ResourceAPIVersion"), "version"
+)
+"""The placeholders of kubeconform and flux-schema."""
+_SAFE_NAME: Final = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]{0,252}")
+
+
+def is_template(source: str) -> bool:
+    """Return whether a source has placeholders such as ``{kind}``."""
+    return _PLACEHOLDER.search(source) is not None
+
+
+class Catalog:
+    """The files that a template such as ``crds/{group}/{kind}.yaml`` names. Raises `NoInput` if it is malformed."""
+
+    def __init__(self, template: str) -> None:
+        self._template = os.path.expanduser(template)  # noqa: PTH111 (a URL is not a Path)
+        self._locate(GroupKind("", ""), "")
+        directory = Path(self._template.partition("{")[0] + "x").parent
+        if not sources.is_remote(template) and not directory.is_dir():
+            raise NoInput(f"the path {directory} does not exist")
+
+    def find(self, kind: GroupKind, versions: Collection[str], kube: KubeVersion) -> list[Input]:
+        """Return the CRD for a kind as a list of one or none. Raises `NoInput` if its file is unreadable."""
+        if not all(_SAFE_NAME.fullmatch(name) and ".." not in name for name in kind):
+            return []
+        locations = {version: self._locate(kind, version) for version in sorted(versions) if version.isalnum()}
+        contents = {location: _read(location) for location in dict.fromkeys(locations.values())}
+        name = f"{kind} {locations}"
+        return crd_cache.validated(name, b"\0".join(contents.values()), kube, lambda: _find(kind, locations, contents))
+
+    def _locate(self, kind: GroupKind, version: str) -> str:
+        values = {"group": kind.group, "kind": kind.kind.lower(), "version": version}
+        values["GroupPrefix"] = prefix = kind.group.partition(".")[0]
+        values["KindSuffix"] = f"-{prefix}-{version}"
+
+        def expand(match: re.Match[str]) -> str:
+            name = match[1] or match[2]
+            if _ALIASES.get(name, name) not in values:
+                raise NoInput(
+                    f"unknown placeholder {match[0]} in {self._template}; use {{group}}, {{kind}} or {{version}}"
+                )
+            return values[_ALIASES.get(name, name)]
+
+        return _PLACEHOLDER.sub(expand, self._template)
+
+
+def _find(kind: GroupKind, locations: Mapping[str, str], contents: Mapping[str, bytes]) -> list[Input]:
+    """Return the first CRD for a kind in the files for its versions, or else one made of their JSON Schemas."""
+    schemas, found = {}, list[Input]()
+    for version, location in locations.items():
+        for item in crossplane.with_derived_crds(_parse(contents[location], location)):
+            if not isinstance(item.document, Document):
+                raise NoInput(f"{location}:{item.document.line}: {item.document}")
+            value = item.document.value
+            if is_crd(value) and str(defined_kind(value)).lower() == str(kind).lower():
+                return [item]
+            if "apiVersion" not in value and value.keys() & {"properties", "type"}:
+                schemas[version], found = value, [item]
+    return [Input(file, Document(file, json_schemas.to_crd(kind, schemas), Source(b"", 1))) for file, _ in found]
+
+
+def _parse(data: bytes, location: str) -> list[Input]:
+    with contextlib.suppress(json.JsonError):  # A JSON Schema needs no line numbers.
+        if location.endswith(".json") and isinstance(value := json.decode(data), dict) and "kind" not in value:
+            return [Input(location, Document(location, value, Source(b"", 1)))]
+    return documents.parse(data, location)
+
+
+def _read(location: str) -> bytes:
+    """Return the content of a file or URL, which is empty if it does not exist."""
+    if sources.is_remote(location):
+        return _download(location)
+    if not os.path.isfile(location):  # noqa: PTH113 (Path.is_file raises for long names)
+        return b""
+    files.Checkout.around(location).check(location)
+    try:
+        return documents.read_bytes(location)
+    except OSError as error:
+        raise NoInput(f"cannot read {location}: {error.strerror}") from error
+
+
+def _download(url: str) -> bytes:
+    """Return the content at a URL from the cache, if it is recent there or the download fails."""
+    cached = crd_cache.path_for(url)
+    if cached.is_file() and time.time() - cached.stat().st_mtime < CACHE_SECONDS:
+        return cached.read_bytes()
+    try:
+        content = sources.download(url)
+    except sources.NotFound:
+        content = b""
+    except NoInput:
+        if cached.is_file():
+            return cached.read_bytes()
+        raise
+    crd_cache.write(cached, content)
+    return content

@@ -1,0 +1,108 @@
+"""Keeps downloads and validated CRDs in the user's cache directory, because large CRDs are slow to prepare."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import os
+import re
+from collections.abc import Callable
+from dataclasses import replace
+from functools import cache
+from pathlib import Path
+from typing import Final
+
+from crdkit.apiextensions.crd.ca_bundle import has_valid_ca_bundle
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import deep_copy, string_at
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
+from crdkit.checkers.manifests.documents import Document, Input, Source
+
+_MIN_BYTES: Final = 2048
+"""Smaller CRDs are not worth a file."""
+_BASE64: Final = re.compile(r"[A-Za-z0-9+/]+={0,2}")
+
+
+def path_for(name: str) -> Path:
+    """Return the cache file for a name, such as a URL."""
+    import platformdirs  # noqa: PLC0415 (start-up time)
+
+    digest = hashlib.sha256(name.encode(errors="replace")).hexdigest()
+    return platformdirs.user_cache_path("crdkit", appauthor=False) / "crds" / digest
+
+
+def write(path: Path, content: bytes) -> None:
+    """Replace a cache file atomically. If it cannot be written, the next run repeats the work."""
+    with contextlib.suppress(OSError):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        temporary = path.with_suffix(f".{os.getpid()}")
+        temporary.write_bytes(content)
+        temporary.replace(path)
+
+
+def validated(name: str, content: bytes, kube: KubeVersion, parse: Callable[[], list[Input]]) -> list[Input]:
+    """Return the CRDs and errors that ``parse`` finds in ``content``, with each valid CRD as a server stores it.
+
+    ``name`` says where the content is from. The result is cached for as long as the content stays the same.
+    """
+    path = path_for(f"{kube} {sorted(kube.flipped_gates)} {Path.cwd()} {name}") if len(content) >= _MIN_BYTES else None
+    digest = hashlib.sha256(_installation() + content).hexdigest().encode()
+    with contextlib.suppress(OSError, json.JsonError):  # A missing or damaged file is replaced below.
+        if path and (cached := path.read_bytes()).startswith(digest):
+            entries = json.decode(cached[len(digest) :])
+            return [Input(file, Document(file, crd, Source(b"", line), is_stored=True)) for file, line, crd in entries]
+    inputs = [_validate(item, kube) for item in parse() if not isinstance(item[1], Document) or is_crd(item[1].value)]
+    stored = [document for _, document in inputs if isinstance(document, Document) and document.is_stored]
+    if path and len(stored) == len(inputs):
+        write(path, digest + json.encode([[it.file, it.source.first_line, it.value] for it in stored]))
+    return inputs
+
+
+@cache
+def _installation() -> bytes:
+    """Return a value that changes when crdkit is upgraded, without the time that reading its version takes."""
+    return os.fsencode(f"{__file__} {Path(__file__).stat().st_mtime_ns}")
+
+
+def _validate(item: Input, kube: KubeVersion) -> Input:
+    file, document = item
+    if not isinstance(document, Document) or document.value["apiVersion"] != "apiextensions.k8s.io/v1":
+        return item
+    # An exported CRD has server-set metadata, which a create may not have.
+    metadata: JsonObject = {"name": string_at(document.value, "metadata", "name")}
+    manifest = without_placeholder_ca(document.value)
+    with contextlib.suppress(KeyError, TypeError):  # Validation reports what is malformed.
+        for version in manifest["spec"]["versions"]:
+            _drop_descriptions(version["schema"]["openAPIV3Schema"])
+        metadata["annotations"] = manifest["metadata"]["annotations"]
+    try:
+        crd = CRD.from_manifest(manifest | {"metadata": metadata}, kube)
+    except InvalidCRD:
+        return item
+    return Input(
+        file, replace(document, value=crd.stored.raw, source=Source(b"", document.source.first_line), is_stored=True)
+    )
+
+
+def _drop_descriptions(schema: Json) -> None:
+    if isinstance(schema, dict):
+        schema.pop("description", None)
+        properties = schema["properties"].values() if isinstance(schema.get("properties"), dict) else ()
+        for child in (*properties, schema.get("items"), schema.get("additionalProperties")):
+            _drop_descriptions(child)
+
+
+def without_placeholder_ca(manifest: JsonObject) -> JsonObject:
+    """Return a manifest without the ``caBundle`` of a CRD's conversion webhook, unless that has a certificate.
+
+    Manifests often have a placeholder there, such as ``Cg==``, which would keep the CRD from being served. A bundle
+    that is not even base64 is kept, so that validation reports it.
+    """
+    bundle = string_at(manifest, "spec", "conversion", "webhook", "clientConfig", "caBundle")
+    is_base64 = bundle and len(bundle) % 4 == 0 and _BASE64.fullmatch(bundle)
+    if is_base64 and is_crd(manifest) and not has_valid_ca_bundle(manifest["spec"]["conversion"]):
+        manifest = deep_copy(manifest)
+        del manifest["spec"]["conversion"]["webhook"]["clientConfig"]["caBundle"]
+    return manifest

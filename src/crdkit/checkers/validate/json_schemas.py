@@ -1,0 +1,94 @@
+"""Turns the JSON Schemas that kubeconform and flux-schema use back into CRDs."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.checkers.manifests.identity import GroupKind
+
+_MARKER: Final = "crdkit/source"
+_INT_OR_STRING: Final = "x-kubernetes-int-or-string"
+_PRESERVE: Final = "x-kubernetes-preserve-unknown-fields"
+_ANNOTATIONS: Final = frozenset({"$schema", "$id", "description", "title", "x-kubernetes-group-version-kind"})
+
+
+def to_crd(kind: GroupKind, schemas: Mapping[str, JsonObject]) -> JsonObject:
+    """Return a CRD with a JSON Schema for each of its versions. It is namespaced, since a schema has no scope."""
+    plural = f"{kind.kind.lower()}-objects"
+    versions: list[JsonObject] = []
+    for name, schema in schemas.items():
+        root = _structural(schema) | {"type": "object"}
+        if "metadata" in root.get("properties", {}):
+            root["properties"]["metadata"] = {"type": "object"}
+        version = {"name": name, "served": True, "storage": not versions, "schema": {"openAPIV3Schema": root}}
+        versions.append(version | {"subresources": {"status": {}}})
+    annotations = {_MARKER: "JSON Schema", "api-approved.kubernetes.io": "unapproved, converted"}
+    # With a webhook, which is never called, one version's schema does not prune the objects of another.
+    webhook = {"conversionReviewVersions": ["v1"], "clientConfig": {"url": "https://conversion.invalid"}}
+    return {
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        "metadata": {"name": f"{plural}.{kind.group}", "annotations": annotations},
+        "spec": {
+            "group": kind.group,
+            "names": {"kind": kind.kind, "plural": plural},
+            "scope": "Namespaced",
+            "versions": versions,
+            "conversion": {"strategy": "Webhook", "webhook": webhook},
+        },
+    }
+
+
+def is_converted(crd: JsonObject) -> bool:
+    """Return whether a CRD comes from `to_crd`."""
+    return bool(string_at(crd, "metadata", "annotations", _MARKER))
+
+
+def _structural(schema: Json) -> Json:
+    """Undo what the converters do: close objects, spell out int-or-string, and express nullable as a type."""
+    if not isinstance(schema, dict):
+        return schema
+    node = {keyword: value for keyword, value in schema.items() if keyword not in _ANNOTATIONS}
+    types = node["type"] if isinstance(node.get("type"), list) else [node["type"]] if "type" in node else []
+    if "null" in types:
+        node["nullable"], types = True, [name for name in types if name != "null"]
+    for keyword in ("oneOf", "anyOf"):
+        if _is_int_or_string(node.get(keyword)):
+            del node[keyword]
+            node[_INT_OR_STRING] = True
+    node.pop("type", None)
+    if len(types) == 1 and not node.get(_INT_OR_STRING):
+        node["type"] = types[0]
+    is_closed = node.get("additionalProperties") is False and node.pop("additionalProperties") is False
+    if isinstance(node.get("properties"), dict):
+        node["properties"] = {name: _structural(child) for name, child in node["properties"].items()}
+    elif (
+        not is_closed
+        and node.get("type", "object") == "object"
+        and not node.keys() & {_INT_OR_STRING, "additionalProperties"}
+    ):
+        node[_PRESERVE] = True
+    for keyword in node.keys() & {"items", "additionalProperties"}:
+        node[keyword] = _structural(node[keyword])
+    for keyword in node.keys() & {"allOf", "anyOf", "oneOf", "not"}:
+        node[keyword] = _opened(node[keyword])
+    return node
+
+
+def _is_int_or_string(alternatives: Json) -> bool:
+    if not isinstance(alternatives, list) or not all(isinstance(it, dict) and len(it) == 1 for it in alternatives):
+        return False
+    types = [it.get("type") for it in alternatives]
+    return {str(it[0] if isinstance(it, list) and it else it) for it in types} - {"null"} == {"integer", "string"}
+
+
+def _opened(value: Json) -> Json:
+    """Remove ``additionalProperties: false`` from the alternatives of a schema, where a CRD cannot have it."""
+    if isinstance(value, list):
+        return [_opened(item) for item in value]
+    if isinstance(value, dict):
+        return {name: _opened(item) for name, item in value.items() if (name, item) != ("additionalProperties", False)}
+    return value

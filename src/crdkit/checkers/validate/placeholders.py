@@ -1,0 +1,78 @@
+"""Validates objects in which some values are unknown: encrypted with SOPS, or variables without a value."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.dry_run.result import ValidationResult
+from crdkit.checkers.manifests import variables
+from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.origin import Substitution
+from crdkit.checkers.validate import guesses
+
+ENCRYPTED: Final = "encrypted with SOPS"
+
+
+class Outcome(NamedTuple):
+    """The ``result`` without the errors that unknown values may cause, and why the check is partial, if it is.
+
+    ``warnings`` are ``(field path, message)`` pairs.
+    """
+
+    result: ValidationResult
+    unchecked: str = ""
+    warnings: Sequence[tuple[str, str]] = ()
+
+
+def is_encrypted(manifest: JsonObject) -> bool:
+    """Return whether a manifest has the metadata that SOPS adds when it encrypts one."""
+    return isinstance(manifest.get("sops"), dict) and b"ENC[" in json.encode(manifest)
+
+
+async def check(document: Document, target: guesses.Target) -> Outcome:
+    """Validate an object, leaving out what is unknown."""
+    if is_encrypted(document.value):
+        return await _check_encrypted(_substituted(document), target)
+    literal = await target.send(document.value, final=True)
+    if literal.accepted and document.unresolved is None:  # In a shell script, ${NAME} is meant literally.
+        return Outcome(literal)
+    substituted = _substituted(document)
+    if substituted.unresolved:
+        return await _check_unresolved(substituted, literal, target)
+    if substituted.value != document.value:
+        return await _check_with_defaults(substituted, literal, target)
+    return Outcome(literal)
+
+
+def _substituted(document: Document) -> Document:
+    return variables.substitute(document, {}) if document.unresolved is None else document
+
+
+async def _check_encrypted(document: Document, target: guesses.Target) -> Outcome:
+    manifest = {name: value for name, value in document.value.items() if name != "sops"}
+    search = guesses.Search(manifest, document.unresolved or frozenset(), target, is_encrypted=True)
+    return Outcome(await search.run(), f"{ENCRYPTED}: {', '.join(search.fields) or 'keys'}")
+
+
+async def _check_unresolved(document: Document, literal: ValidationResult, target: guesses.Target) -> Outcome:
+    """Check an object with variables that have no value, and warn if that drops an error."""
+    names = document.unresolved or frozenset()
+    search = guesses.Search(document.value, names, target)
+    reason = f"variable without a value: {', '.join(search.fields) or 'keys'}"
+    result = literal if literal.accepted else await search.run()
+    settings = " ".join(f"--substitute {name}=VALUE" for name in sorted(names))
+    warning = next(iter(search.fields), ""), f"not checked: {reason} (use {settings})"
+    return Outcome(result, reason, [warning] if result.errors != literal.errors else [])
+
+
+async def _check_with_defaults(document: Document, literal: ValidationResult, target: guesses.Target) -> Outcome:
+    """Check an object that is invalid as it is written, and whose variables all have defaults."""
+    result = await target.send(document.value, final=True)
+    if result.errors == literal.errors:
+        return Outcome(result)
+    if document.origin.substitution is Substitution.POST_BUILD:
+        return Outcome(result, "", [("", "needs variable substitution, but its Flux Kustomization has no postBuild")])
+    return Outcome(result, "variable substitution assumed")

@@ -1,0 +1,235 @@
+"""Decides in which order manifests are applied, so that the result does not depend on the order of the files."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
+from dataclasses import replace
+from typing import Final, NamedTuple, TypeVar
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
+from crdkit.apimachinery.scheme.kinds import all_kinds
+from crdkit.checkers.dry_run.cluster import without_metadata
+from crdkit.checkers.dry_run.crd import is_crd
+from crdkit.checkers.manifests.documents import Document, Input, objects
+from crdkit.checkers.manifests.identity import (
+    GroupKind,
+    ObjectKey,
+    defined_kind,
+    display_name,
+    group_kind,
+    object_key,
+    served_versions,
+)
+from crdkit.checkers.manifests.origin import Overlay, Tool
+from crdkit.checkers.report.findings import Finding, Subject
+from crdkit.checkers.validate.library import CRDLibrary
+from crdkit.checkers.validate.results import parse_finding
+
+
+class Stage(enum.IntEnum):
+    """The phases in which ``crdkit validate`` applies manifests to its in-memory cluster.
+
+    Objects that affect others, such as policies, CRDs and namespaces, come first and are stored. All remaining
+    objects come last and are applied as dry runs.
+    """
+
+    PARAM_DEPENDENCY = enum.auto()
+    PARAM = enum.auto()
+    POLICY = enum.auto()
+    BINDING = enum.auto()
+    CRD_OR_NAMESPACE = enum.auto()
+    PLUGIN_CONFIGURATION = enum.auto()
+    DRY_RUN = enum.auto()
+
+
+_Item = TypeVar("_Item")
+_Key = TypeVar("_Key", bound=Hashable)
+_ADMISSION: Final = "admissionregistration.k8s.io"
+_NAMESPACE: Final = GroupKind("", "Namespace")
+_STAGES: Final = {
+    GroupKind(_ADMISSION, "MutatingAdmissionPolicy"): Stage.POLICY,
+    GroupKind(_ADMISSION, "ValidatingAdmissionPolicy"): Stage.POLICY,
+    GroupKind(_ADMISSION, "MutatingAdmissionPolicyBinding"): Stage.BINDING,
+    GroupKind(_ADMISSION, "ValidatingAdmissionPolicyBinding"): Stage.BINDING,
+    GroupKind("apiextensions.k8s.io", "CustomResourceDefinition"): Stage.CRD_OR_NAMESPACE,
+    _NAMESPACE: Stage.CRD_OR_NAMESPACE,
+    GroupKind("", "LimitRange"): Stage.PLUGIN_CONFIGURATION,
+    GroupKind("networking.k8s.io", "IngressClass"): Stage.PLUGIN_CONFIGURATION,
+    GroupKind("node.k8s.io", "RuntimeClass"): Stage.PLUGIN_CONFIGURATION,
+    GroupKind("scheduling.k8s.io", "PriorityClass"): Stage.PLUGIN_CONFIGURATION,
+    GroupKind("storage.k8s.io", "StorageClass"): Stage.PLUGIN_CONFIGURATION,
+}
+
+
+class Role(enum.Enum):
+    """Why a manifest is applied."""
+
+    CHECKED = enum.auto()
+    EXISTING = enum.auto()
+    """It stands for an object that is already in the cluster."""
+    CATALOG = enum.auto()
+    """It is a CRD from a catalog, whose faults are not the user's."""
+    CONTEXT = enum.auto()
+    """It affects other objects, and its own findings are reported elsewhere."""
+
+
+class Step(NamedTuple):
+    """One manifest to apply during validation, and the phase in which to apply it."""
+
+    stage: Stage
+    role: Role
+    key: ObjectKey
+    subject: Subject
+    document: Document
+    is_disputed: bool = False
+    """Whether this is a CRD from another overlay, and a third one has different schemas for it."""
+    previous: Document | None = None
+    """The existing object that this one updates, unless it is context."""
+
+    @property
+    def overlay(self) -> Overlay:
+        """The overlay that the object belongs to."""
+        return self.document.origin.overlay
+
+    @property
+    def is_context(self) -> bool:
+        """Whether the object affects others, and so must be stored."""
+        return self.stage is not Stage.DRY_RUN
+
+    @property
+    def is_webhook_configuration(self) -> bool:
+        """Whether the object would make the server call a webhook."""
+        return self.key.group_kind.group == _ADMISSION and self.key.group_kind.kind.endswith("WebhookConfiguration")
+
+
+class Plan:
+    """Decides in which order ``crdkit validate`` applies manifests. The ordered list is ``steps``.
+
+    ``inputs`` holds the manifests to check, and ``against`` the objects that already exist in the cluster.
+    ``library`` supplies the CRDs that neither of them includes.
+    """
+
+    def __init__(
+        self, inputs: Sequence[Input], against: Sequence[Input], library: CRDLibrary, kube: KubeVersion
+    ) -> None:
+        self.steps: list[Step] = []
+        self.parse_errors: list[Finding] = []
+        self.kinds: dict[GroupKind, list[str]] = {}
+        """The apiVersions of each built-in kind and of each kind that a CRD defines."""
+        self._namespaced: dict[GroupKind, bool] = {}
+        for kind in all_kinds(kube):
+            self.kinds.setdefault(GroupKind(kind.group, kind.kind), []).append(kind.api_version)
+            self._namespaced[GroupKind(kind.group, kind.kind)] = kind.namespaced
+        self._learn_kinds([*against, *inputs])
+        items = [*((Role.CHECKED, item) for item in inputs), *((Role.EXISTING, item) for item in against)]
+        items += self._library_crds(library, [*inputs, *against], kube)
+        for kind in all_kinds(max(SUPPORTED)):  # A kind that is too new is an error, not a matter of a missing CRD.
+            self.kinds.setdefault(GroupKind(kind.group, kind.kind), [])
+            self._namespaced.setdefault(GroupKind(kind.group, kind.kind), kind.namespaced)
+        for number, (role, (file, document)) in enumerate(items):
+            if isinstance(document, Document):
+                self._add_step(document, role, file, number)
+            else:
+                self.parse_errors.append(parse_finding(Subject(file, number), document))
+        self.steps = in_order(_params_first(self.steps))
+
+    def _learn_kinds(self, items: Sequence[Input]) -> None:
+        for crd in filter(is_crd, _values(items)):
+            if (kind := defined_kind(crd)).kind:
+                self.kinds[kind] = served_versions(crd)
+                self._namespaced[kind] = crd["spec"].get("scope") != "Cluster"
+
+    def _library_crds(self, library: CRDLibrary, items: Sequence[Input], kube: KubeVersion) -> list[tuple[Role, Input]]:
+        """Return CRDs from ``library`` for the custom kinds that the manifests use but do not define.
+
+        If a library file cannot be parsed, the list contains its parse error.
+        """
+        missing: dict[GroupKind, set[str]] = {}
+        for value in _values(items):
+            for path in ((), ("spec", "paramKind")):
+                if (kind := group_kind(value, *path)) not in self.kinds and "." in kind.group:
+                    missing.setdefault(kind, set()).add(string_at(value, *path, "apiVersion").rpartition("/")[2])
+        found = library.find_all(missing, kube)
+        given_kinds, given_scopes = dict(self.kinds), dict(self._namespaced)
+        self._learn_kinds([item for item, _ in found])
+        self.kinds |= given_kinds
+        self._namespaced |= given_scopes
+        return [
+            (Role.CATALOG if from_catalog else Role.EXISTING, item)
+            for item, from_catalog in found
+            if all(defined_kind(crd) in missing for crd in _values([item]))
+        ]
+
+    def _add_step(self, document: Document, role: Role, file: str, number: int) -> None:
+        kind = group_kind(document.value)
+        if document.origin.tool is not Tool.UNKNOWN and not self._namespaced.get(kind, True):
+            document = replace(document, value=without_metadata(document.value, "namespace"))
+        name = display_name(document.value, namespaced=self._namespaced.get(kind, False))
+        if document.origin.label:
+            name += f" (rendered from {document.origin.label})"
+        key = object_key(document.value, namespaced=self._namespaced.get(kind, True))
+        self.steps.append(Step(_STAGES.get(kind, Stage.DRY_RUN), role, key, Subject(file, number, name), document))
+
+
+def in_order(steps: Iterable[Step]) -> list[Step]:
+    """Sort steps by stage, with the objects that already exist first."""
+    return sorted(steps, key=lambda step: (step.stage, step.role in (Role.CHECKED, Role.CONTEXT), step.subject.number))
+
+
+def grouped(items: Iterable[_Item], key: Callable[[_Item], _Key]) -> dict[_Key, list[_Item]]:
+    """Return the items by their keys, both in their original order."""
+    groups: dict[_Key, list[_Item]] = {}
+    for item in items:
+        groups.setdefault(key(item), []).append(item)
+    return groups
+
+
+def _values(items: Sequence[Input]) -> Iterator[JsonObject]:
+    return (document.value for document in objects(items))
+
+
+def _params_first(steps: list[Step]) -> Iterator[Step]:
+    """Reschedule the objects that admission policies read as ``params``, so that they exist before the policies.
+
+    Their CRDs and namespaces are moved earlier still.
+    """
+    references = list(_param_references(steps))
+    params = {step.key for step in steps if any(_is_param(step, kind, ref) for kind, ref in references)}
+    kinds, namespaces = {kind for kind, _ in references}, {ObjectKey(_NAMESPACE, "", key.namespace) for key in params}
+    for step in steps:
+        if step.key in namespaces or (is_crd(step.document.value) and defined_kind(step.document.value) in kinds):
+            yield step._replace(stage=Stage.PARAM_DEPENDENCY)
+        else:
+            yield step._replace(stage=Stage.PARAM) if step.key in params else step
+
+
+def _param_references(steps: list[Step]) -> Iterator[tuple[GroupKind, JsonObject]]:
+    """Yield the paramKind and paramRef of each policy binding that has them."""
+    policies = [step for step in steps if step.stage is Stage.POLICY]
+    for binding in (step.document.value for step in steps if step.stage is Stage.BINDING):
+        name = string_at(binding, "spec", "policyName")
+        for policy in policies:
+            if name and policy.key.name == name and isinstance(ref := binding["spec"].get("paramRef"), dict):
+                yield group_kind(policy.document.value, "spec", "paramKind"), ref
+
+
+def _is_param(step: Step, kind: GroupKind, ref: JsonObject) -> bool:
+    """Return whether the manifest in ``step`` may be a parameter object of an admission policy.
+
+    ``kind`` is the policy's paramKind, and ``ref`` is its binding's paramRef. Any matchExpressions in the paramRef's
+    selector are assumed to match.
+    """
+    selector = ref.get("selector")
+    labels = selector.get("matchLabels") if isinstance(selector, dict) else None
+    return (
+        step.key.group_kind == kind
+        and string_at(ref, "name") in ("", step.key.name)
+        and string_at(ref, "namespace") in ("", step.key.namespace)
+        and all(
+            string_at(step.document.value, "metadata", "labels", name) == value
+            for name, value in (labels.items() if isinstance(labels, dict) else ())
+        )
+    )

@@ -1,0 +1,99 @@
+"""Explains why a manifest's apiVersion and kind are not served, and suggests what was meant."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from difflib import get_close_matches
+from typing import Final, TypeAlias
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.scheme.feature_gates import is_enabled
+from crdkit.apimachinery.scheme.kinds import known_kinds
+from crdkit.checkers.dry_run.crd import is_crd
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
+from crdkit.checkers.manifests.identity import GroupKind, builtin_groups, group_kind
+
+_VERSION: Final = re.compile(r"/v(\d{1,9})(?:(alpha|beta)(\d{1,9}))?$")
+KnownKinds: TypeAlias = Mapping[GroupKind, Sequence[str]]
+"""The apiVersions in which each kind is served."""
+
+
+def may_have_crd(obj: JsonObject, known: KnownKinds) -> bool:
+    """Return whether an unrecognized object looks like a custom resource whose CRD the user did not supply.
+
+    Its API group must contain a dot, as ``example.com`` does, and not be built in. Its kind must not be ``known`` in
+    that group, even in another case. Other kinds of the group may be, since separate products share groups.
+    """
+    group, kind = wanted = group_kind(obj)
+    if wanted in known or not kind or "." not in group or group in builtin_groups():
+        return False
+    return all(other.group != group or other.kind.lower() != kind.lower() for other in known)
+
+
+def likely_mistake(obj: JsonObject, known: KnownKinds) -> tuple[str, str] | None:
+    """Return a field and a hint if an object without a CRD resembles the ``known`` kinds, or else None."""
+    wanted = group_kind(obj)
+    if any(other.group == wanted.group for other in known):
+        return "kind", _suggest(obj, known)[1] or "other kinds of this group have one"
+    groups = [group for group, kind in known if kind == wanted.kind]
+    similar = get_close_matches(wanted.group, groups, cutoff=0.9)
+    return ("apiVersion", f"did you mean the group {similar[0]}?") if similar else None
+
+
+def is_newer(obj: JsonObject, api_versions: Sequence[str]) -> bool:
+    """Return whether an object's version was released after all of some others, as ``v2alpha1`` is after ``v1``."""
+    own, *others = (_VERSION.search(name) for name in (string_at(obj, "apiVersion"), *api_versions))
+    return bool(own and others) and all(own and other and _age(own) > _age(other) for other in others)
+
+
+def _age(version: re.Match[str]) -> tuple[int, str, int]:
+    return int(version[1]), version[2] or "stable", int(version[3] or 0)
+
+
+def not_served(obj: JsonObject, known: KnownKinds, kube: KubeVersion | None = None) -> ValidationResult:
+    """Return a failed result, worded as in kubectl, for an object whose apiVersion or kind is missing or unknown.
+
+    The message may include a hint such as ``did you mean apps/v1?``, or the options that turn the API on in ``kube``.
+    """
+    api_version, kind = string_at(obj, "apiVersion"), string_at(obj, "kind")
+    if kind and api_version:
+        path, hint = _suggest(obj, known)
+        if flags := _enabling_flags(api_version, kind, kube) if kube else "":
+            hint = f"{hint} if the cluster enables it, pass {flags}".strip()
+        message = f'no matches for kind "{kind}" in version "{api_version}"' + (f" ({hint})" if hint else "")
+    else:
+        path, message = "", f"Object '{'apiVersion' if kind else 'Kind'}' is missing"
+    return ValidationResult(404, None, [ValidationError(path, message, "NotFound")], message=message)
+
+
+def _enabling_flags(api_version: str, kind: str, kube: KubeVersion) -> str:
+    """Return the options that turn on a built-in kind that is off, or an empty string."""
+    flags = []
+    for known in known_kinds(kube):
+        if (known.api_version, known.kind) == (api_version, kind):
+            if not dict(kube.apis).get(known.resource_path, not known.optional):
+                flags.append(f"--runtime-config={api_version}=true")
+            if known.gate and not is_enabled(known.gate, kube):
+                flags.append(f"--feature-gates={known.gate}=true")
+    return " ".join(flags)
+
+
+def _suggest(obj: JsonObject, known: KnownKinds) -> tuple[str, str]:
+    """Guess whether an unrecognized object's ``apiVersion`` or its ``kind`` is wrong.
+
+    Returns the name of that field and a hint such as ``did you mean apps/v1?``, which may be empty.
+    """
+    if is_crd(obj) and obj["apiVersion"].endswith("/v1beta1"):
+        return "apiVersion", "run crdkit versions upgrade-v1beta1 to convert it to v1"
+    wanted = group_kind(obj)
+    elsewhere = [version for other, versions in known.items() if other.kind == wanted.kind for version in versions]
+    if versions := known.get(wanted, elsewhere):
+        return "apiVersion", f"did you mean {' or '.join(versions)}?"
+    siblings = {kind.lower(): kind for group, kind in known if group == wanted.group}
+    if wanted in known or not siblings:
+        return "apiVersion", ""
+    matches = get_close_matches(wanted.kind.lower(), siblings)
+    return "kind", f"did you mean {siblings[matches[0]]}?" if matches else ""

@@ -1,0 +1,47 @@
+"""Merges the results of validating the same manifests against several Kubernetes versions into one report."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+from dataclasses import replace
+
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.report.findings import Finding, Report, Subject
+
+
+def combine(reports: Mapping[KubeVersion, Report]) -> Report:
+    """Merge the reports for one input under several Kubernetes versions.
+
+    A finding that occurs in only some versions has those versions appended to its message.
+    """
+    if len(reports) == 1:
+        return next(iter(reports.values()))
+    combined = Report()
+    versions_of: dict[Finding, list[str]] = {}
+    numbers: dict[tuple[str, str, int], int] = {}
+    for kube, report in reports.items():
+        same = _common_subjects(report, numbers)
+        combined.skip_reasons |= {same[subject]: reason for subject, reason in report.skip_reasons.items()}
+        combined.partial |= {same[subject]: reason for subject, reason in report.partial.items()}
+        combined.checked = list(dict.fromkeys([*combined.checked, *map(same.__getitem__, report.checked)]))
+        combined.hints = list(dict.fromkeys([*combined.hints, *report.hints]))
+        combined.files |= {file: reason for file, reason in report.files.items() if combined.files.get(file) != ""}
+        for finding in dict.fromkeys(report.findings):
+            versions_of.setdefault(replace(finding, subject=same[finding.subject]), []).append(str(kube))
+    for finding, versions in versions_of.items():
+        suffix = "" if len(versions) == len(reports) else f" (Kubernetes {', '.join(versions)})"
+        combined.findings.append(replace(finding, message=finding.message + suffix))
+    return combined
+
+
+def _common_subjects(report: Report, numbers: dict[tuple[str, str, int], int]) -> dict[Subject, Subject]:
+    """Give the subjects of a report the numbers of earlier reports, for which charts may have had other objects."""
+    subjects = {*report.checked, *report.skip_reasons, *(finding.subject for finding in report.findings)}
+    seen: Counter[tuple[str, str]] = Counter()
+    same = {}
+    for subject in sorted(subjects, key=lambda subject: (subject.number, subject.file)):
+        seen[subject.file, subject.name] += 1
+        number = numbers.setdefault((subject.file, subject.name, seen[subject.file, subject.name]), len(numbers))
+        same[subject] = replace(subject, number=number)
+    return same

@@ -1,1 +1,0 @@
-"""JSON Patch, JSON Merge Patch and strategic merge patch. Server-side apply is in `crdkit.managedfields`."""

@@ -1,0 +1,75 @@
+"""Connects a simulation to an API server."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from functools import partial
+from pathlib import Path
+
+from typing_extensions import override
+
+from crdkit.apiserver.auth.authorization import Authorizer
+from crdkit.apiserver.cluster_components import ClusterComponents, Routes
+from crdkit.apiserver.controllers.manager import ControllerSet
+from crdkit.apiserver.resources.registry import Registry
+from crdkit.apiserver.webhooks.caller import Caller
+from crdkit.apiserver.webhooks.client_config import Service
+from crdkit.apiserver.webhooks.services import ServiceResolver
+from crdkit.simulation.cert_manager.controllers import AdmittingCaller
+from crdkit.simulation.cert_manager.middleware import replace_simulated_crds
+from crdkit.simulation.control_api import SimulationHandler, load_rules
+from crdkit.simulation.programs.options import Programs
+from crdkit.simulation.simulation import SimulatedCluster, Simulation
+from crdkit.simulation.streaming.pods import PodStreams
+
+
+class SimulatedComponents(ClusterComponents):
+    """A new ``simulation``, in the form that the settings of one server take.
+
+    ``rules`` is a YAML file with rules for pods, and ``programs`` run in place of containers. The constructor raises
+    `OSError` or `ValueError` if the file cannot be read or is invalid.
+    """
+
+    def __init__(self, rules: Path | None = None, programs: Programs | None = None) -> None:
+        self.simulation = Simulation(programs)
+        if rules:
+            load_rules(self.simulation, rules)
+
+    @override
+    def use_clock(self) -> AbstractContextManager[object]:
+        return self.simulation.clock.active()
+
+    @override
+    def connect(self, host: str, port: int, directory: Path) -> None:
+        if programs := self.simulation.programs:
+            programs.api = (host, port)
+            programs.directory = directory
+
+    @override
+    async def resolve(self, service: Service) -> str | None:
+        cluster = self.simulation.running
+        if cluster is None or cluster.programs is None:
+            return None
+        return await cluster.programs.services.resolve(service)
+
+    @override
+    def wrap_caller(self, caller: Caller, services: ServiceResolver) -> Caller:
+        return AdmittingCaller(caller, services)
+
+    @override
+    def controllers(self, registry: Registry, built_in: ControllerSet) -> ControllerSet:
+        return SimulatedCluster(self.simulation, registry, built_in.controllers)
+
+    @override
+    def routes(self, registry: Registry, authorizer: Authorizer) -> Routes:
+        streams = PodStreams(self.simulation, authorizer)
+        return Routes(
+            handlers=[SimulationHandler(self.simulation)],
+            filters=[streams, partial(replace_simulated_crds, registry)],
+            end_streams=streams.stop,
+        )
+
+    @override
+    def checkpoint(self) -> Callable[[], None]:
+        return partial(self.simulation.roll_back, self.simulation.checkpoint())

@@ -1,0 +1,87 @@
+"""Serves the log of a container: the lines that a test has supplied, or the output of its program."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Callable, Iterator
+from contextlib import suppress
+from typing import Final
+
+from crdkit.apimachinery.gocompat import fmt
+from crdkit.apimachinery.meta.status import bad_request
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.registry.options import flag
+from crdkit.apiserver.registry.request import Query
+from crdkit.simulation.kubelet.kubelet import PodKubelet
+from crdkit.simulation.kubelet.pod_status import Container
+from crdkit.simulation.kubelet.script import LogEntry
+from crdkit.simulation.objects import integer, name_of, seconds_of, timestamp_of
+
+_POLL_SECONDS: Final = 0.2
+"""How often a client that follows a log checks whether the container has stopped."""
+_CHUNK_BYTES: Final = 16 * 1024
+
+
+class Log:
+    """The log of a container, as the options in ``query`` select it. The constructor raises `StatusError`."""
+
+    def __init__(self, kubelet: PodKubelet, pod: JsonObject, container: Container, query: Query) -> None:
+        self._previous, self._timestamps = flag(query, "previous"), flag(query, "timestamps")
+        self._tail, self._limit = _number(query, "tailLines", 0), _number(query, "limitBytes", 1)
+        seconds = _number(query, "sinceSeconds", 1)
+        try:
+            self._since = seconds_of(query.first("sinceTime")) if seconds is None else kubelet.clock.now() - seconds
+        except ValueError as error:
+            raise bad_request(f"invalid sinceTime: {error}") from error
+        state, subject = container.state, f"container {fmt.quote(container.name)} in pod {fmt.quote(name_of(pod))}"
+        if self._previous and not state.last:
+            raise bad_request(f"previous terminated {subject} not found")
+        if not state.has_run:
+            raise bad_request(f"{subject} is waiting to start: {state.details.get('reason', 'ContainerCreating')}")
+        self._additions = kubelet.follow_log(pod, container, previous=self._previous)
+        self._logged, self._is_at_line_start = kubelet.script.logged, True
+
+    async def follow(self, is_followed: Callable[[], bool]) -> AsyncIterator[bytes]:
+        """Yield the log in small pieces, and then each addition to it for as long as ``is_followed`` is true."""
+        while True:
+            is_last = self._previous or not is_followed()
+            entries = [entry for entry in next(self._additions) if entry.time >= self._since]
+            if self._tail is not None:
+                entries, self._tail = _last_lines(entries, self._tail), None
+            for data in self._format(entries):
+                yield data[: self._limit]
+                if self._limit is not None:
+                    self._limit -= len(data)
+                    if self._limit <= 0:
+                        return
+                await asyncio.sleep(0)
+            if is_last:
+                return
+            with suppress(TimeoutError):
+                await asyncio.wait_for(self._logged.wait(), 0 if entries else _POLL_SECONDS)
+
+    def _format(self, entries: list[LogEntry]) -> Iterator[bytes]:
+        for text, moment, _ in entries:
+            prefix = f"{timestamp_of(moment)[:-1]}.{int(moment % 1 * 1e9):09}Z ".encode() if self._timestamps else b""
+            for start in range(0, len(text), _CHUNK_BYTES):
+                piece = text[start : start + _CHUNK_BYTES]
+                first, self._is_at_line_start = prefix * self._is_at_line_start, piece.endswith(b"\n")
+                yield first + piece[:-1].replace(b"\n", b"\n" + prefix) + piece[-1:]
+
+
+def _last_lines(entries: list[LogEntry], count: int) -> list[LogEntry]:
+    line_ends = count + bool(entries and entries[-1].text.endswith(b"\n"))
+    for index, entry in reversed(list(enumerate(entries))):
+        if (found := entry.text.count(b"\n")) >= line_ends:
+            start = len(entry.text.rsplit(b"\n", line_ends)[0]) + 1
+            return [entry._replace(text=entry.text[start:]), *entries[index + 1 :]]
+        line_ends -= found
+    return entries
+
+
+def _number(query: Query, name: str, minimum: int) -> int | None:
+    if not (value := query.first(name)):
+        return None
+    if (number := integer(value, -1)) < minimum:
+        raise bad_request(f"{name} must be an integer of at least {minimum}")
+    return number

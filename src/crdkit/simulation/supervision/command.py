@@ -1,0 +1,106 @@
+"""`Command`, a child process that is stopped with all its descendants, however crdkit ends."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import IO, Any, Self
+
+from crdkit.simulation.supervision.isolation import SERVICE_ACCOUNT, Mount, isolated
+
+_KEEPER = Path(__file__).with_name("keeper.py")
+
+
+class Command:
+    """Runs a program, which shares crdkit's terminal and open files. Use it as a context manager. POSIX only.
+
+    A small process in between, the keeper, stops the program and its descendants when the program exits, when the
+    block ends, or when crdkit dies. In the last case, it also deletes the directory ``temporary``. On Linux, the files
+    in the directory ``service_account`` appear where a pod has them. ``output`` receives standard output and error.
+    A command that ``is_detached`` has no terminal, no input and none of crdkit's other files.
+    """
+
+    def __init__(
+        self,
+        arguments: Sequence[str],
+        environment: Mapping[str, str],
+        *,
+        temporary: Path | None = None,
+        service_account: str = "",
+        output: IO[Any] | None = None,
+        is_detached: bool = False,
+    ) -> None:
+        if service_account:
+            directory = Path(tempfile.mkdtemp(dir=Path(service_account).parent))
+            arguments = isolated(directory, arguments, environment, [Mount(service_account, SERVICE_ACCOUNT)])
+        reader, writer = os.pipe()
+        self._lifeline = os.fdopen(writer, "wb", buffering=0)
+        os.set_inheritable(reader, True)
+        keeper = [sys.executable, "-I", "-S", str(_KEEPER), str(reader), str(temporary or "")]
+        files: dict[str, Any] = {"close_fds": False}  # make passes its job server in inherited files
+        if is_detached:
+            files = {"pass_fds": [reader], "stdin": subprocess.DEVNULL, "start_new_session": True}
+        try:
+            self._keeper = subprocess.Popen(  # noqa: S603
+                [*keeper, *arguments], env=environment, stdout=output, stderr=output, **files
+            )
+        finally:
+            os.close(reader)
+
+    @property
+    def pid(self) -> int:
+        """The process ID of the keeper, from which all of the program's processes descend."""
+        return self._keeper.pid
+
+    def poll(self) -> int | None:
+        """Return the exit status as `wait` does, or None if a process is still running."""
+        return None if self._keeper.poll() is None else self.wait()
+
+    def wait(self) -> int:
+        """Wait until all processes are gone, and return the program's exit status as a shell would report it."""
+        status = self._keeper.wait()
+        return status if status >= 0 else 128 - status
+
+    def send_signal(self, number: int) -> None:
+        """Send a signal to the program, unless it has exited."""
+        with contextlib.suppress(BrokenPipeError, ValueError):
+            self._lifeline.write(bytes([number]))
+
+    def forward(self, number: int, _frame: object = None) -> None:
+        """Pass on a signal that crdkit received. Install this as the handler of each of `forwarded_signals`."""
+        # The terminal has already sent Ctrl-C to the program, and a second one makes Ginkgo skip its cleanup.
+        if number not in (signal.SIGINT, signal.SIGQUIT) or not _is_in_foreground():
+            self.send_signal(number)
+
+    def stop(self) -> int:
+        """Send SIGTERM to all processes, kill those that remain after some seconds, and return the exit status."""
+        self.send_signal(0)
+        status = self.wait()
+        self._lifeline.close()
+        return status
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.stop()
+
+
+def forwarded_signals() -> list[int]:
+    """Return the signals that ask a program to stop, except those that are ignored, as under nohup."""
+    numbers = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT)
+    return [number for number in numbers if signal.getsignal(number) != signal.SIG_IGN]
+
+
+def _is_in_foreground() -> bool:
+    try:
+        with Path("/dev/tty").open("rb", buffering=0) as terminal:
+            return os.tcgetpgrp(terminal.fileno()) == os.getpgrp()
+    except OSError:  # there is no terminal
+        return False

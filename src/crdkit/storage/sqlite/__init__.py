@@ -1,5 +1,0 @@
-"""A durable store in one SQLite file. Each write adds a row, and concurrent writes share a transaction."""
-
-from crdkit.storage.sqlite.driver import SqliteDriver
-
-__all__ = ["SqliteDriver"]

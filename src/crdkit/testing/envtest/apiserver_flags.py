@@ -1,0 +1,105 @@
+"""Translates kube-apiserver's flags into options of ``crdkit serve``."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from pathlib import Path
+from typing import Final
+
+from crdkit.apimachinery.meta.version import SUPPORTED
+from crdkit.apimachinery.scheme.runtime_config import configure
+from crdkit.apiserver.registry.cluster_options import ClusterOptions
+from crdkit.apiserver.resources.admission_plugins.plugins import check_plugin_names
+from crdkit.testing.envtest.go_flags import Flags, split_lists
+
+_DEFAULTS: Final[Flags] = {
+    "allow-privileged": ["false"],
+    "authorization-mode": ["AlwaysAllow"],
+    "service-cluster-ip-range": ["10.0.0.0/24"],
+}
+"""The defaults of kube-apiserver that differ from crdkit's. The bind address deliberately stays loopback."""
+
+_RENAMED: Final = {"bind-address": "host", "secure-port": "port", "token-auth-file": "token-file"}
+_UNCHANGED: Final = """
+    allow-privileged api-audiences audit-log-path audit-policy-file client-ca-file etcd-cafile etcd-certfile
+    etcd-keyfile etcd-prefix event-ttl feature-gates runtime-config service-account-issuer service-account-key-file
+    service-account-signing-key-file service-cluster-ip-range service-node-port-range tls-cert-file tls-private-key-file
+"""
+_IGNORED: Final = """
+    advertise-address audit-log-maxage audit-log-maxbackup audit-log-maxsize contention-profiling
+    default-watch-cache-size delete-collection-workers enable-priority-and-fairness endpoint-reconciler-type
+    external-hostname goaway-chance http2-max-streams-per-connection log-flush-frequency logging-format logtostderr
+    max-mutating-requests-inflight max-requests-inflight profiling shutdown-delay-duration shutdown-send-retry-after
+    shutdown-watch-termination-grace-period storage-backend storage-media-type v vmodule watch-cache watch-cache-sizes
+"""
+"""Flags for logging, performance and deployment, which are dropped without a warning."""
+_BUILT_IN: Final = {
+    "audit-log-format": "json",
+    "anonymous-auth": "true",
+    "enable-garbage-collector": "true",
+    "insecure-port": "0",
+}
+"""Flags that are dropped without a warning if they have these values, which match what crdkit always does."""
+_LIST_VALIDATORS: Final[Mapping[str, Callable[[tuple[str]], object]]] = {
+    "enable-admission-plugins": lambda names: check_plugin_names(ClusterOptions(enable_admission_plugins=names)),
+    "disable-admission-plugins": lambda names: check_plugin_names(ClusterOptions(disable_admission_plugins=names)),
+}
+"""Flags that take lists, each with a function that raises `ValueError` for an unsupported item."""
+
+
+def translate(flags: Flags, on_unsupported: Callable[[str], object]) -> Iterator[str]:
+    """Translate kube-apiserver flags into ``crdkit serve`` options.
+
+    ``on_unsupported`` is called with each ``--flag=value`` that has no equivalent and might matter to a test.
+    """
+    flags = _DEFAULTS | flags
+    yield from _certificate_options(flags.pop("cert-dir", []))
+    yield _authorization_option(split_lists(flags.pop("authorization-mode")), on_unsupported)
+    if "ServiceAccount" not in split_lists(flags.get("disable-admission-plugins", [])):
+        yield "--enable-admission-plugins=ServiceAccount"
+    for name, values in flags.items():
+        for value in split_lists(values) if name in _LIST_VALIDATORS else values:
+            if _is_supported(name, value):
+                yield f"--{_RENAMED.get(name, name)}={value}"
+            elif value and name not in _IGNORED.split() and value != _BUILT_IN.get(name):
+                on_unsupported(f"--{name}={value}")
+
+
+def drop_removed(flags: Flags, on_unsupported: Callable[[str], object]) -> None:
+    """Remove the feature gates and APIs that the oldest supported release rejects, for a suite that pins an older."""
+    for name in ("feature-gates", "runtime-config"):
+        for item in split_lists(flags.pop(name, [])):
+            gates, apis = ([item], []) if name == "feature-gates" else ([], [item])
+            try:
+                configure(min(SUPPORTED), gates, apis, lambda _: None)
+            except ValueError:
+                on_unsupported(f"--{name}={item}")
+            else:
+                flags.setdefault(name, []).append(item)
+
+
+def _is_supported(name: str, value: str) -> bool:
+    if name not in _LIST_VALIDATORS:
+        # An empty value leaves a flag unset, and "-" is an audit log on standard output.
+        return value not in ("", "-") and (name in _RENAMED or name in _UNCHANGED.split())
+    try:
+        _LIST_VALIDATORS[name]((value,))
+    except ValueError:
+        return False
+    return True
+
+
+def _certificate_options(cert_dirs: list[str]) -> Iterator[str]:
+    """Translate kube-apiserver's ``--cert-dir`` into TLS options for ``crdkit serve``, if it holds apiserver.crt."""
+    if cert_dirs and (certificate := Path(cert_dirs[-1], "apiserver.crt")).exists():
+        yield f"--tls-cert-file={certificate}"
+        yield f"--tls-private-key-file={certificate.with_suffix('.key')}"
+
+
+def _authorization_option(modes: list[str], on_unsupported: Callable[[str], object]) -> str:
+    if "AlwaysAllow" in modes:
+        return "--authorization-mode=AlwaysAllow"
+    for mode in modes:
+        if mode != "RBAC":
+            on_unsupported(f"--authorization-mode={mode}")
+    return "--authorization-mode=RBAC"

@@ -1,0 +1,107 @@
+"""Runs the command of ``crdkit envtest -- COMMAND`` with crdkit standing in for kube-apiserver and etcd."""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import os
+import shutil
+import signal
+import subprocess
+import tempfile
+import time
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import Final, TextIO
+
+from crdkit.simulation.supervision.command import Command, forwarded_signals
+from crdkit.testing.envtest.assets import Assets, environment
+from crdkit.testing.envtest.stand_in import POLL_SECONDS
+
+STOP_TIMEOUT_SECONDS: Final = 20.0
+EXIT_UNUSED: Final = 1
+_FIRST_SHELL_STATUS: Final = 126
+"""From here on, an exit status means that the command could not start or was killed."""
+_UNUSED: Final = """\
+crdkit envtest: the command did not start crdkit, so no test ran against it.
+  - If the suite sets DownloadBinaryAssets, UseExistingCluster or its own program paths, make that conditional:
+      DownloadBinaryAssets: os.Getenv("KUBEBUILDER_ASSETS") == "",
+  - If the results were cached, pass -count=1 to go test, or --rerun-tasks to Gradle.
+  - If these tests need no API server, pass --allow-unused."""
+
+
+def run(command: Sequence[str], assets: Assets, report: Callable[[str], object], *, allow_unused: bool) -> int:
+    """Run a test command with crdkit in place of envtest's kube-apiserver and etcd, and return its exit status.
+
+    If signal N killed the command, the status is 128 + N. A command that never starts the API server fails, unless
+    ``allow_unused`` is set. ``report`` is called with each message for the user.
+    """
+    with tempfile.TemporaryDirectory(prefix="crdkit-envtest-") as temporary, contextlib.ExitStack() as stack:
+        directory = Path(temporary)
+        assets.write(directory, directory / "log")
+        log = _RunLog(stack.enter_context((directory / "log").open("w+", encoding="utf-8", errors="replace")), report)
+        # Go's test cache misses the variables that TestMain reads, and would replay results from another server.
+        variables = os.environ | environment(directory) | {"GOFLAGS": f"-count=1 {_go_flags()}".strip()}
+        child = stack.enter_context(Command(command, variables, temporary=directory))
+        for number in forwarded_signals():
+            stack.callback(signal.signal, number, signal.signal(number, child.forward))
+        log.relay_until(lambda: child.poll() is not None)
+        log.finish()
+    status = child.wait()
+    if log.server_started or allow_unused or status >= _FIRST_SHELL_STATUS:
+        return status
+    report(_UNUSED)
+    return status or EXIT_UNUSED
+
+
+def _go_flags() -> str:
+    """Return the user's GOFLAGS. Setting the variable hides a value that ``go env -w`` has saved."""
+    if os.environ.get("GOFLAGS") or not (go := shutil.which("go")):
+        return os.environ.get("GOFLAGS", "")
+    variables = os.environ | {"GOTOOLCHAIN": "local"}
+    return subprocess.run([go, "env", "GOFLAGS"], env=variables, capture_output=True, text=True, check=False).stdout  # noqa: S603
+
+
+class _RunLog:
+    """Follows the log file to which the fake kube-apiserver and etcd processes write messages for the user.
+
+    The file also serves to stop those processes. Deleting it makes them exit, and their locks on it show whether any
+    is still running.
+    """
+
+    def __init__(self, file: TextIO, report: Callable[[str], object]) -> None:
+        self._file, self._report = file, report
+        self._seen: set[str] = set()
+
+    @property
+    def server_started(self) -> bool:
+        """Whether the fake kube-apiserver has run. It writes an empty line when it starts."""
+        return "" in self._seen
+
+    def relay_until(self, done: Callable[[], bool]) -> None:
+        """Show the user the messages of the fake kube-apiserver and etcd, without repeats, until ``done()`` is true."""
+        while not done():
+            self._relay()
+            time.sleep(POLL_SECONDS)
+        self._relay()
+
+    def finish(self) -> None:
+        """Stop any fake kube-apiserver and etcd processes still running."""
+        Path(self._file.name).unlink(missing_ok=True)
+        deadline = time.monotonic() + STOP_TIMEOUT_SECONDS
+        self.relay_until(lambda: self._try_lock() or time.monotonic() > deadline)
+        if not self._try_lock():
+            self._report(f"crdkit envtest: a server did not stop within {STOP_TIMEOUT_SECONDS:g} seconds")
+
+    def _relay(self) -> None:
+        for line in self._file.read().splitlines():
+            if line and line not in self._seen:
+                self._report(line)
+            self._seen.add(line)
+
+    def _try_lock(self) -> bool:
+        try:
+            fcntl.flock(self._file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return False
+        return True

@@ -1,0 +1,21 @@
+"""Deletion of a CRD whose custom resources have finalizers."""
+
+from __future__ import annotations
+
+from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.apiserver.controllers import crd_finalizer
+from tests.apiserver.registry.conftest import CRDS, MERGE, Api, kiln, running
+from tests.support.waiting import eventually
+
+
+async def test_remaining_instances_are_reported_and_awaited(monkeypatch):
+    monkeypatch.setattr(crd_finalizer, "WAIT_SECONDS", 0.01)
+    async with running(DEFAULT) as registry:
+        api, events = Api(registry), []
+        registry.cache.subscribe(crd_finalizer.CRDFinalizer.prefix, events.append)
+        await api.create_crd()
+        await api.request("create", body=kiln(metadata={"finalizers": ["example.com/hold"]}))
+        await api.request("delete", "kilns.example.com", of=CRDS)
+        await eventually(lambda: any(b"InstanceDeletionCheck" in event.value for event in events))
+        assert (await api.request("patch", "a", {"metadata": {"finalizers": None}}, type=MERGE)).code == 200
+        await eventually(lambda: not registry.crds.all())

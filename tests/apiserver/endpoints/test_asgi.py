@@ -1,0 +1,67 @@
+"""The application also runs on an unmodified ASGI server."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import socket
+import urllib.error
+import urllib.request
+from collections.abc import AsyncIterator
+
+import pytest
+import uvicorn
+
+from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.apiserver.app import Application
+from crdkit.apiserver.auth.authentication import Authenticator
+from crdkit.apiserver.auth.authorization import AlwaysAllow
+from crdkit.apiserver.auth.user import User
+from crdkit.apiserver.controllers.manager import CRDControllers
+from crdkit.apiserver.resources.registry import Registry
+from crdkit.apiserver.storage.cache import Cache
+from crdkit.apiserver.storage.memory import MemoryDriver
+from tests.support.waiting import eventually
+
+
+@pytest.fixture
+async def url() -> AsyncIterator[str]:
+    cache = Cache(MemoryDriver())
+    await cache.start()
+    registry = Registry(cache, DEFAULT)
+    await registry.start(CRDControllers(registry))
+    application = Application(registry, Authenticator({"t": User("admin", ("system:masters",))}), AlwaysAllow())
+    listening = socket.create_server(("127.0.0.1", 0))
+    server = uvicorn.Server(uvicorn.Config(application, log_level="error"))
+    serving = asyncio.create_task(server.serve([listening]))
+    await eventually(lambda: server.started)
+    yield f"http://127.0.0.1:{listening.getsockname()[1]}"
+    server.should_exit = True
+    await serving
+    await registry.stop()
+    await cache.close()
+
+
+def get(url: str) -> tuple[int, bytes]:
+    try:
+        with urllib.request.urlopen(urllib.request.Request(url, headers={"Authorization": "Bearer t"})) as response:
+            return response.status, response.read()
+    except urllib.error.HTTPError as error:
+        with error:
+            return error.code, error.read()
+
+
+async def test_stock_uvicorn_serves_objects_and_errors(url: str) -> None:
+    assert await asyncio.to_thread(get, f"{url}/healthz") == (200, b"ok")
+    code, body = await asyncio.to_thread(get, f"{url}/api/v1/namespaces/default")
+    assert (code, json.loads(body)["metadata"]["name"]) == (200, "default")
+    assert (await asyncio.to_thread(get, f"{url}/api/v1/namespaces/%20"))[0] == 404
+    assert await asyncio.to_thread(get, f"{url}/nope") == (404, b"404 page not found\n")
+
+
+async def test_stock_uvicorn_streams_a_watch(url: str) -> None:
+    code, body = await asyncio.to_thread(
+        get, f"{url}/api/v1/namespaces?watch=1&timeoutSeconds=1&fieldSelector=metadata.name%3Ddefault"
+    )
+    assert code == 200
+    assert [json.loads(line)["type"] for line in body.splitlines()] == ["ADDED"]

@@ -1,0 +1,126 @@
+"""Updates, deletion and table rows of Pods."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+import pytest
+
+from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.meta.version import V1_33, V1_34
+from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH
+from tests.apiserver.registry.conftest import MERGE, Api
+from tests.apiserver.resources.core.pod.helpers import PODS, create, patch, pod_spec
+from tests.support.objects import Objects
+
+
+async def delete(api: Api, **options: Json) -> Json:
+    return (await api.request("delete", "a", options, **PODS)).body["metadata"]
+
+
+async def test_spec_is_immutable_apart_from_images(api: Api) -> None:
+    await create(api)
+    assert (await patch(api, spec=pod_spec("container: {image: b}"))).body["metadata"]["generation"] == 2
+    assert (await patch(api, spec={"hostname": "b"})).message.endswith('\n- hostname: null\n+ hostname: "b"\n')
+
+
+async def test_gated_pod_can_only_narrow_its_placement(api: Api) -> None:
+    await create(api, "schedulingGates: [{name: a}]")
+    assert (await patch(api, spec={"nodeSelector": {"a": "b"}})).code == 200
+    assert "only additions" in (await patch(api, spec={"nodeSelector": {"a": "c"}})).message
+
+
+@pytest.mark.parametrize(("kube", "annotations"), [(V1_33, ["unconfined"]), (V1_34, [])])
+async def test_apparmor_field_is_copied_to_an_annotation(api: Api, annotations: list[str]) -> None:
+    pod = await create(api, "securityContext: {appArmorProfile: {type: Unconfined}}")
+    assert list(pod["metadata"].get("annotations", {}).values()) == annotations
+
+
+async def test_later_deletions_only_shorten_the_grace_period(api: Api) -> None:
+    await create(api, "nodeName: node, terminationGracePeriodSeconds: 600")
+    first = await delete(api)
+    assert await delete(api, gracePeriodSeconds=900) == first
+    shorter = await delete(api, gracePeriodSeconds=500)
+    before, after = (datetime.fromisoformat(metadata["deletionTimestamp"]) for metadata in (first, shorter))
+    assert before - after == timedelta(seconds=100)
+    await delete(api, gracePeriodSeconds=0)
+    assert (await api.request("get", "a", **PODS)).code == 404
+
+
+async def test_huge_grace_period_does_not_overflow(api: Api) -> None:
+    await create(api, "nodeName: node")
+    for seconds in (2**63 - 1, 60):
+        assert (await delete(api, gracePeriodSeconds=seconds))["deletionGracePeriodSeconds"] == seconds
+
+
+async def test_unscheduled_pod_waits_only_for_its_finalizers(api: Api) -> None:
+    await create(api, finalizers=["example.com/a"])
+    assert (await delete(api))["deletionGracePeriodSeconds"] == 0
+    assert (await patch(api, metadata={"finalizers": None})).code == 200
+    assert (await api.request("get", "a", **PODS)).code == 404
+
+
+@pytest.mark.parametrize(
+    ("status", "cells"),
+    [
+        ({"initContainerStatuses": [{"name": "init", "restartCount": 2}]}, ["0/1", "Init:0/1", "2"]),
+        ({"containerStatuses": [{"state": {"terminated": {"exitCode": 3}}}]}, ["0/1", "ExitCode:3", "0"]),
+        (
+            {"phase": "Running", "containerStatuses": [{"ready": True, "state": {"running": {}}}]},
+            ["1/1", "Running", "0"],
+        ),
+    ],
+)
+async def test_table_summarizes_containers(api: Api, status: Json, cells: list[str]) -> None:
+    await create(api, "initContainers: [{name: init, image: a}]")
+    await patch(api, "status", status=status)
+    assert (await api.request("get", "a", form=("Table", "v1"), **PODS)).body["rows"][0]["cells"][1:4] == cells
+
+
+async def create_by_apply(api: Api, **metadata: Json) -> None:
+    """Create a scheduled Pod by server-side apply which, unlike POST, keeps deletion fields in the metadata."""
+    body = {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {"name": "a", **metadata},
+        "spec": pod_spec("nodeName: node"),
+    }
+    response = await api.request("patch", "a", body, type=APPLY_PATCH, query="fieldManager=test", **PODS)
+    assert response.code == 201, response.body
+
+
+@pytest.mark.parametrize("seconds", [0, 3, 50])
+async def test_deletion_ignores_a_grace_period_without_a_timestamp(api: Api, seconds: int) -> None:
+    await create_by_apply(api, deletionGracePeriodSeconds=seconds)
+    await delete(api, gracePeriodSeconds=5)
+    metadata = (await api.request("get", "a", **PODS)).body["metadata"]
+    assert metadata["deletionTimestamp"]
+    assert metadata["deletionGracePeriodSeconds"] == 5
+
+
+async def test_terminating_pod_without_a_grace_period_is_removed_at_once(api: Api) -> None:
+    await create_by_apply(api, deletionTimestamp="2030-01-01T00:00:00Z")
+    await delete(api, gracePeriodSeconds=5)
+    assert (await api.request("get", "a", **PODS)).code == 404
+
+
+async def test_create_keeps_only_the_qos_class_of_the_status(objects: Objects) -> None:
+    pod = await objects.create("Pod", spec=pod_spec(""), status={"phase": "Running", "qosClass": "Guaranteed"})
+    assert pod["status"] == {"phase": "Pending", "qosClass": "Guaranteed"}
+
+
+@pytest.mark.parametrize("kube", [V1_34])
+@pytest.mark.parametrize("subresource", ["resize", "ephemeralcontainers"])
+async def test_spec_subresource_ignores_the_status_but_owns_it(objects: Objects, subresource: str) -> None:
+    created = await objects.create("Pod", spec=pod_spec(""))
+    patch = {"status": {"message": "a"}}
+    pod = (await objects.request("patch", "Pod", "a", patch, type=MERGE, subresource=subresource)).body
+    assert pod["status"] == created["status"]
+    assert {"f:status": {"f:message": {}}} in [entry["fieldsV1"] for entry in pod["metadata"]["managedFields"]]
+
+
+@pytest.mark.parametrize("kube", [V1_34])
+async def test_disabled_image_volume_gets_no_default(objects: Objects) -> None:
+    spec = pod_spec("volumes: [{name: a, emptyDir: {}, image: {reference: a}}]")
+    (entry,) = (await objects.create("Pod", spec=spec))["metadata"]["managedFields"]
+    assert entry["fieldsV1"]["f:spec"]["f:volumes"]['k:{"name":"a"}']["f:image"] == {".": {}, "f:reference": {}}

@@ -1,0 +1,130 @@
+"""Behaviour of Kubernetes 1.35 and 1.37, which have no recordings, next to that of the neighbouring releases."""
+
+from __future__ import annotations
+
+import pytest
+
+from crdkit.apimachinery.meta.version import V1_33, V1_35, V1_36, V1_37
+from tests.apiserver.registry.conftest import CRDS, MERGE, Api, Json, kiln, kiln_crd
+
+CRD_NAME = "kilns.example.com"
+on_1_37 = pytest.mark.parametrize("kube", [V1_37], ids=str)
+
+
+def crd_with_rule(rule: str) -> Json:
+    return kiln_crd(schema={"type": "object", "x-kubernetes-validations": [{"rule": rule}]})
+
+
+@pytest.mark.parametrize(("kube", "formats"), [(V1_33, []), (V1_35, ["zip"]), (V1_36, ["zip", "uint8"])])
+async def test_format_warnings(api: Api, formats: list[str]) -> None:
+    properties = {"a": {"type": "string", "format": "zip"}, "b": {"type": "integer", "format": "uint8"}}
+    response = await api.create_crd(schema={"type": "object", "properties": properties})
+    assert sorted(response.warnings) == sorted(f'unrecognized format "{name}"' for name in formats)
+
+
+@pytest.mark.parametrize(("kube", "count"), [(V1_36, 0), (V1_37, 1)])
+async def test_sets_of_objects_cause_one_warning(api: Api, count: int) -> None:
+    items = {"type": "object", "x-kubernetes-map-type": "atomic"}
+    field = {"type": "array", "x-kubernetes-list-type": "set", "items": items}
+    response = await api.create_crd(schema={"type": "object", "properties": {"a": field, "b": field}})
+    assert ['set for items of type "object" is not supported' in item for item in response.warnings] == [True] * count
+
+
+@pytest.mark.parametrize(("kube", "code"), [(V1_36, 422), (V1_37, 201)])
+async def test_cost_estimate_knows_the_maximum_name_length(api: Api, code: int) -> None:
+    crd = crd_with_rule("self.metadata.name.contains(self.metadata.generateName)")
+    assert (await api.request("create", body=crd, of=CRDS)).code == code
+
+
+@on_1_37
+async def test_new_rules_cannot_use_includes_yet(api: Api) -> None:
+    response = await api.request("create", body=crd_with_rule("[1].includes(1)"), of=CRDS)
+    assert "undeclared reference to 'includes'" in response.message
+
+
+@pytest.mark.parametrize(("kube", "expected"), [(V1_35, None), (V1_36, 1)])
+async def test_crd_observed_generation_is_gated(api: Api, expected: int | None) -> None:
+    await api.create_crd()
+    patch = {"status": {"observedGeneration": 1}}
+    response = await api.request("patch", CRD_NAME, patch, of=CRDS, subresource="status", type=MERGE)
+    assert (response.body["status"].get("observedGeneration"), response.warnings) == (expected, [])
+
+
+@on_1_37
+async def test_crd_table(api: Api) -> None:
+    created = (await api.create_crd()).body["metadata"]["creationTimestamp"]
+    table = (await api.request("list", of=CRDS, form=("Table", "v1"))).body
+    narrow = [column["name"] for column in table["columnDefinitions"] if not column["priority"]]
+    assert narrow == ["Name", "Scope", "Versions", "Created At"]
+    assert table["rows"][0]["cells"] == [
+        CRD_NAME,
+        "Namespaced",
+        "v1(storage)",
+        created,
+        "example.com",
+        "Kiln",
+        "",
+        True,
+    ]
+
+
+@on_1_37
+async def test_owner_reference_errors_have_an_index(api: Api) -> None:
+    await api.create_crd()
+    owners = [{"apiVersion": "a/b/c", "kind": "K", "name": "a", "uid": "1"}, {"kind": "K", "name": "b"}]
+    response = await api.request("create", body=kiln(metadata={"ownerReferences": owners}))
+    assert response.causes == [
+        'metadata.ownerReferences[0].apiVersion: Invalid value: "a/b/c": must be <group>/<version> or <version>',
+        "metadata.ownerReferences[1].apiVersion: Required value: must not be empty",
+        "metadata.ownerReferences[1].uid: Required value: must not be empty",
+    ]
+
+
+@on_1_37
+async def test_apply_errors_call_the_body_a_patch(api: Api) -> None:
+    options = {"of": CRDS, "type": "application/apply-patch+yaml", "query": "fieldManager=test"}
+    assert (await api.request("patch", CRD_NAME, b"a: [", **options)).message.startswith("error encoding patch: yaml:")
+    assert (await api.request("patch", CRD_NAME, b"- a", **options)).message.startswith("error decoding patch: ")
+
+
+@pytest.mark.parametrize(("kube", "code"), [(V1_36, 201), (V1_37, 422)])
+async def test_reserved_admission_names(api: Api, code: int) -> None:
+    resource = ("admissionregistration.k8s.io", "v1", "validatingwebhookconfigurations")
+    assert (await api.request("create", body={"metadata": {"name": "a.static.k8s.io"}}, of=resource)).code == code
+
+
+@on_1_37
+async def test_migration_v1_is_served_without_controllers_and_validates_conditions(api: Api) -> None:
+    resource = ("storagemigration.k8s.io", "v1", "storageversionmigrations")
+    body = {"metadata": {"name": "m"}, "spec": {"resource": {"resource": "secrets"}}}
+    assert (await api.request("create", body=body, of=resource)).code == 201
+    patch = {"status": {"conditions": [{"reason": "Test", "lastTransitionTime": "2026-01-01T00:00:00Z"}]}}
+    response = await api.request("patch", "m", patch, of=resource, subresource="status", type=MERGE)
+    assert response.causes == [
+        "status.conditions[0].type: Required value: is required",
+        "status.conditions[0].status: Required value",
+    ]
+
+
+@pytest.mark.parametrize(("kube", "code"), [(V1_36, 404), (V1_37, 200)])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "certificates.k8s.io/v1/clustertrustbundles",
+        "certificates.k8s.io/v1/podcertificaterequests",
+        "resource.k8s.io/v1/devicetaintrules",
+    ],
+)
+async def test_new_resources(api: Api, name: str, code: int) -> None:
+    assert (await api.request("list", of=name.split("/"))).code == code
+
+
+@on_1_37
+async def test_pod_template_keeps_certificate_projections_and_drops_alpha_fields(api: Api) -> None:
+    bundle = {"name": "roots", "path": "ca.pem"}
+    projected = {"defaultUser": 5, "sources": [{"clusterTrustBundle": bundle | {"user": 5}}]}
+    spec = {"containers": [{"name": "a", "image": "a"}], "volumes": [{"name": "v", "projected": projected}]}
+    body = {"metadata": {"name": "a"}, "template": {"spec": spec}}
+    response = await api.request("create", body=body, of=("", "v1", "podtemplates"), namespace="default")
+    (volume,) = response.body["template"]["spec"]["volumes"]
+    assert volume["projected"] == {"defaultMode": 0o644, "sources": [{"clusterTrustBundle": bundle}]}

@@ -1,0 +1,128 @@
+"""etcd with TLS and with authentication."""
+
+from __future__ import annotations
+
+import asyncio
+import datetime as dt
+import ipaddress
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.x509.oid import NameOID
+
+from crdkit.apiserver.storage.cache import Cache
+from crdkit.apiserver.storage.errors import StorageError
+from crdkit.apiserver.storage.etcd import driver as driver_module
+from crdkit.apiserver.storage.etcd import handshake
+from crdkit.apiserver.storage.etcd.driver import EtcdDriver
+from crdkit.apiserver.storage.types import ABSENT
+from tests.support.etcd import Etcd, needs_etcd
+from tests.support.waiting import TIMEOUT
+
+pytestmark = needs_etcd
+
+
+def write_certificates(directory: Path) -> None:
+    """Write a CA and one certificate that serves for both etcd and its client."""
+    now = dt.datetime.now(dt.UTC)
+    keys = {name: ec.generate_private_key(ec.SECP256R1()) for name in ("ca", "peer")}
+    names = {name: x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)]) for name in keys}
+    for name, key in keys.items():
+        builder = (
+            x509.CertificateBuilder()
+            .subject_name(names[name])
+            .issuer_name(names["ca"])
+            .public_key(key.public_key())
+            .serial_number(x509.random_serial_number())
+            .not_valid_before(now - dt.timedelta(hours=1))
+            .not_valid_after(now + dt.timedelta(days=1))
+            .add_extension(x509.BasicConstraints(ca=name == "ca", path_length=None), critical=True)
+        )
+        if name != "ca":
+            address = x509.IPAddress(ipaddress.ip_address("127.0.0.1"))
+            builder = builder.add_extension(x509.SubjectAlternativeName([address]), critical=False)
+        certificate = builder.sign(keys["ca"], hashes.SHA256())
+        (directory / f"{name}.crt").write_bytes(certificate.public_bytes(serialization.Encoding.PEM))
+        (directory / f"{name}.key").write_bytes(
+            key.private_bytes(
+                serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+            )
+        )
+
+
+async def test_mutual_tls(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    write_certificates(tmp_path)
+    ca_file, certificate, key = tmp_path / "ca.crt", tmp_path / "peer.crt", tmp_path / "peer.key"
+    options = (
+        f"--cert-file={certificate}",
+        f"--key-file={key}",
+        f"--trusted-ca-file={ca_file}",
+        "--client-cert-auth",
+    )
+    etcd = Etcd(*options, scheme="https")
+    etcd.start()
+    try:
+        settings = etcd.settings(ca_file=ca_file, certificate=certificate, key=key)
+        driver = await EtcdDriver.open(settings)
+        await driver.put("/registry/a", b"1", expected=ABSENT)
+        await driver.close()
+        monkeypatch.setattr(driver_module, "OPEN_SECONDS", 0.5)
+        monkeypatch.setattr(handshake, "_SECONDS", TIMEOUT)
+        (other := tmp_path / "other").mkdir()
+        write_certificates(other)
+        for changes, message in (
+            ({"certificate": None, "key": None}, "handshake .* it requires a client certificate"),
+            ({"ca_file": other / "ca.crt"}, "handshake .* its certificate cannot be verified"),
+            ({"key": other / "peer.key"}, "cannot be loaded: key values mismatch"),
+            ({"ca_file": tmp_path / "nothing"}, "cannot be read: No such file or directory"),
+        ):
+            with pytest.raises(StorageError, match=message):
+                await EtcdDriver.open(replace(settings, **changes))
+    finally:
+        etcd.remove()
+
+
+def string_field(number: int, content: str) -> bytes:
+    return bytes((number << 3 | 2, len(content))) + content.encode()
+
+
+async def enable_authentication(driver: EtcdDriver) -> None:
+    """Require authentication, with one root user."""
+    for method, request in (
+        ("UserAdd", string_field(1, "root") + string_field(2, "secret")),
+        ("RoleAdd", string_field(1, "root")),
+        ("UserGrantRole", string_field(1, "root") + string_field(2, "root")),
+        ("AuthEnable", b""),
+    ):
+        await driver.client.call(f"/etcdserverpb.Auth/{method}", request)
+
+
+async def test_password_authentication() -> None:
+    etcd = Etcd("--auth-token-ttl=1")
+    etcd.start()
+    try:
+        anonymous = await EtcdDriver.open(etcd.settings())
+        await enable_authentication(anonymous)
+        with pytest.raises(StorageError, match="user name is empty"):
+            await anonymous.put("/registry/a", b"1", expected=ABSENT)
+        await anonymous.close()
+        settings = etcd.settings(username="root", password="secret")
+        cache = Cache(await EtcdDriver.open(settings))
+        await cache.start()
+        try:
+            await cache.put("/registry/a", b"1", expected=ABSENT)
+            etcd.kill()  # invalidates all tokens
+            etcd.start()
+            await cache.put("/registry/b", b"1", expected=ABSENT)
+            await asyncio.sleep(1.5)  # outlast the token's TTL
+            await cache.put("/registry/c", b"1", expected=ABSENT)
+        finally:
+            await cache.close()
+        with pytest.raises(StorageError, match="authentication failed, invalid user ID or password"):
+            await EtcdDriver.open(replace(settings, password="guess"))
+    finally:
+        etcd.remove()

@@ -1,0 +1,48 @@
+"""Parsing clientConfig objects and service mappings."""
+
+from __future__ import annotations
+
+import base64
+
+import pytest
+
+from crdkit.apiserver.webhooks.client_config import ClientConfig, Service
+from crdkit.apiserver.webhooks.services import ServiceResolver
+
+
+@pytest.mark.parametrize(
+    ("config", "url"),
+    [
+        ({"url": "https://a.example"}, "https://a.example/?timeout=30s"),
+        ({"url": "https://a.example:8443/x/"}, "https://a.example:8443/x?timeout=30s"),
+        ({"url": "https://a.example//x/./y"}, "https://a.example/x/y?timeout=30s"),
+        ({"url": 'https://[::1]/a b%20c/{"d":1}'}, "https://[::1]/a%20b%20c/%7B%22d%22:1%7D?timeout=30s"),
+        ({"service": {"namespace": "ns", "name": "hooks"}}, "https://hooks.ns.svc:443/?timeout=30s"),
+        (
+            {"service": {"namespace": "ns", "name": "hooks", "port": 8443, "path": "/c"}},
+            "https://hooks.ns.svc:8443/c?timeout=30s",
+        ),
+    ],
+)
+def test_request_url(config, url):
+    assert ClientConfig.parse(config).url(30) == url
+
+
+def test_blank_ca_bundle_is_empty():
+    assert ClientConfig.parse({"url": "https://a", "caBundle": base64.b64encode(b" \n").decode()}).ca_bundle == b""
+
+
+def test_services_are_found_by_name_and_namespace():
+    services = ServiceResolver.parse(["hooks.prod=127.0.0.1:9443", "hooks.test=[::1]:9444"])
+    assert services.find(Service("prod", "hooks")) == "127.0.0.1:9443"
+    assert services.find(Service("test", "hooks", 8443)) == "[::1]:9444"
+    assert services.find(Service("default", "hooks")) is None
+
+
+@pytest.mark.parametrize(
+    "mapping",
+    ["", "hooks", "hooks=a:1", "hooks.prod", "hooks.prod=a", "hooks.prod=a:x", "hooks.prod=a:70000", ".prod=a:1"],
+)
+def test_malformed_service_mapping(mapping):
+    with pytest.raises(ValueError, match=r"is not of the form name\.namespace=host:port"):
+        ServiceResolver.parse([mapping])

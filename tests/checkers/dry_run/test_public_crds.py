@@ -1,0 +1,37 @@
+"""Compares results for public CRDs and objects with those recorded from kube-apiserver."""
+
+from __future__ import annotations
+
+import pytest
+
+from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
+from tests.checkers import public_crds
+
+AVAILABLE = public_crds.DIRECTORY.is_dir()
+PROJECTS = (
+    "cert-manager",
+    "contour",
+    "flux-source",
+    "kwok",
+    "metallb",
+    "nginx-ingress",
+    "olm",
+    "openkruise",
+    "tekton",
+    "zalando-postgres",
+)
+"""A small sample. ``python -m tests.checkers.public_crds`` compares all projects."""
+
+
+@pytest.mark.skipif(not AVAILABLE, reason="the public CRDs in ../shared/crds are not available")
+@pytest.mark.parametrize("kube", [V1_33, V1_36], ids=str)
+def test_results_match_kube_apiserver(kube: KubeVersion) -> None:
+    tally = public_crds.Tally()
+    record = public_crds.recorded(kube)
+    different = [
+        str(difference)
+        for project in PROJECTS
+        for difference in public_crds.compare(project, record[project], kube, tally)
+    ]
+    assert different == []
+    assert tally.objects > 100

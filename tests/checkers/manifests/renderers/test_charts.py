@@ -1,0 +1,144 @@
+"""Charts and dependencies from the checkout and from repositories."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import tarfile
+import zlib
+from pathlib import Path
+
+import pytest
+
+from tests.checkers.manifests.charts import Repository, chart, flux_source, helm_release
+from tests.checkers.manifests.repository import commit, config_map, deployed, needs_helm, outcome, stream, write
+
+pytestmark = needs_helm
+
+
+def umbrella(repository: str, version: str = "1.0.0", directory: str = "top", name: str = "c") -> None:
+    write(chart(directory, "", dependencies=[{"name": name, "version": version, "repository": repository}]))
+    write({f"{directory}/values.yaml": {name: {"port": 81}}})
+
+
+def ports(**options: object) -> list[int]:
+    return [service["spec"]["ports"][0]["port"] for service in deployed("Service", "top", **options)]
+
+
+@pytest.mark.parametrize("url", ["http://{}", "oci://{}/charts"])
+def test_a_dependency_is_fetched_once_and_only_if_allowed(repository: Repository, url: str) -> None:
+    umbrella(url.format(repository.address))
+    before = set(Path().rglob("*"))
+    assert outcome().startswith("chart needs --allow-remote")
+    assert not repository.requests
+    assert ports(allow_remote=True) == [81]
+    repository.requests.clear()
+    assert ports(allow_remote=True) == [81]
+    assert (repository.requests, set(Path().rglob("*"))) == ([], before)
+
+
+@pytest.mark.parametrize(("locked", "expected"), [([], "1.1.0"), ([{"name": "c", "version": "1.0.0"}], "1.0.0")])
+def test_a_range_takes_the_locked_or_the_latest_version(repository: Repository, locked: object, expected: str) -> None:
+    umbrella(f"http://{repository.address}", "1.x")
+    write({"top/Chart.lock": {"dependencies": locked}})
+    assert ports(allow_remote=True) == [81]
+    assert repository.requests[-1] == f"/c-{expected}.tgz"
+
+
+def test_a_missing_version_is_an_error_but_an_unreachable_repository_is_not(repository: Repository) -> None:
+    umbrella(f"http://{repository.address}", "2.0.0")
+    assert outcome(allow_remote=True).startswith("error: 'helm pull' failed")
+    umbrella("http://127.0.0.1:1")
+    assert outcome(allow_remote=True).startswith("chart not fetched")
+
+
+def test_local_dependencies_are_resolved_at_any_depth() -> None:
+    write(chart())
+    umbrella("file://../c", directory="middle")
+    umbrella("file://../middle", name="middle")
+    assert ports() == [81]
+
+
+def test_a_cycle_of_dependencies_is_an_error() -> None:
+    umbrella("file://.", name="top")
+    assert "form a cycle" in outcome()
+
+
+def test_a_missing_library_is_not_an_error() -> None:
+    umbrella("https://example.com")
+    write({"top/templates/a.yaml": '{{ include "c.all" . }}'})
+    assert outcome() == "chart needs --allow-remote: https://example.com/c"
+
+
+def test_a_dependency_cannot_leave_the_checkout() -> None:
+    write(chart("../c"))
+    umbrella("file://../../c")
+    assert (ports(), outcome()) == ([], "chart not in the checkout: c")
+
+
+def test_a_chart_cannot_read_the_credentials_of_git() -> None:
+    write(chart())
+    commit()
+    Path("c/config").symlink_to("../.git/config")
+    assert "leads out of the checkout" in outcome()
+
+
+@pytest.mark.parametrize(("directory", "path"), [(".", ".git/config"), ("c", "other/.git/config")])
+def test_templates_cannot_read_the_credentials_of_git(directory: str, path: str) -> None:
+    template = json.dumps(config_map("a", a=f"{{{{ .Files.Get `{path}` }}}}"))
+    write(chart(directory, template, name="c") | {".git/config": "s3cret", "other/.git/config": "s3cret"})
+    if directory == "c":
+        Path("c/other").symlink_to("../other")
+    assert deployed("ConfigMap")[0]["data"] == {"a": ""}
+
+
+@pytest.mark.parametrize("links", [{"c/a": "."}, {"c/a": "../x", "x/a": "../y", "y/a": "../x"}])
+def test_a_cycle_of_links_is_an_error(links: dict[str, str]) -> None:
+    write(chart() | {"x/README": "", "y/README": ""})
+    for link, target in links.items():
+        Path(link).symlink_to(target)
+    assert "a directory that the chart has already" in outcome("c")
+
+
+def test_a_copy_has_what_a_package_would() -> None:
+    write(chart() | {"c/.helmignore": "draft.yaml", "c/templates/draft.yaml": "{{"})
+    Path("c/templates/a.yaml").rename("c/templates/requirements.yaml")
+    umbrella("file://../c")
+    assert ports() == [81]
+
+
+@pytest.mark.parametrize("is_packaged", [False, True])
+@pytest.mark.parametrize("form", ["file://{token}", "{token}", "x/..{token}", "http://{address}/index.yaml"])
+def test_a_schema_reads_no_file_and_no_local_server(repository: Repository, form: str, *, is_packaged: bool) -> None:
+    token = Path("../secret.json").resolve()
+    token.write_text('{"required": ["s3cret"]}')
+    write(chart() | {"c/values.schema.json": {"$ref": form.format(token=token, address=repository.address)}})
+    if is_packaged:
+        umbrella("")
+        shutil.move(shutil.make_archive("top/charts/c", "gztar", base_dir="c"), "top/charts/c-1.0.0.tgz")
+    assert outcome("top" if is_packaged else "c").startswith("the chart's schema is not used")
+    assert not repository.requests
+
+
+def test_a_damaged_dependency_is_an_error() -> None:
+    umbrella("")
+    member, compressor = tarfile.TarInfo("c/values.schema.json"), zlib.compressobj(wbits=31)
+    member.size = 300_000
+    start = compressor.compress(member.tobuf() + b" " * 200_000) + compressor.flush(zlib.Z_FULL_FLUSH)
+    Path("top/charts").mkdir()
+    Path("top/charts/c-1.0.0.tgz").write_bytes(start + b"\xff" * 50)
+    assert "'helm template' failed" in outcome("top")
+
+
+@pytest.mark.parametrize("is_in_index", [False, True])
+def test_no_plugin_is_run(repository: Repository, monkeypatch: pytest.MonkeyPatch, *, is_in_index: bool) -> None:
+    plugin = {"name": "s3", "version": "1.0.0", "downloaders": [{"command": "run", "protocols": ["s3"]}]}
+    write({"../plugins/s3/plugin.yaml": plugin, "../plugins/s3/run": f"#!/bin/sh\ntouch {Path.cwd()}/ran\n"})
+    Path("../plugins/s3/run").chmod(0o755)
+    monkeypatch.setenv("HELM_PLUGINS", str(Path("../plugins").resolve()))
+    entries = {"c": [{"apiVersion": "v2", "name": "c", "version": "1.0.0", "urls": ["s3://bucket/c.tgz"]}]}
+    repository.content["/index.yaml"] = json.dumps({"apiVersion": "v1", "entries": entries}).encode()
+    url = f"http://{repository.address}" if is_in_index else "s3://bucket"
+    write({"a.yaml": stream(helm_release("c", "HelmRepository"), flux_source("HelmRepository", url))})
+    assert outcome(allow_remote=True).startswith("chart not")
+    assert not Path("ran").exists()

@@ -1,0 +1,252 @@
+"""Following Flux Kustomizations."""
+
+from __future__ import annotations
+
+import base64
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from crdkit.checkers.manifests.origin import PLAIN, Origin, Overlay, Substitution, Tool
+from tests.checkers.manifests.repository import (
+    config_map,
+    deployment,
+    errors,
+    flux,
+    load,
+    names,
+    needs_kustomize,
+    obj,
+    objects,
+    stream,
+    write,
+)
+
+UNKNOWN = "${N:=default}"
+CIPHERTEXT = "ENC[AES256_GCM,data:YQ==]"
+NOT_BUILT = "Flux path that is not built"
+
+
+@pytest.fixture
+def without_kustomize(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Read directories directly, which is faster."""
+    monkeypatch.setenv("PATH", "")
+
+
+def source(name: str, kind: str = "ConfigMap", **fields: Any) -> dict[str, Any]:
+    return {"kind": kind, "name": name, **fields}
+
+
+def substituted(**options: Any) -> list[str]:
+    return [it.value["data"]["value"] for it in objects(**options) if it.file == "apps/a.yaml"]
+
+
+def secret(name: str, data: str, **fields: Any) -> dict[str, Any]:
+    return obj("Secret", name, data={"N": data}, **fields)
+
+
+@pytest.mark.usefixtures("without_kustomize")
+@pytest.mark.parametrize(
+    ("post_build", "expected"),
+    [
+        ({}, "default"),
+        ({"substitute": {"N": "inline"}}, "inline"),
+        ({"substitute": {"N": "two\nlines"}}, "twolines"),
+        ({"substitute": {"N": "${OUTER}"}}, UNKNOWN),
+        ({"substitute": {"N": "inline"}, "substituteFrom": [source("one")]}, "inline"),
+        ({"substitute": {"N": "inline"}, "substituteFrom": [source("absent")]}, "inline"),
+        ({"substituteFrom": [source("one"), source("two")]}, "second"),
+        ({"substituteFrom": [source("two"), source("one")]}, "first"),
+        ({"substituteFrom": [source("one"), source("empty")]}, "first"),
+        ({"substituteFrom": [source("one"), source("absent")]}, UNKNOWN),
+        ({"substituteFrom": [source("absent"), source("one")]}, "first"),
+        ({"substituteFrom": [source("absent"), source("empty")]}, UNKNOWN),
+        ({"substituteFrom": [source("one"), source("absent", optional=True)]}, "first"),
+        ({"substituteFrom": [source("one", "Secret")]}, "hidden"),
+        ({"substituteFrom": [source("text", "Secret")]}, "plain"),
+        ({"substituteFrom": [source("two", "Secret")]}, UNKNOWN),
+        ({"substituteFrom": [source("one"), source("sealed", "Secret")]}, UNKNOWN),
+        ({"substituteFrom": [source("one"), source("encrypted")]}, UNKNOWN),
+        ({"substituteFrom": [source("elsewhere")]}, UNKNOWN),
+        ({"substituteFrom": [source("twice")]}, UNKNOWN),
+    ],
+)
+def test_variables(post_build: dict[str, Any], expected: str) -> None:
+    hidden = base64.b64encode(b"hidden").decode()
+    sources = [
+        *(config_map("one", N="first"), config_map("two", N="second"), config_map("empty")),
+        *(secret("one", hidden), secret("text", hidden, stringData={"N": "plain"}), secret("sealed", CIPHERTEXT)),
+        *(config_map("twice", N="a"), config_map("twice", N="b"), config_map("encrypted", N=CIPHERTEXT)),
+        obj("ConfigMap", "elsewhere", metadata={"namespace": "other"}, data={"N": "other"}),
+    ]
+    kustomization = flux("apps", postBuild=post_build) | {"metadata": {"name": "a", "namespace": "flux"}}
+    write({"apps/a.yaml": config_map("a", value=UNKNOWN), "flux.yaml": stream(kustomization, *sources)})
+    assert (substituted(), substituted(substitute=("N=given",))) == ([expected], ["given"])
+
+
+@pytest.mark.usefixtures("without_kustomize")
+def test_each_cluster_takes_its_own_source() -> None:
+    write({"apps/a.yaml": config_map("a", value="${N}")})
+    for name in ("prod", "test"):
+        kustomization = flux("apps", postBuild={"substituteFrom": [source("settings")]})
+        write({f"{name}/all.yaml": stream(kustomization, config_map("settings", N=name))})
+        write({f"{name}/kustomization.yaml": {"resources": ["all.yaml"]}})
+    assert substituted() == ["prod", "test"]
+
+
+@pytest.mark.usefixtures("without_kustomize")
+def test_source_that_is_built_later_is_found() -> None:
+    write(
+        {
+            "apps/a.yaml": config_map("a", value="${N}"),
+            "outer/b.yaml": flux("inner"),
+            "inner/c.yaml": config_map("c", N="late"),
+        }
+    )
+    write({"flux/all.yaml": stream(flux("apps", postBuild={"substituteFrom": [source("c")]}), flux("outer"))})
+    assert substituted() == ["late"]
+
+
+@needs_kustomize
+def test_generated_source_is_found() -> None:
+    generator = {"name": "settings", "literals": ["N=generated"], "options": {"disableNameSuffixHash": True}}
+    write(
+        {
+            "settings/kustomization.yaml": {"configMapGenerator": [generator]},
+            "apps/a.yaml": config_map("a", value="${N}"),
+        }
+    )
+    write({"flux/all.yaml": stream(flux("apps", postBuild={"substituteFrom": [source("settings")]}), flux("settings"))})
+    assert substituted() == ["generated"]
+
+
+@pytest.mark.usefixtures("without_kustomize")
+@pytest.mark.parametrize(("values", "expected"), [("a", "a"), ("aa", "a"), ("ab", UNKNOWN)])
+def test_variables_for_an_unknown_directory_apply_to_all_that_flux_does_not_build(values: str, expected: str) -> None:
+    write({"apps/a.yaml": config_map("a", value=UNKNOWN), "other/b.yaml": config_map("${N}")})
+    write({"flux.yaml": stream(flux("other"), *(flux("gone", postBuild={"substitute": {"N": it}}) for it in values))})
+    assert (substituted(), substituted(substitute=("N=given",)), "${N}" in names()) == ([expected], ["given"], True)
+
+
+@pytest.mark.usefixtures("without_kustomize")
+def test_tree_of_kustomizations_is_one_overlay() -> None:
+    write({"cluster/a.yaml": flux("tenants"), "tenants/b.yaml": flux("apps"), "apps/c.yaml": config_map("c")})
+    tenants, apps = Path("tenants").absolute(), Path("apps").absolute()
+    assert [it.origin for it in objects()] == [
+        PLAIN,
+        Origin("tenants", Overlay("cluster"), Substitution.POST_BUILD, (tenants,), Tool.KUSTOMIZE_CONTROLLER),
+        Origin("apps", Overlay("cluster"), Substitution.POST_BUILD, (tenants, apps), Tool.KUSTOMIZE_CONTROLLER),
+    ]
+
+
+@pytest.mark.usefixtures("without_kustomize")
+def test_directory_is_built_once_for_each_different_request() -> None:
+    write({"apps/a.yaml": config_map("a"), "flux/a.yaml": stream(flux("apps"), flux("apps"), flux("apps", prune=True))})
+    assert names().count("a") == 2
+
+
+@pytest.mark.usefixtures("without_kustomize")
+def test_cycles_end() -> None:
+    write(
+        {"a/a.yaml": flux("b"), "b/b.yaml": flux("c"), "c/c.yaml": flux("b", prune=True), "self/d.yaml": flux("self")}
+    )
+    assert names() == ["b", "b", "c", "self"]
+
+
+@pytest.mark.usefixtures("without_kustomize")
+def test_directory_is_still_read_if_its_kustomization_is_never_built() -> None:
+    write(
+        {"apps/a.yaml": config_map("a"), "flux/patch.yaml": flux("apps"), "flux/kustomization.yaml": {"resources": []}}
+    )
+    assert [(it.file, it.origin) for it in objects()] == [("apps/a.yaml", PLAIN)]
+
+
+@pytest.mark.usefixtures("without_kustomize")
+def test_directory_without_a_kustomization_takes_manifests_and_the_topmost_kustomizations() -> None:
+    write(
+        {
+            "flux.yaml": flux("./apps/"),
+            "apps/a.yaml": config_map("a"),
+            "apps/values.yaml": {"a": 1},
+            "apps2/e.yaml": config_map("e"),
+        }
+    )
+    write(
+        {
+            "apps/b/kustomization.yaml": {"resources": ["b.yaml"]},
+            "apps/b/b.yaml": config_map("b"),
+            "apps/b/c.yaml": config_map("c"),
+        }
+    )
+    write({"apps/b/d/kustomization.yaml": {"resources": ["d.yaml"]}, "apps/b/d/d.yaml": config_map("d")})
+    assert [it.file for it in objects() if it.origin.label == "apps"] == ["apps/a.yaml", "apps/b/b.yaml"]
+    assert names() == [".-apps-", "a", "b", "c", "d", "e"]
+
+
+@pytest.mark.usefixtures("without_kustomize")
+@pytest.mark.parametrize(
+    ("path", "spec", "built"),
+    [
+        ("apps", {}, "apps"),
+        ("/apps", {}, "apps"),
+        ("web", {}, "repo/web"),
+        ("repo/web", {"sourceRef": {"kind": "ExternalArtifact"}}, "repo/web"),
+        ("apps", {"sourceRef": {"kind": "ExternalArtifact"}}, None),
+        ("./", {}, None),
+        ("gone", {}, None),
+        ("project/apps", {}, None),
+        ("a\0", {}, None),
+    ],
+)
+def test_path_is_looked_up_from_the_outermost_directory(path: str, spec: dict[str, Any], built: str | None) -> None:
+    write({f"{name}/a.yaml": config_map("a") for name in ("apps", "repo/apps", "repo/web")})
+    write({"repo/flux/a.yaml": flux(path, **spec)})
+    assert [it.origin.label for it in objects() if it.origin.label] == ([built] if built else [])
+    assert load().skipped == ({} if built else {path: NOT_BUILT})
+
+
+@needs_kustomize
+def test_transformations() -> None:
+    component = {"apiVersion": "kustomize.config.k8s.io/v1alpha1", "kind": "Component", "commonAnnotations": {"c": "d"}}
+    patch = {"target": {"kind": "Deployment"}, "patch": "- {op: replace, path: /spec/replicas, value: 3}"}
+    spec = {
+        "targetNamespace": "shop",
+        "namePrefix": "x-",
+        "nameSuffix": "-y",
+        "images": [{"name": "a", "newTag": "v2"}],
+        "patches": [patch],
+        "components": ["../part", "../gone"],
+        "ignoreMissingComponents": True,
+        "commonMetadata": {"labels": {"team": "t"}, "annotations": {"e": "f"}},
+    }
+    write({"apps/a.yaml": deployment(), "part/kustomization.yaml": component, "flux.yaml": flux("apps", **spec)})
+    _, built = objects()
+    assert (built.file, built.value["spec"]["replicas"]) == ("apps/a.yaml", 3)
+    assert built.value["spec"]["template"]["spec"]["containers"][0]["image"] == "a:v2"
+    assert built.value["metadata"] == {
+        "name": "x-a-y",
+        "namespace": "shop",
+        "labels": {"team": "t"},
+        "annotations": {"c": "d", "e": "f"},
+    }
+
+
+@needs_kustomize
+def test_failure_has_the_same_message_on_every_run() -> None:
+    write({"apps/a.yaml": config_map("a"), "flux.yaml": flux("apps", components=["gone"])})
+    first, second = errors(load()), errors(load())
+    assert (first == second, list(first), "../" in first["apps/a.yaml"]) == (True, ["apps/a.yaml"], False)
+
+
+@needs_kustomize
+def test_patch_needs_no_target_and_malformed_entries_are_ignored() -> None:
+    patches = [{"patch": stream(config_map("a", b="c"))}, 1]
+    write({"apps/a.yaml": config_map("a"), "flux.yaml": flux("apps", patches=patches, components=[1], images=1)})
+    assert objects()[1].value["data"] == {"b": "c"}
+
+
+@pytest.mark.usefixtures("without_kustomize")
+def test_kustomization_outside_the_input_is_not_followed() -> None:
+    write({"prod/kustomization.yaml": {"resources": ["../flux.yaml"]}, "flux.yaml": flux("prod")})
+    assert (names("prod"), load("prod").skipped) == (["prod"], {"prod": NOT_BUILT})

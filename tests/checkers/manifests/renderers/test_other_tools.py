@@ -1,0 +1,60 @@
+"""The files and objects of tools that are not run."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.checkers.manifests.charts import helm_release
+from tests.checkers.manifests.repository import config_map, load, obj, outcome, write
+
+ASSERTION = obj("Deployment", "a", "apps/v1", status={"readyReplicas": 1})
+TEMPLATE = "apiVersion: v1\nkind: ConfigMap\n{% if a %}\nmetadata: {{ b }}\n"
+CHAINSAW = obj(
+    "Test", "a", "chainsaw.kyverno.io/v1alpha1", spec={"steps": [{"try": [{"assert": {"file": "a*.yaml"}}]}]}
+)
+HELMFILE = "releases:\n- chart: a/b\n  values:\n  - values/{{ .Environment.Name }}.yaml\n  - other/b.yaml\n"
+
+
+@pytest.mark.parametrize(
+    ("tool", "files"),
+    [
+        ("Chainsaw", {"t/chainsaw-test.yaml": CHAINSAW, "t/assert.yaml": ASSERTION}),
+        (
+            "KUTTL",
+            {"a.yaml": obj("TestSuite", "a", "kuttl.dev/v1beta1", testDirs=["./t/"]), "t/a/00-a.yaml": ASSERTION},
+        ),
+        (
+            "Kyverno",
+            {"t/t.yaml": obj("Test", "a", "cli.kyverno.io/v1alpha1", resources=["a.yaml"]), "t/a.yaml": ASSERTION},
+        ),
+        ("helmfile", {"helmfile.yaml": HELMFILE, "values/prod.yaml": TEMPLATE}),
+        ("Ansible", {"roles/a/tasks/main.txt": "", "roles/a/templates/a.yaml": TEMPLATE}),
+        ("ytt", {"a.yaml": '#@ load("@ytt:data", "data")\napiVersion: v1\nkind: Service\n'}),
+    ],
+)
+def test_only_the_declared_input_is_skipped(tool: str, files: dict[str, object]) -> None:
+    write(files | {"other/b.yaml": config_map("b")})
+    manifests = load()
+    assert manifests.used == ["other/b.yaml"]
+    assert {manifests.skipped[name] for name in files if name.endswith(".yaml")} == {f"input of {tool}"}
+    assert bool(manifests.partial) is (tool == "helmfile")
+
+
+def test_a_named_file_is_read_all_the_same() -> None:
+    write({"t/chainsaw-test.yaml": CHAINSAW, "t/assert.yaml": ASSERTION})
+    assert load("t", "t/assert.yaml").used == ["t/assert.yaml"]
+
+
+def test_a_manifest_that_a_test_only_uses_is_read() -> None:
+    write({"t/a.yaml": obj("Test", "a", "cli.kyverno.io/v1alpha1", resources=["../b.yaml"]), "b.yaml": config_map("b")})
+    assert load().used == ["b.yaml"]
+
+
+def test_a_test_cannot_claim_the_directories_above_it() -> None:
+    write({"t/a.yaml": obj("TestSuite", "a", "kuttl.dev/v1beta1", testDirs=[".."]), "b.yaml": config_map("b")})
+    assert load().used == ["b.yaml"]
+
+
+def test_objects_that_deploy_others_are_not_counted_as_checked() -> None:
+    write({"a.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec={}), "b.yaml": helm_release()})
+    assert outcome(render=False) == "ApplicationSet is not rendered\nHelmRelease is not rendered"

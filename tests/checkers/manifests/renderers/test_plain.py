@@ -1,0 +1,62 @@
+"""Reading files that need no rendering."""
+
+from __future__ import annotations
+
+import pytest
+
+from crdkit.checkers.manifests.origin import PLAIN
+from tests.checkers.manifests.repository import config_map, errors, load, names, obj, objects, stream, write
+
+LOCAL = {"annotations": {"config.kubernetes.io/local-config": "true"}}
+
+
+def test_objects_keep_their_order_files_and_lines() -> None:
+    write({"b.yaml": stream(config_map("y"), config_map("x")), "a/c.YML": stream(config_map("z"))})
+    assert [(it.file, it.line(), it.value["metadata"]["name"], it.origin) for it in objects()] == [
+        ("a/c.YML", 3, "z", PLAIN),
+        ("b.yaml", 3, "y", PLAIN),
+        ("b.yaml", 6, "x", PLAIN),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("content", "reason"),
+    [
+        ("# nothing", "empty"),
+        ({"replicas": 1}, "not a manifest"),
+        ("a: [", "not a manifest"),
+        ([config_map("a")], "not a manifest"),
+        ({"apiVersion": "v2", "name": "a"}, "not a manifest"),
+        ({"apiVersion": "example.com/v1", "kind": "Config"}, "not a manifest"),
+        ({"kind": "Metrics", "spec": {}}, "not a manifest"),
+        (obj("ConfigMap", "a", metadata=LOCAL), "not a manifest"),
+        (obj("Config", "a", "skaffold/v4"), "not a manifest"),
+        (obj("Component", "a", "kustomize.config.k8s.io/v1alpha1"), "not a manifest"),
+        (obj("Function", "a", "fn.config.kubernetes.io/v1"), "not a manifest"),
+        (obj("Config", "a", "example/v4", spec={}), None),
+        (obj("Widget", "a", "example.com/v1"), None),
+        ({"apiVersion": "example.com/v1", "kind": "Widget", "spec": {}}, None),
+        (obj("Deploymnet", "a", "apps/v1"), None),
+        ({"kind": "Deployment", "spec": {}}, None),
+        ({"metadata": {}, "spec": {}}, None),
+        ("kind: [", None),
+        ("a: 1\n---\nkind: [", None),
+        ('{"a": 1, "apiVersion": [', None),
+        (stream({"a": 1}, config_map("a")), None),
+    ],
+)
+def test_file_in_a_directory_is_read_only_if_it_has_a_manifest(content: object, reason: str | None) -> None:
+    write({"a.yaml": content})
+    manifests = load()
+    assert (manifests.skipped, manifests.used) == (({"a.yaml": reason}, []) if reason else ({}, ["a.yaml"]))
+    assert bool(manifests.inputs) == (reason is None)
+
+
+def test_named_file_is_always_read() -> None:
+    write({"a.yaml": "a: ["})
+    assert list(errors(load("a.yaml"))) == ["a.yaml"]
+
+
+def test_without_rendering_all_manifests_are_plain() -> None:
+    write({"kustomization.yaml": {"resources": ["a.yaml"], "namePrefix": "x"}, "a.yaml": config_map("${N}")})
+    assert names(render=False, substitute=("N=a=b",)) == ["a=b"]

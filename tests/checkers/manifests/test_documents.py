@@ -1,0 +1,167 @@
+"""Reading objects from manifest files."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from crdkit.checkers.manifests import documents, files
+from crdkit.checkers.manifests.documents import Document, DocumentError, NoInput
+
+
+def scanned(text: str, file: str = "a.yaml") -> list[Document]:
+    found = list(documents.scan_bytes(text.encode(), file))
+    assert all(isinstance(item, Document) for item in found), found
+    return [item for item in found if isinstance(item, Document)]
+
+
+def errors(text: str, file: str = "a.yaml") -> list[tuple[str, int]]:
+    return [
+        (str(item), item.line) for item in documents.scan_bytes(text.encode(), file) if isinstance(item, DocumentError)
+    ]
+
+
+def test_yaml_line_numbers() -> None:
+    first, second = scanned("# one\nkind: A\nspec:\n  a: 1\n--- # two\n\nkind: B\nspec:\n  - b\n  - c: 1\n")
+    assert [first.value["kind"], second.value["kind"]] == ["A", "B"]
+    assert [first.line(), first.line("kind"), first.line("spec.a"), first.line("spec.gone.deep")] == [2, 2, 4, 3]
+    assert [second.line(), second.line("spec[1].c"), second.line("spec[7]")] == [7, 10, 8]
+
+
+def test_skips_empty_documents() -> None:
+    assert [item.value for item in scanned("---\n---\n# nothing\n---\na: 1\n---\n")] == [{"a": 1}]
+
+
+def test_splits_documents_with_crlf() -> None:
+    assert [item.value for item in scanned("a: 1\r\n---\r\nb: 2\r\n")] == [{"a": 1}, {"b": 2}]
+
+
+def test_expands_lists() -> None:
+    text = "kind: List\napiVersion: v1\nitems:\n- kind: A\n  spec: {a: 1}\n- kind: B\n  spec:\n    b: 1\n"
+    first, second = scanned(text)
+    assert [first.value["kind"], second.value["kind"]] == ["A", "B"]
+    assert [first.line(), first.line("spec.a"), second.line(), second.line("spec.b")] == [4, 5, 6, 8]
+
+
+def test_items_inherit_the_kind_of_a_typed_list() -> None:
+    (item,) = scanned('{"kind": "CronTabList", "apiVersion": "example.com/v1", "items": [{"metadata": {"name": "a"}}]}')
+    assert item.value == {"kind": "CronTab", "apiVersion": "example.com/v1", "metadata": {"name": "a"}}
+
+
+def test_json_line_numbers() -> None:
+    text = '{\n  "kind": "List",\n  "items": [\n    {"kind": "A"},\n    {\n      "kind": "B",\n      "spec": {"a.b": 1}\n    }\n  ]\n}'
+    first, second = scanned(text, "a.json")
+    assert [first.line("kind"), second.line("kind"), second.line("spec.a.b")] == [4, 6, 7]
+
+
+def test_reads_a_json_stream() -> None:
+    first, second = scanned('{"kind": "A"}\n{"kind": "B",\n "spec": {}}\n', "a.json")
+    assert [first.value["kind"], second.value["kind"], second.line("spec")] == ["A", "B", 3]
+
+
+def test_yaml_that_begins_like_json_is_yaml() -> None:
+    assert [item.value for item in scanned("{kind: A, list: [x]}\n---\nkind: B\n")] == [
+        {"kind": "A", "list": ["x"]},
+        {"kind": "B"},
+    ]
+
+
+def test_continues_after_a_malformed_document() -> None:
+    text = "kind: A\n---\nkind: [\n---\nkind: B\n---\n- a\n"
+    assert [item.value for item in documents.scan_bytes(text.encode(), "a") if isinstance(item, Document)] == [
+        {"kind": "A"},
+        {"kind": "B"},
+    ]
+    first, second = errors(text)
+    assert first == ("yaml: did not find expected node content", 3)
+    assert second == ("not an object, but a list", 7)
+
+
+def test_reports_malformed_json() -> None:
+    assert errors('{"kind": }', "a.json") == [
+        ("json parse error: invalid character '}' looking for beginning of value", 1)
+    ]
+
+
+def test_reports_duplicate_keys_with_their_line() -> None:
+    (in_yaml,) = scanned("kind: A\nspec:\n  a: 1\n  a: 2\n")
+    assert [(duplicate.message, duplicate.line) for duplicate in in_yaml.duplicates] == [
+        ('key "a" already set in map', 4)
+    ]
+    (in_json,) = scanned('{"spec": {\n"a": 1,\n"a": 2}}', "a.json")
+    assert [duplicate.message for duplicate in in_json.duplicates] == ['duplicate field "spec.a"']
+
+
+@pytest.fixture
+def directory(tmp_path: Path) -> Path:
+    for name in ("b.yaml", "a.yml", "sub/c.json", "notes.txt", ".git/d.yaml"):
+        file = tmp_path / name
+        file.parent.mkdir(exist_ok=True)
+        file.write_text("{}")
+    return tmp_path
+
+
+def test_expands_directories_recursively(directory: Path) -> None:
+    assert files.expand_paths([str(directory)]) == [str(directory / name) for name in ("a.yml", "b.yaml", "sub/c.json")]
+
+
+def test_expands_glob_patterns(directory: Path) -> None:
+    assert files.expand_paths([f"{directory}/**/*.json", f"{directory}/*.yaml"]) == [
+        str(directory / "sub/c.json"),
+        str(directory / "b.yaml"),
+    ]
+
+
+def test_a_file_named_twice_is_read_once(directory: Path) -> None:
+    assert files.expand_paths([f"{directory}/b.yaml", f"{directory}/b.yaml"]) == [str(directory / "b.yaml")]
+
+
+def test_rejects_missing_paths_and_empty_directories(directory: Path) -> None:
+    with pytest.raises(NoInput, match=r"the path .*gone.yaml does not exist"):
+        files.expand_paths([f"{directory}/gone.yaml"])
+    (directory / "empty").mkdir()
+    with pytest.raises(NoInput, match=r"no YAML or JSON files in .*empty"):
+        files.expand_paths([f"{directory}/empty"])
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be"])
+@pytest.mark.parametrize("text", ["---\r\nkind: é\r\n---\r\nkind: B\r\n", '\n{"kind": "é"}\n\n {"kind": "B"}\n'])
+def test_byte_order_mark_selects_the_encoding(text: str, encoding: str) -> None:
+    scanned = documents.scan_bytes(f"\ufeff{text}".encode(encoding), "a")
+    assert [(document.value["kind"], document.line()) for document in scanned] == [("é", 2), ("B", 4)]
+
+
+def test_content_after_a_separator_is_not_dropped_silently() -> None:
+    (error,) = documents.scan_bytes(b"kind: A\n--- {kind: B}\n", "a")
+    assert (str(error), error.line) == ("invalid Yaml document separator: {kind: B}", 2)
+
+
+@pytest.mark.parametrize(
+    ("text", "kinds"),
+    [
+        ("{kind: List, items: null}", []),
+        ("{kind: A, items: null}", ["A"]),
+        ("{kind: List, items: [{}]}", [None]),
+        ("{kind: AList, items: [{kind: B}, {}]}", ["B", "A"]),
+    ],
+)
+def test_kinds_of_list_items(text: str, kinds: list[str | None]) -> None:
+    assert [document.value.get("kind") for document in scanned(text)] == kinds
+
+
+def test_item_that_is_not_an_object_is_an_error() -> None:
+    assert errors("kind: List\nitems:\n- {}\n- 1\n") == [("items[1] is not an object", 4)]
+
+
+def test_duplicate_key_in_a_list_is_reported_once() -> None:
+    assert [len(it.duplicates) for it in scanned("kind: List\nkind: List\nitems: [{}, {}]")] == [1, 0]
+
+
+def test_json_is_never_cut_into_pieces() -> None:
+    assert list(documents.pieces(b"a: 1\n---\nb: 2\n---\nc: 3\n", 1)) == [
+        (b"a: 1\n", 1),
+        (b"b: 2\n", 3),
+        (b"c: 3\n", 5),
+    ]
+    assert list(documents.pieces(b"{}\n---\n{}", 1)) == [(b"{}\n---\n{}", 1)]

@@ -1,0 +1,63 @@
+"""Finding files without leaving the checkout."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import pytest
+
+from crdkit.checkers.manifests.documents import NoInput
+from crdkit.checkers.manifests.files import Checkout, Listing
+from tests.checkers.manifests.repository import needs_links, write
+
+pytestmark = needs_links
+
+
+def test_checkout_is_the_nearest_repository_or_else_the_working_directory(tmp_path: Path) -> None:
+    write({"outer/.git": "", "outer/inner/.git": ""})
+    Path("outer/link").symlink_to("inner")
+    assert Checkout.around("outer/inner/a/b") == (Path("outer/inner").absolute(), True)
+    assert Checkout.around("outer/link/a") == (Path("outer").absolute(), True)
+    assert Checkout.around("other/a") == (Path.cwd(), False)
+    assert Checkout.around("../token") == (tmp_path / "token", False)
+
+
+@pytest.mark.parametrize(
+    ("path", "is_repository", "is_allowed"),
+    [
+        ("a", True, True),
+        ("../token", True, False),
+        ("../token", False, True),
+        ("out", True, False),
+        ("out", False, False),
+    ],
+)
+def test_check(path: str, *, is_repository: bool, is_allowed: bool) -> None:
+    Path("out").symlink_to("../token")
+    try:
+        Checkout(Path.cwd(), is_repository).check(path)
+    except NoInput:
+        assert not is_allowed
+    else:
+        assert is_allowed
+
+
+@pytest.mark.parametrize("path", [".", "a.yaml", "*.yaml"])
+def test_manifest_that_is_a_link_out_of_the_checkout_is_rejected(path: str) -> None:
+    Path("a.yaml").symlink_to("../token")
+    with pytest.raises(NoInput, match="leads out of the checkout"):
+        Listing([path])
+
+
+def test_every_entry_is_found_or_skipped() -> None:
+    write(
+        dict.fromkeys(
+            ("z/a.JSON", "z.yml", "Kustomization", "a.txt", ".hidden/a.yaml", ".git/a.yaml", ".crdkit.yaml"), ""
+        )
+    )
+    os.mkfifo("pipe.yaml")
+    Path("link").symlink_to("z")
+    listing = Listing(["."])
+    assert list(listing.found.values()) == ["Kustomization", "z.yml", "z/a.JSON"]
+    assert listing.skipped == {".hidden": "hidden", "a.txt": "not YAML or JSON", "pipe.yaml": "not a regular file"}

@@ -1,0 +1,127 @@
+"""Combining sources and renderers, and accounting for every file."""
+
+from __future__ import annotations
+
+import io
+from collections.abc import Collection, Iterable, Sequence
+from pathlib import Path
+
+import pytest
+
+from crdkit.checkers.manifests import documents, loading
+from crdkit.checkers.manifests.documents import NoInput
+from crdkit.checkers.manifests.origin import Origin, Overlay
+from crdkit.checkers.manifests.renderers import plain
+from crdkit.checkers.manifests.renderers.base import Build, Renderer
+from crdkit.checkers.report.findings import Report
+from tests.checkers.manifests.repository import (
+    commit,
+    config_map,
+    errors,
+    load,
+    names,
+    needs_kustomize,
+    objects,
+    stream,
+    write,
+)
+
+
+class Links(Renderer):
+    """Builds the file that a ConfigMap named ``link`` points to, and hides ``secret.yaml``."""
+
+    def claim(self, paths: Sequence[Path]) -> Collection[Path]:
+        return [path for path in paths if path.name == "secret.yaml"]
+
+    def reserved(self) -> Iterable[Path]:
+        return [Path(name).absolute() for name in ("a.yaml", "b.yaml")]
+
+    def follow(self, objects: Sequence[documents.Document]) -> Iterable[Build]:
+        links = [it.value["data"]["to"] for it in objects if it.value["metadata"]["name"] == "link"]
+        return [plain.prepare(self.tree, Path(name).absolute(), Origin("a link")) for name in links]
+
+
+def test_renderer_needs_only_a_row_in_the_table(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(loading, "RENDERERS", (Links, *loading.RENDERERS))
+    write(
+        {f"{name}.yaml": config_map(name) for name in ("a", "b", "secret")}
+        | {"link.yaml": config_map("link", to="b.yaml")}
+    )
+    assert [(it.file, it.origin.label) for it in objects()] == [("link.yaml", ""), ("b.yaml", "a link"), ("a.yaml", "")]
+    assert (load().skipped, load().depends_on_version) == ({"secret.yaml": "not used by its renderer"}, False)
+
+
+@needs_kustomize
+def test_file_that_a_renderer_reads_is_used_even_if_it_is_not_yaml() -> None:
+    write(
+        {"kustomization.yaml": {"configMapGenerator": [{"name": "a", "envs": [".env"]}]}, ".env": "a=b", "README": ""}
+    )
+    manifests = load()
+    assert (manifests.used, manifests.skipped) == ([".env", "kustomization.yaml"], {"README": "not YAML or JSON"})
+
+
+def test_standard_input_is_read_with_files(monkeypatch: pytest.MonkeyPatch) -> None:
+    write({"a.yaml": config_map("a")})
+    monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(stream(config_map("b"), {"a": 1}).encode())))
+    assert [file for file, _ in load("-", "a.yaml", "./a.yaml").inputs] == ["<stdin>", "<stdin>", "a.yaml"]
+
+
+def test_large_file_keeps_its_lines_in_several_processes() -> None:
+    write({"a.yaml": stream(*(config_map(f"a{number}", text="a" * 40_000) for number in range(6)))})
+    assert [it.line() for it in objects(jobs=2)] == [3, 6, 9, 12, 15, 18]
+
+
+def test_distinct_drops_only_copies_from_other_overlays(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("PATH", "")
+    for name, values in (("a", "11"), ("b", "1"), ("c", "2")):
+        labelled = [
+            config_map("a", key=value) | {"metadata": {"name": "a", "labels": {"in": name}}} for value in values
+        ]
+        write({f"{name}/kustomization.yaml": {"resources": ["a.yaml"]}, f"{name}/a.yaml": stream(*labelled)})
+    assert [file for file, _ in load().distinct()] == ["a/a.yaml", "a/a.yaml", "c/a.yaml"]
+
+
+def test_report_gets_the_files_and_warnings() -> None:
+    loading.Manifests([], ["a"], {"a": "hidden", "b": "empty"}, [("a", "incomplete")]).add_to(report := Report())
+    assert (report.files, [(it.file, it.severity, it.message) for it in report.findings]) == (
+        {"a": "", "b": "empty"},
+        [("a", "warning", "incomplete")],
+    )
+
+
+@needs_kustomize
+def test_revision_has_the_names_of_git_and_the_overlays_of_the_working_tree(monkeypatch: pytest.MonkeyPatch) -> None:
+    write(
+        {
+            "app/prod/kustomization.yaml": {"resources": ["../base"]},
+            "app/prod/README": "",
+            "app/prod/bad.yaml": "kind: [",
+        }
+    )
+    write({"app/base/kustomization.yaml": {"resources": ["a.yaml"]}, "app/base/a.yaml": config_map("old")})
+    write({"app/prod/remote/kustomization.yaml": {"resources": ["https://example.com/a"]}})
+    commit()
+    write({"app/base/a.yaml": config_map("new")})
+    monkeypatch.chdir("app")
+    manifests = load("old:./prod")
+    (document,) = documents.objects(manifests.inputs)
+    assert (document.value["metadata"]["name"], document.file) == ("old", "old:app/base/a.yaml")
+    assert (document.origin, list(errors(manifests))) == (
+        Origin("old:./prod", Overlay("prod")),
+        ["old:./prod/bad.yaml"],
+    )
+    assert manifests.used == ["old:./prod/bad.yaml", "old:./prod/kustomization.yaml"]
+    assert list(manifests.skipped) == ["old:./prod/README", "old:./prod/remote/kustomization.yaml"]
+    assert [file for file, _ in manifests.warnings] == ["old:./prod/remote/kustomization.yaml"]
+    assert names("old:app/base", "base") == ["new", "old"]
+
+
+@pytest.mark.parametrize(
+    ("path", "message"),
+    [("gone", "gone does not exist"), ("old:gone", "neither a file nor"), ("new:.", "neither a file nor")],
+)
+def test_missing_source_is_rejected(path: str, message: str) -> None:
+    write({"a.yaml": config_map("a")})
+    commit()
+    with pytest.raises(NoInput, match=message):
+        load(path)

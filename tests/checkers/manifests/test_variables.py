@@ -1,0 +1,76 @@
+"""Substituting variables as Flux does."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from crdkit.checkers.manifests import documents, variables
+from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.origin import Origin, Substitution
+
+VALUES = {"N": "2", "EMPTY": "", "SECRET": variables.UNKNOWN, "TEXT": "a: ["}
+
+
+def document(text: str, substitution: Substitution = Substitution.POSSIBLE) -> Document:
+    (parsed,) = documents.parsed(documents.parse(text.encode(), "a.yaml"))
+    return replace(parsed, origin=Origin(substitution=substitution))
+
+
+@pytest.mark.parametrize(
+    ("text", "value", "unresolved"),
+    [
+        ("${N}", 2, ""),
+        ("'${N}'", "2", ""),
+        ('"${N}"', "2", ""),
+        ("a${N}${N}", "a22", ""),
+        ("${ N }", 2, ""),
+        ("${EMPTY}", None, ""),
+        ("${TEXT}", "a: [", ""),
+        ("${N:=3}", 2, ""),
+        ("${M:=3}", 3, ""),
+        ("${M:-true}", True, ""),
+        ("${M=3}", 3, ""),
+        ("${EMPTY:=3}", 3, ""),
+        ("${M:=${N}}", 2, ""),
+        ("${M:=${O}}", "${O}", "O"),
+        ("$${N} $N $$N", "${N} $N $$N", ""),
+        ("${M}-${N}", "${M}-2", "M"),
+        ("${SECRET:=3}", "${SECRET:=3}", "SECRET"),
+        ("${N/2/3}", "${N/2/3}", "N"),
+        ("${#N}", "${#N}", "N"),
+        ("\n- ${N}:\n    b: ${N}", [{"2": {"b": 2}}], ""),
+        ("|-\n  ${N}\n  ${N}", "2\n2", ""),
+    ],
+)
+def test_substitute(text: str, value: object, unresolved: str) -> None:
+    result = variables.substitute(document(f"a: {text}"), VALUES)
+    assert (result.value, result.unresolved) == ({"a": value}, frozenset(unresolved.split()))
+
+
+def test_default_does_not_apply_if_any_variable_may_be_set() -> None:
+    result = variables.substitute(document("a: ${N:=1} ${M:=1}"), {variables.OTHERS: variables.UNKNOWN, "N": "2"})
+    assert (result.value, result.unresolved) == ({"a": "2 ${M:=1}"}, {"M"})
+
+
+def test_flux_drops_unnecessary_quotes() -> None:
+    assert variables.substitute(document('a: "${N}"', Substitution.POST_BUILD), VALUES).value == {"a": 2}
+
+
+@pytest.mark.parametrize(
+    "original",
+    [
+        document("a: b"),
+        document("a: ${N}", Substitution.NEVER),
+        document("a: ${N}\nmetadata: {labels: {kustomize.toolkit.fluxcd.io/substitute: disabled}}"),
+        document("a: ${N}\nmetadata: {annotations: {kustomize.toolkit.fluxcd.io/substitute: disabled}}"),
+    ],
+)
+def test_object_is_left_alone(original: Document) -> None:
+    assert variables.substitute(original, VALUES) is original
+
+
+def test_object_is_substituted_only_once() -> None:
+    once = variables.substitute_all(documents.parse(b"a: $${N}\n---\n[", "a.yaml"), VALUES)
+    assert (once[0].document.value, variables.substitute_all(once, VALUES)) == ({"a": "${N}"}, once)

@@ -1,0 +1,85 @@
+"""Variations of a sample custom resource."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.samples import variations
+from crdkit.checkers.samples.sampler import Sampler
+
+STRING, INTEGER, BOOLEAN = ({"type": name} for name in ("string", "integer", "boolean"))
+MAP = {"type": "object", "additionalProperties": STRING}
+
+
+def fields(**properties: Any) -> dict[str, Any]:
+    return {"type": "object", "properties": properties}
+
+
+def vary(schema: dict[str, Any], spec: dict[str, Any], scope: str = "Namespaced") -> list[str]:
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": fields(spec=schema)}}
+    names = {"plural": "kites", "kind": "Kite"}
+    manifest = {
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        "metadata": {"name": "kites.example.com"},
+        "spec": {"group": "example.com", "scope": scope, "names": names, "versions": [version]},
+    }
+    sample = {
+        "apiVersion": "example.com/v1",
+        "kind": "Kite",
+        "metadata": {"name": "a", "namespace": "default"},
+        "spec": spec,
+    }
+    return [str(each) for each, _ in variations.variations(sample, Sampler(CRD.from_manifest(manifest, DEFAULT), "v1"))]
+
+
+@pytest.mark.parametrize(
+    ("schema", "value", "changed"),
+    [
+        (INTEGER, 1, "2"),
+        (INTEGER | {"maximum": 3}, 3, "2"),
+        (BOOLEAN, True, "false"),
+        (STRING, "nginx:1.9", '"nginx:1.10"'),
+        (STRING, "10Gi", '"11Gi"'),
+        (STRING, "ClusterIP", '"NodePort"'),
+        (STRING | {"enum": ["Red", "Blue"]}, "Red", '"Blue"'),
+        (STRING, "web", '"web-edited"'),
+    ],
+)
+def test_each_value_is_changed_and_removed(schema: dict[str, Any], value: object, changed: str) -> None:
+    assert sorted(vary(fields(a=schema), {"a": value})) == ["remove spec.a", f"set spec.a to {changed}"]
+
+
+def test_usual_fields_come_first_and_large_types_add_few() -> None:
+    pod = fields(annotations=MAP, affinity=fields(required=BOOLEAN), spec=fields(nested=fields(host=BOOLEAN)))
+    assert vary(fields(paused=BOOLEAN, size=INTEGER, pod=pod) | {"required": ["size"]}, {"size": 1}) == [
+        "set spec.size to 2",
+        'set spec.pod.annotations to {"example.com/edited":"yes"}',
+        "set spec.paused to true",
+    ]
+
+
+def test_what_the_crd_rejects_or_defaults_back_is_left_out() -> None:
+    immutable = INTEGER | {"x-kubernetes-validations": [{"rule": "self == oldSelf"}]}
+    schema = fields(fixed=immutable, size=INTEGER | {"default": 1}, protocol=STRING) | {
+        "required": ["fixed", "protocol"]
+    }
+    assert vary(schema, {"fixed": 1, "protocol": "TCP"}) == ["set spec.size to 2"]
+
+
+def test_a_sample_that_only_a_webhook_completes_is_varied_too() -> None:
+    schema = fields(size=INTEGER, zone=STRING) | {"required": ["size", "zone"]}
+    assert vary(schema, {"size": 1}) == ["set spec.size to 2"]
+
+
+def test_a_cluster_scoped_sample_is_varied_although_it_names_a_namespace() -> None:
+    assert "set spec.size to 2" in vary(fields(size=INTEGER), {"size": 1}, "Cluster")
+
+
+def test_the_number_is_limited() -> None:
+    names = [f"field{number}" for number in range(200)]
+    assert len(vary(fields(**dict.fromkeys(names, BOOLEAN)), {})) == variations.MAX_VARIATIONS

@@ -1,0 +1,3 @@
+from tests.checkers.manifests.repository import project
+
+__all__ = ["project"]

@@ -1,0 +1,34 @@
+"""Merging the reports for several Kubernetes versions."""
+
+from __future__ import annotations
+
+from crdkit.apimachinery.meta.version import V1_33, V1_34
+from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
+from crdkit.checkers.validate import versions
+
+
+def error(subject: Subject, message: str) -> Finding:
+    return Finding(subject, 1, Severity.ERROR, "", message)
+
+
+def test_objects_are_matched_by_name_and_position() -> None:
+    a, twin = Subject("f", 0, "a"), Subject("f", 1, "a")
+    added, moved, moved_twin, skipped = (Subject("f", number, name) for number, name in enumerate("baac"))
+    old = Report([error(a, "both"), error(twin, "old")], [a, twin], partial={twin: "partly"}, hints=["one"])
+    old.files = {"x": "", "y": "unused", "z": "unused"}
+    new = Report(
+        [error(moved, "both"), error(moved, "old")], [added, moved, moved_twin], {skipped: "why"}, hints=["one", "two"]
+    )
+    new.files = {"x": "unused", "y": "", "z": "unused"}
+    combined = versions.combine({V1_33: old, V1_34: new})
+    assert [(it.subject, it.message) for it in combined.findings] == [
+        (a, "both"),
+        (twin, "old (Kubernetes 1.33)"),
+        (a, "old (Kubernetes 1.34)"),
+    ]
+    assert (combined.checked, combined.partial, combined.skipped) == (
+        [a, twin, Subject("f", 2, "b")],
+        {twin: "partly"},
+        {"why": 1},
+    )
+    assert (combined.files, combined.hints) == ({"x": "", "y": "", "z": "unused"}, ["one", "two"])

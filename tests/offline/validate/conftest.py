@@ -1,3 +1,0 @@
-from tests.manifests.repository import project
-
-__all__ = ["project"]
