@@ -159,6 +159,13 @@ def test_chart_cannot_use_the_network() -> None:
     assert not errors(manifests)
 
 
+@needs_helm
+def test_schema_that_refers_to_a_missing_file_is_an_error() -> None:
+    chart()
+    write({"chart/values.schema.json": {"$ref": "missing.json"}})
+    assert "missing.json" in errors(load())["chart/Chart.yaml"]
+
+
 @needs_links
 @pytest.mark.parametrize("link", ["chart/file", "shared/file", "values"])
 def test_link_that_leaves_the_checkout_is_an_error(link: str, tmp_path: Path) -> None:

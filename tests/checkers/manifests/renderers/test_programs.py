@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from pathlib import Path
 
 import pytest
 
@@ -41,3 +42,53 @@ def test_program_that_hangs_is_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(programs, "_TIMEOUT_SECONDS", 0.1)
     with pytest.raises(DocumentError, match="timed out"):
         run("time.sleep(60)")
+
+
+def failure_message(code: str) -> str:
+    with pytest.raises(DocumentError) as failure:
+        run(code)
+    return str(failure.value).partition(" failed: ")[2].removesuffix(" (if it needs options, use --x)")
+
+
+@pytest.mark.parametrize(
+    ("stderr", "message"),
+    [
+        (
+            'E1226 13:44:39.577384   25825 run.go:72] "command failed" err="unknown field \\"é\\""',
+            'error: unknown field "é"',
+        ),
+        (
+            'E0102 03:04:05.000006 1234567 run.go:72] "command failed" err=<\n\tline 1: a\n\tline 2: b\n >',
+            "error: line 1: a line 2: b",
+        ),
+        ('E1226 13:44:39.577384 1 run.go:72] "command failed" err="a \\x00"', 'error: "a \\x00"'),
+        ("W1226 13:44:39.577384   25825 loader.go:222] no config\nerror: bad", "no config error: bad"),
+        ("2026/12/26 13:44:39 well-defined vars\nError: bad", "well-defined vars Error: bad"),
+        ('time=2026-12-26T13:44:39.577+01:00 level=INFO msg="a"', 'level=INFO msg="a"'),
+        ('time="2026-12-26T13:44:39Z" level=error msg="a"', 'level=error msg="a"'),
+    ],
+)
+def test_message_has_no_time_or_process_id(stderr: str, message: str) -> None:
+    assert failure_message(f"sys.exit({stderr!r})") == message
+
+
+@pytest.mark.parametrize(
+    "stderr",
+    [
+        "Error: 2026/12/26 13:44:39 is not a date",
+        'error: bad value time="2026-12-26T13:44:39Z" in a.yaml',
+        "error: cannot read /tmp/project-123456789/a.yaml",
+    ],
+)
+def test_message_keeps_the_times_and_paths_of_the_input(stderr: str) -> None:
+    assert failure_message(f"sys.exit({stderr!r})") == stderr
+
+
+def test_message_has_no_temporary_path() -> None:
+    code = 'sys.exit(f\'no {os.getenv("TMPDIR")}/kustomize-helm-{os.getpid()}/v1.yaml in {os.getenv("TMPDIR")}\')'
+    assert failure_message(code) == "no $TMPDIR/kustomize-helm-/v1.yaml in $TMPDIR"
+
+
+def test_temporary_files_of_the_program_are_removed() -> None:
+    path = run("import tempfile; print(tempfile.mkdtemp())").strip()
+    assert not Path(path.decode()).exists()

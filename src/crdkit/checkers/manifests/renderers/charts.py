@@ -196,8 +196,11 @@ def _cached(key: tuple[str, str], arguments: list[str]) -> Path:
         cache.mkdir(exist_ok=True)
         with tempfile.TemporaryDirectory(dir=cache) as temporary:
             command = ["helm", "pull", "--untar", f"--untardir={temporary}/chart", f"--destination={temporary}"]
-            # A URL in the repository's index could otherwise make Helm run a plugin.
-            programs.run([*command, *arguments], allow_remote=True, HELM_PLUGINS=f"{temporary}/none")
+            try:
+                # A URL in the repository's index could otherwise make Helm run a plugin.
+                programs.run([*command, *arguments], allow_remote=True, HELM_PLUGINS=f"{temporary}/none")
+            except DocumentError as error:
+                raise DocumentError(str(error).replace(f"{temporary}{os.sep}", ""), 1) from error
             for chart in Path(temporary).glob(f"chart/*/{CHART}") if not target.exists() else ():
                 chart.parent.rename(target)
         for stale in cache.glob(f"{target.name.partition('-')[0]}-*"):
