@@ -6,6 +6,8 @@ LOCK   := requirements-dev.lock
 PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check
 # Four workers even on two cores, because many tests wait for other processes.
 PYTEST := pytest -n 4 --dist worksteal
+PASSED := build/passed-tests.txt
+EXTRAS := cluster,etcd,upgrade
 SHARED ?= ../shared
 TOOLS  ?= $(CURDIR)/.tools
 export PATH := $(TOOLS)/bin:$(PATH)
@@ -13,7 +15,7 @@ export PATH := $(TOOLS)/bin:$(PATH)
 # Tests that start server processes or third-party clients.
 INTEGRATION := tests/clients tests/compat tests/console tests/docs tests/e2e tests/soak tests/test_benchmarks.py
 
-.PHONY: help run test test-slow test-all lint types docs quick-starts console console-check coverage test-lowest test-newest fuzz soak compat compat-tables compat-sync bench bench-parts lock clean
+.PHONY: help run test test-all test-remaining lint types docs quick-starts console console-check coverage test-lowest test-newest fuzz soak compat compat-tables compat-sync bench bench-parts lock clean
 
 run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 	$(BIN)/crdkit serve
@@ -21,13 +23,15 @@ run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "%-14s %s\n", $$1, $$2}' Makefile
 
-test: lint types ## Lint, check types and run the tests that are not marked slow (under five minutes)
-	$(BIN)/$(PYTEST) -m 'not slow'
+test: lint types ## Lint, check types and run the tests that are not slow, with the programs that this machine has
+	$(BIN)/$(PYTEST) -m 'not slow' --write-passed=$(PASSED)
 
-test-slow: $(STAMP) ## Run the tests that are marked slow
-	$(BIN)/$(PYTEST) -m slow
+test-all: test ## Do the same, then install the programs that the tests use and run the rest; needs micromamba
+	$(MAKE) --no-print-directory test-remaining
 
-test-all: test test-slow ## Lint, check types and run all tests
+test-remaining: $(STAMP) tools ## Install those programs, and run the tests that did not pass in the last make test
+	$(MAKE) --no-print-directory console/node_modules
+	$(BIN)/$(PYTEST) --deselect-passed=$(PASSED)
 
 lint: $(STAMP) ## Check style, formatting and import contracts
 	$(BIN)/ruff check
@@ -56,12 +60,12 @@ coverage: $(STAMP) ## Run the tests and write a coverage report to htmlcov/
 
 test-lowest: $(STAMP) ## Run the unit tests on the oldest dependency versions that pyproject.toml allows
 	$(BIN)/uv venv --quiet --clear --python 3.11 .venv-lowest
-	$(BIN)/uv pip install --quiet --python .venv-lowest --resolution lowest-direct --editable '.[cluster,etcd]' --group test
+	$(BIN)/uv pip install --quiet --python .venv-lowest --resolution lowest-direct --editable '.[$(EXTRAS)]' --group test
 	.venv-lowest/bin/$(PYTEST) -q $(addprefix --ignore=,$(INTEGRATION))
 
 test-newest: $(STAMP) ## Run the unit tests on the newest dependency versions; the HTTP code relies on uvicorn's and aiohttp's internals
 	$(BIN)/uv venv --quiet --clear --python $(BIN)/python .venv-newest
-	$(BIN)/uv pip install --quiet --python .venv-newest --upgrade --editable '.[cluster,etcd]' --group test
+	$(BIN)/uv pip install --quiet --python .venv-newest --upgrade --editable '.[$(EXTRAS)]' --group test
 	.venv-newest/bin/$(PYTEST) -q $(addprefix --ignore=,$(INTEGRATION))
 
 fuzz: $(STAMP) ## Send mutated requests for five minutes; pass options as FUZZ="--seconds 60 --seed 1"
@@ -71,7 +75,7 @@ fuzz: $(STAMP) ## Send mutated requests for five minutes; pass options as FUZZ="
 differential: $(STAMP) tools ## Send random requests to crdkit and a real kube-apiserver; pass options as DIFFERENTIAL="--seed 1"
 	$(BIN)/python -m tests.differential $(DIFFERENTIAL)
 
-soak: $(STAMP) ## Run the long memory, watch and failover tests (about an hour)
+soak: $(STAMP) tools ## Run the long memory, watch, failover and power-loss tests (about an hour)
 	CRDKIT_SOAK=long $(BIN)/pytest -s tests/soak tests/e2e/test_two_servers.py tests/e2e/test_migration_takeover.py tests/e2e/history
 
 compat: $(STAMP) ## Replay every recorded case for every version, and print a score for each area
@@ -92,7 +96,7 @@ bench-parts: $(STAMP) ## Time start-up, the test server, the simulation, --exec 
 
 .PHONY: tools lint-workflows dist smoke
 
-tools: ## Install Kubernetes' programs, Helm, actionlint and shellcheck from conda-forge; needs micromamba
+tools: ## Install the programs that the checks use, such as kubectl, Helm and etcd, into .tools; needs micromamba
 	scripts/install-tools '$(TOOLS)'
 
 lint-workflows: ## Check the GitHub workflows and the shell scripts; needs actionlint and shellcheck
@@ -112,7 +116,7 @@ lock: ## Update the lock file after changing dependencies in pyproject.toml
 		pyproject.toml --all-extras --group dev --group clients --group docs --output-file $(LOCK)
 
 clean: ## Remove virtual environments and caches
-	rm -rf $(VENV) .venv-lowest .venv-newest .tools dist .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov console/node_modules
+	rm -rf $(VENV) .venv-lowest .venv-newest .tools build dist .mypy_cache .ruff_cache .pytest_cache .hypothesis .coverage htmlcov console/node_modules
 
 console/node_modules: console/package-lock.json
 	cd console && npm ci --no-audit --no-fund
@@ -132,5 +136,5 @@ $(VENV)/.docs: $(BIN)/python pyproject.toml $(LOCK)
 
 $(STAMP): $(BIN)/python pyproject.toml $(LOCK)
 	$(PIP) --upgrade 'pip>=25.1'
-	$(PIP) --constraint $(LOCK) --editable '.[cluster,etcd]' --group dev --group clients
+	$(PIP) --constraint $(LOCK) --editable '.[$(EXTRAS)]' --group dev --group clients
 	touch $@ $(VENV)/.served

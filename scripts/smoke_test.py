@@ -35,7 +35,17 @@ def main() -> None:
         options = ("--quiet", "--disable-pip-version-check", "--no-compile", "--only-binary=:all:")
         tests = shutil.copy(ROOT / "tests/smoke/test_installation.py", directory)
         run(directory, sys.executable, "-m", "venv", "venv")
-        run(directory, python, "-m", "pip", "install", *options, f"{wheels[0]}[cluster]", "pytest", "pytest-timeout")
+        run(
+            directory,
+            python,
+            "-m",
+            "pip",
+            "install",
+            *options,
+            f"{wheels[0]}[cluster,upgrade]",
+            "pytest",
+            "pytest-timeout",
+        )
         run(directory, python, "-m", "pytest", "-q", "-ra", "-Werror", "--timeout=120", "-o", "markers=slow", tests)
 
 

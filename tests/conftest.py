@@ -13,6 +13,8 @@ from hypothesis import HealthCheck, settings
 
 from tests.support.etcd import Etcd, running
 
+pytest_plugins = ["tests.support.skips"]
+
 # Many container images turn bytecode caching off. Each of the hundreds of subprocesses would then compile crdkit again.
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 sys.dont_write_bytecode = False
@@ -25,7 +27,9 @@ if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
     signal.signal(signal.SIGINT, lambda *_: None)
 
 collect_ignore = (
-    [] if os.name == "posix" else ["envtest", "supervision", "cli/commands/test_envtest.py", "cli/commands/test_run.py"]
+    []
+    if os.name == "posix"
+    else ["testing/envtest", "simulation/supervision", "cli/commands/test_envtest.py", "cli/commands/test_run.py"]
 )
 
 settings.register_profile("default", deadline=None, suppress_health_check=[HealthCheck.too_slow])

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import shutil
 import xml.etree.ElementTree as ET
 
 import pytest
@@ -12,6 +11,8 @@ from benchmarks import __main__ as command
 from benchmarks import gateway, programs, simulation, startup, tools
 from benchmarks.compare import report
 from benchmarks.compare.__main__ import compare, parse_arguments
+from tests.support.programs import needs_helm
+from tests.support.requirements import Requirement
 
 pytestmark = pytest.mark.slow
 
@@ -22,12 +23,12 @@ def test_test_server_benchmark():
     assert all(row.value > 0 for row in tools.measure_test_server(SECONDS))
 
 
-@pytest.mark.skipif(not gateway.available(), reason="the Gateway API CRDs are not available")
+@Requirement.SHARED_DATA.skip_unless(gateway.available())
 def test_gateway_api_benchmark():
     assert all(row.value > 0 for row in gateway.measure(SECONDS))
 
 
-@pytest.mark.skipif(not gateway.available(), reason="the public CRDs are not available")
+@Requirement.SHARED_DATA.skip_unless(gateway.available())
 def test_reset_benchmark():
     assert [row.value > 0 for row in tools.measure_reset(SECONDS, count=1)] == [True, True]
 
@@ -48,7 +49,7 @@ def test_simulation_benchmark():
     assert all(row.value > 0 for row in simulation.measure(SECONDS, large=5))
 
 
-@pytest.mark.skipif(not shutil.which("helm"), reason="needs Helm")
+@needs_helm
 def test_exec_benchmark():
     assert [row.value > 0 for row in programs.measure(SECONDS)] == [True, True]
 

@@ -16,7 +16,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
@@ -35,11 +35,9 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq etcd-server strace
-      - run: make tools lint-workflows
-      - run: CRDKIT_REQUIRE_BROWSER=1 make console-check test-all
-      - run: make quick-starts
-        if: matrix.python == '3.11'
+      # Ubuntu 24.04 restricts unprivileged user namespaces. .ci/run fails if the isolation tests are skipped.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - run: bash .ci/run
 
   lowest-dependencies:
     runs-on: ubuntu-24.04
@@ -52,18 +50,6 @@ jobs:
         with:
           python-version: "3.11"
       - run: make test-lowest
-
-  docs:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 10
-    steps:
-      - uses: actions/checkout@v6
-        with:
-          persist-credentials: false
-      - uses: actions/setup-python@v6
-        with:
-          python-version: "3.11"
-      - run: make docs
 
   dist:
     runs-on: ubuntu-24.04

@@ -8,7 +8,7 @@ from tests.compat import recorded, tables
 from tests.compat.case_files import BASE_VERSION
 from tests.compat.known_failures import KNOWN_FAILURES, KnownFailure
 from tests.compat.recorded import Run
-from tests.support.programs import INSTALL_HINT
+from tests.support.requirements import Requirement
 
 pytestmark = pytest.mark.timeout(900)
 
@@ -28,7 +28,7 @@ def test_cases_without_kubectl(run: Run) -> None:
 def test_cases_with_kubectl(run: Run) -> None:
     cases = recorded.tested_cases(run) & run.kubectl_cases()
     if cases and not run.kubectl:
-        pytest.skip(f"needs kubectl {run.kubectl_version}: {INSTALL_HINT}")
+        Requirement.KUBECTL.skip()
     assert recorded.unexpected(run, recorded.replay_with_retries(run, cases)) == []
 
 

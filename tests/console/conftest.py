@@ -3,21 +3,16 @@
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Iterator
 
 import pytest
 
 from tests.console.ui_process import CHROMIUM, DEMO, ROOT, UiProcess, ui_process
+from tests.support.requirements import Requirement
 from tests.support.waiting import TIMEOUT
 
 UNUSED_FEATURES = "PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess"
 """With these, Chromium starts extra processes for each new window, which takes a quarter of the tests' CPU time."""
-
-
-def _require(is_available: object, reason: str) -> None:
-    if not is_available:
-        (pytest.fail if os.environ.get("CRDKIT_REQUIRE_BROWSER") else pytest.skip)(reason)
 
 
 @pytest.fixture(scope="module")
@@ -28,7 +23,8 @@ def ui() -> Iterator[UiProcess]:
 
 @pytest.fixture(scope="module")  # Playwright's event loop must be gone before asynchronous tests run.
 def browser():
-    _require(CHROMIUM, "needs Chromium or Chrome on the PATH")
+    if CHROMIUM is None:
+        Requirement.CHROMIUM.skip()
     from playwright.sync_api import expect, sync_playwright
 
     expect.set_options(timeout=TIMEOUT * 1000)
@@ -64,5 +60,6 @@ def visit(page, ui):
 @pytest.fixture
 def axe_source() -> str:
     path = ROOT / "console/node_modules/axe-core/axe.min.js"
-    _require(path.exists(), "needs axe-core, which `make console-check` installs")
+    if not path.exists():
+        Requirement.AXE.skip()
     return path.read_text()

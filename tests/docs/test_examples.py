@@ -15,11 +15,13 @@ import pytest
 
 from tests.docs.pages import PAGES, ROOT, Block, code_blocks
 from tests.docs.terminal import Terminal, open_terminal
+from tests.support.requirements import Requirement
 
 pytestmark = pytest.mark.skipif(os.name != "posix" or not shutil.which("bash"), reason="needs bash")
 
 INSTALL = bool(os.environ.get("CRDKIT_DOCS_INSTALL"))
 """Whether to run the installation steps, instead of using the crdkit that runs the tests."""
+PROGRAMS = {"go": Requirement.GO, "kubectl": Requirement.KUBECTL, "helm": Requirement.HELM}
 PIP_DIRECTORIES = (".pip", ".config/pip", ".cache/pip")
 
 
@@ -63,11 +65,11 @@ def test_page(page: str, terminal: Terminal) -> None:
     commands = "".join(block.source for block in blocks if not block.filename)
     for program in re.findall(r"\b(go|kubectl|helm) ", commands):
         if terminal.run(f"command -v {program}")[0]:
-            pytest.skip(f"needs {program}")
+            PROGRAMS[program].skip()
     if "go test" in commands:
-        status, output = terminal.run("(cd && go list -m sigs.k8s.io/controller-runtime@latest)")
+        status, _ = terminal.run("(cd && go list -m sigs.k8s.io/controller-runtime@latest)")
         if status:
-            pytest.skip(f"needs a Go module proxy: {output}")
+            Requirement.GO.skip()
     terminal.follow(blocks)
 
 

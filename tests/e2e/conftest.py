@@ -10,7 +10,8 @@ from crdkit.testing import Server
 from tests.e2e.kubectl import Kubectl
 from tests.e2e.server_pair import ServerPair, etcd_prefix
 from tests.support.etcd import Etcd
-from tests.support.programs import KUBECTL_VERSIONS, needs_kubectl, slow_unless_newest
+from tests.support.programs import KUBECTL_VERSIONS, slow_unless_newest
+from tests.support.requirements import Requirement
 
 _VERSIONS = [pytest.param(each, marks=slow_unless_newest(each, KUBECTL_VERSIONS)) for each in KUBECTL_VERSIONS]
 
@@ -19,7 +20,7 @@ _VERSIONS = [pytest.param(each, marks=slow_unless_newest(each, KUBECTL_VERSIONS)
 def kubectl(apiserver: Server, tmp_path: Path, request: pytest.FixtureRequest) -> Kubectl:
     """Provide each installed version of kubectl."""
     if request.param is None:
-        pytest.skip(needs_kubectl.kwargs["reason"])
+        Requirement.KUBECTL.skip()
     return Kubectl(KUBECTL_VERSIONS[request.param], apiserver.kubeconfig, tmp_path / "cache")
 
 

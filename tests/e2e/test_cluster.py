@@ -11,10 +11,11 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from tests.e2e.kubectl import NEWEST, Kubectl
+from tests.support.requirements import Requirement
 from tests.support.shared_data import SHARED
 
 INSTALLS = SHARED / "installs"
-NO_INSTALLS = pytest.param(None, marks=pytest.mark.skip(reason=f"needs operators' install manifests in {INSTALLS}"))
+NO_INSTALLS = pytest.param(None, marks=pytest.mark.skip(reason=Requirement.SHARED_DATA.reason))
 
 pytestmark = pytest.mark.parametrize("kubectl", NEWEST, indirect=True)
 

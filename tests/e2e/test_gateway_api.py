@@ -9,13 +9,14 @@ import pytest
 import yaml
 
 from tests.e2e.kubectl import NEWEST, Kubectl
+from tests.support.requirements import Requirement
 from tests.support.shared_data import SHARED
 
 PUBLIC_CRDS = SHARED / "crds"
 GATEWAY_API = PUBLIC_CRDS / "gateway-api"
 RECORDED_RESPONSES = PUBLIC_CRDS / "verdicts-1.36.json"
 
-pytestmark = pytest.mark.skipif(not GATEWAY_API.is_dir(), reason="needs the public CRDs in $SHARED/crds")
+pytestmark = Requirement.SHARED_DATA.skip_unless(GATEWAY_API.is_dir())
 
 
 def accepted_samples() -> list[dict[str, Any]]:

@@ -6,16 +6,14 @@ import shutil
 import subprocess
 from contextlib import ExitStack
 
-import pytest
-
 from crdkit.testing import Server
-from tests.support.programs import INSTALL_HINT
+from tests.support.requirements import Requirement
 from tests.workloads.steps import manifest
 
 PROGRAMS = ("kube-controller-manager", "kube-scheduler")
 
 
-@pytest.mark.skipif(not all(map(shutil.which, PROGRAMS)), reason=f"needs {' and '.join(PROGRAMS)}: {INSTALL_HINT}")
+@Requirement.CONTROL_PLANE.skip_unless(all(map(shutil.which, PROGRAMS)))
 def test_stateful_set_with_a_claim_becomes_ready() -> None:
     claim = manifest("PersistentVolumeClaim", "data", {}, {})
     with Server(simulate=True, controllers=False, kube_version="1.34", timeout=90) as server, ExitStack() as stack:

@@ -13,14 +13,14 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
-import pytest
-
 from crdkit.apiserver.storage.etcd.settings import Endpoint, EtcdSettings
+from tests.support.programs import version_of
+from tests.support.requirements import Requirement
 from tests.support.waiting import wait_until
 
-PROGRAM: Final = shutil.which("etcd")
+PROGRAM: Final = shutil.which("etcd") if version_of("etcd", "--version") >= (3, 4) else None
 
-needs_etcd = pytest.mark.skipif(PROGRAM is None, reason="etcd is not installed")
+needs_etcd = Requirement.ETCD.skip_unless(PROGRAM)
 
 
 def free_ports(count: int) -> list[int]:
@@ -59,7 +59,7 @@ class Etcd:
 
     def start(self) -> None:
         if PROGRAM is None:
-            pytest.skip("etcd is not installed")
+            Requirement.ETCD.skip()
         log = (self.directory / "log").open("ab")
         self._process = subprocess.Popen(
             [

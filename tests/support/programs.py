@@ -1,6 +1,6 @@
-"""Find kubectl and Helm on the PATH. Further versions are named like ``kubectl-1.33`` or ``helm-3``.
+"""Find the programs that tests use on the PATH. One that is too old, or does not run, counts as missing.
 
-Run as a module, this fails if any test would be skipped because one of these programs is missing.
+Further versions of kubectl and Helm are named like ``kubectl-1.33`` or ``helm-3``.
 """
 
 from __future__ import annotations
@@ -9,33 +9,61 @@ import os
 import re
 import shutil
 import subprocess
-import sys
+from functools import cache
 from pathlib import Path
 from typing import Final
 
 import pytest
 
-INSTALL_HINT: Final = "put it on the PATH, or run make tools"
+from tests.support.requirements import Requirement
+
+Version = tuple[int, int]
+
+OLDEST_HELM: Final = (3, 17)
+OLDEST_KUBECTL: Final = (1, 32)
+"""The oldest client of the server. The kustomize in older versions can still render manifests."""
+OLDEST_KUBECTL_FOR_KUSTOMIZE: Final = (1, 27)
+OLDEST_KUSTOMIZE: Final = (5, 0)
 
 
-def _find(name: str, version_flag: str, oldest: tuple[int, int]) -> dict[str, Path]:
+@cache
+def version_of(program: str, *arguments: str) -> Version:
+    """Return the major and minor version that a program prints, or (0, 0) if it is missing or fails."""
+    try:
+        output = subprocess.run([program, *arguments], capture_output=True, check=True).stdout
+    except (OSError, subprocess.CalledProcessError):
+        return (0, 0)
+    match = re.search(rb"(\d+)\.(\d+)", output)
+    return (int(match[1]), int(match[2])) if match else (0, 0)
+
+
+def _find(name: str, version_flag: str, oldest: Version) -> dict[str, Path]:
     """Return the executable for each installed ``major.minor`` version from ``oldest`` on, newest last."""
     suffixed = {path.name for directory in os.get_exec_path() for path in Path(directory).glob(f"{name}-[0-9]*")}
-    found: dict[tuple[int, int], Path] = {}
-    for program in filter(None, map(shutil.which, [*sorted(suffixed), name])):
-        output = subprocess.run([program, "version", version_flag], capture_output=True, check=False).stdout
-        if match := re.search(rb"v(\d+)\.(\d+)", output):
-            found[int(match[1]), int(match[2])] = Path(program).absolute()
-    return {f"{major}.{minor}": path for (major, minor), path in sorted(found.items()) if (major, minor) >= oldest}
+    found: dict[Version, Path] = {}
+    for program in [*sorted(suffixed), name]:
+        version = version_of(program, "version", version_flag)
+        if version >= oldest:
+            found[version] = Path(shutil.which(program)).absolute()
+    return {f"{major}.{minor}": path for (major, minor), path in sorted(found.items())}
 
 
-KUBECTL_VERSIONS: Final = _find("kubectl", "--client", (1, 32))
+def _has_kustomize() -> bool:
+    """Return whether the program that crdkit would render kustomizations with is supported."""
+    if shutil.which("kustomize"):
+        return version_of("kustomize", "version") >= OLDEST_KUSTOMIZE
+    return version_of("kubectl", "version", "--client") >= OLDEST_KUBECTL_FOR_KUSTOMIZE
+
+
+KUBECTL_VERSIONS: Final = _find("kubectl", "--client", OLDEST_KUBECTL)
 KUBECTL: Final = next(reversed(KUBECTL_VERSIONS.values()), None)
 """The newest kubectl."""
-needs_kubectl = pytest.mark.skipif(KUBECTL is None, reason=f"needs kubectl 1.32 or later: {INSTALL_HINT}")
-
-HELM_VERSIONS: Final = {version.split(".")[0]: path for version, path in _find("helm", "--short", (3, 17)).items()}
+HELM_VERSIONS: Final = {version.split(".")[0]: path for version, path in _find("helm", "--short", OLDEST_HELM).items()}
 """The newest Helm of each major version."""
+
+needs_kubectl = Requirement.KUBECTL.skip_unless(version_of("kubectl", "version", "--client") >= OLDEST_KUBECTL)
+needs_kustomize = Requirement.KUBECTL.skip_unless(_has_kustomize())
+needs_helm = Requirement.HELM.skip_unless(version_of("helm", "version", "--short") >= OLDEST_HELM)
 
 
 def slow_unless_newest(version: str, installed: dict[str, Path]) -> list[pytest.MarkDecorator]:
@@ -46,19 +74,13 @@ def slow_unless_newest(version: str, installed: dict[str, Path]) -> list[pytest.
 def require_user_namespaces() -> None:
     """Skip the test unless this machine lets a user create namespaces."""
     if subprocess.call("unshare -Urnm mount -t tmpfs none /mnt", shell=True):
-        pytest.skip("needs user namespaces")
+        Requirement.USER_NAMESPACES.skip()
 
 
 def _helm_parameter(major: str) -> object:
-    missing = pytest.mark.skipif(major not in HELM_VERSIONS, reason=f"needs a recent Helm {major}: {INSTALL_HINT}")
-    marks = [missing, *slow_unless_newest(major, HELM_VERSIONS)]
+    marks = [Requirement.HELM.skip_unless(major in HELM_VERSIONS), *slow_unless_newest(major, HELM_VERSIONS)]
     return pytest.param(HELM_VERSIONS.get(major), id=f"helm-{major}", marks=marks)
 
 
 HELM_3: Final = _helm_parameter("3")
 HELM_4: Final = _helm_parameter("4")
-
-if __name__ == "__main__":
-    print(f"Found kubectl {list(KUBECTL_VERSIONS)} and Helm {list(HELM_VERSIONS)}")
-    if not (KUBECTL_VERSIONS.keys() >= {"1.32", "1.33"} and HELM_VERSIONS.keys() >= {"3", "4"}):
-        sys.exit("kubectl 1.32, kubectl 1.33, Helm 3 and Helm 4 are required")

@@ -9,6 +9,7 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT, V1_33, V1_36, KubeVersion
+from tests.support.requirements import Requirement
 from tests.support.shared_data import SHARED
 from tests.vectors.expressions import differences, load
 
@@ -32,5 +33,5 @@ def test_results_match_kube_apiserver(path: Path, kube: KubeVersion) -> None:
 def test_cel_conformance_suite() -> None:
     path = SHARED / "compat" / "cel" / "conformance.jsonl"
     if not path.exists():
-        pytest.skip("the CEL conformance suite is not part of this repository and was not found next to it")
+        Requirement.SHARED_DATA.skip()
     assert [vector["id"] for vector in load(path) if differences(vector, DEFAULT)] == []

@@ -23,6 +23,7 @@ from tests.checkers.widgets import (
     struct,
     version,
 )
+from tests.support.requirements import Requirement
 
 A = {"a": integer()}
 AB = {"a": integer(), "b": integer()}
@@ -235,7 +236,7 @@ def test_two_versions_of_one_crd():
     assert (change.path, change.proof.outcome, change.proof.example["spec"]) == ("spec.b", "pruned: spec.b", {"b": 1})
 
 
-@pytest.mark.skipif(not PAIRS.is_dir(), reason="the pairs of released CRDs are not available")
+@Requirement.SHARED_DATA.skip_unless(PAIRS.is_dir())
 def test_released_crds():
     labels = dict(line.split("\t")[:2] for line in (PAIRS / "CHANGES.tsv").read_text().splitlines()[1:])
     assert {name: verdict(PAIRS / name / "old.yaml", PAIRS / name / "new.yaml") for name in labels} == labels

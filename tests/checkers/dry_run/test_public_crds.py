@@ -6,6 +6,7 @@ import pytest
 
 from crdkit.apimachinery.meta.version import V1_33, V1_36, KubeVersion
 from tests.checkers import public_crds
+from tests.support.requirements import Requirement
 
 AVAILABLE = public_crds.DIRECTORY.is_dir()
 PROJECTS = (
@@ -23,7 +24,7 @@ PROJECTS = (
 """A small sample. ``python -m tests.checkers.public_crds`` compares all projects."""
 
 
-@pytest.mark.skipif(not AVAILABLE, reason="the public CRDs in ../shared/crds are not available")
+@Requirement.SHARED_DATA.skip_unless(AVAILABLE)
 @pytest.mark.parametrize("kube", [V1_33, V1_36], ids=str)
 def test_results_match_kube_apiserver(kube: KubeVersion) -> None:
     tally = public_crds.Tally()

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -14,8 +13,6 @@ import pytest
 from crdkit.checkers.manifests import documents, loading
 from crdkit.checkers.manifests.options import ReadOptions
 
-needs_kustomize = pytest.mark.skipif(not (shutil.which("kubectl") or shutil.which("kustomize")), reason="needs kubectl")
-needs_helm = pytest.mark.skipif(not shutil.which("helm"), reason="needs helm")
 needs_links = pytest.mark.skipif(sys.platform == "win32", reason="needs symbolic links")
 
 

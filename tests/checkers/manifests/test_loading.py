@@ -14,17 +14,8 @@ from crdkit.checkers.manifests.origin import Origin, Overlay
 from crdkit.checkers.manifests.renderers import plain
 from crdkit.checkers.manifests.renderers.base import Build, Renderer
 from crdkit.checkers.report.findings import Report
-from tests.checkers.manifests.repository import (
-    commit,
-    config_map,
-    errors,
-    load,
-    names,
-    needs_kustomize,
-    objects,
-    stream,
-    write,
-)
+from tests.checkers.manifests.repository import commit, config_map, errors, load, names, objects, stream, write
+from tests.support.programs import needs_kustomize
 
 
 class Links(Renderer):

@@ -18,6 +18,7 @@ from crdkit.checkers.remote.kubeconfig import load_context
 from crdkit.checkers.remote.managed_fields import convert_entries
 from crdkit.cli.main import main
 from crdkit.testing.server import Server
+from tests.support.requirements import Requirement
 from tests.support.waiting import wait_until
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -44,7 +45,7 @@ def kubeconfig(request):
         with Server(controllers=False) as server:
             yield server.kubeconfig
     else:
-        yield os.environ.get("CRDKIT_REFERENCE_KUBECONFIG") or pytest.skip("needs CRDKIT_REFERENCE_KUBECONFIG")
+        yield os.environ.get("CRDKIT_REFERENCE_KUBECONFIG") or Requirement.REAL_CLUSTER.skip()
 
 
 @pytest.fixture

@@ -22,6 +22,7 @@ from tests.checkers.widgets import (
     struct,
     version,
 )
+from tests.support.requirements import Requirement
 
 AB = {"a": integer(), "b": integer()}
 
@@ -117,7 +118,7 @@ def test_search_gives_up(spec):
         sample(load(spec))
 
 
-@pytest.mark.skipif(not public_crds.DIRECTORY.is_dir(), reason="the public CRDs are not available")
+@Requirement.SHARED_DATA.skip_unless(public_crds.DIRECTORY.is_dir())
 @pytest.mark.parametrize("project", ["gateway-api-standard", "karpenter-aws", "flux-source"])
 def test_public_crds(project):
     for file in (public_crds.DIRECTORY / project / "crds").iterdir():

@@ -18,6 +18,7 @@ from tests.checkers.public_crds import DIRECTORY
 from tests.checkers.validate.manifests import placed
 from tests.checkers.validate.test_validator import inputs, messages
 from tests.fuzz.mutations import mutate_json
+from tests.support.requirements import Requirement
 
 INSTALLS = DIRECTORY.parent / "installs"
 DEPLOYMENT = """apiVersion: apps/v1
@@ -146,7 +147,7 @@ def test_every_malformed_manifest_is_accounted_for(settings: Settings) -> None:
         assert {subject.number for subject in subjects} >= set(range(len(new)))
 
 
-@pytest.mark.skipif(not INSTALLS.is_dir(), reason="the manifests of public operators are not available")
+@Requirement.SHARED_DATA.skip_unless(INSTALLS.is_dir())
 def test_public_installs_are_valid(settings: Settings) -> None:
     manifests = read_source(str(INSTALLS))
     report = validate(manifests, settings)

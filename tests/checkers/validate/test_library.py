@@ -18,8 +18,9 @@ from crdkit.checkers.validate import crd_cache
 from crdkit.checkers.validate.library import CRDLibrary
 from crdkit.checkers.validate.validator import Settings, validate
 from tests.checkers.crontabs import crontab, make_crd, schema, version
-from tests.checkers.manifests.repository import commit, needs_kustomize, needs_links, stream, write
+from tests.checkers.manifests.repository import commit, needs_links, stream, write
 from tests.checkers.validate.manifests import placed
+from tests.support.programs import needs_kustomize
 
 CRONTAB = GroupKind("example.com", "CronTab")
 V1, V2, INVALID = make_crd(), make_crd(version("v2")), make_crd(scope="?")

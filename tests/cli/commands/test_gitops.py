@@ -11,19 +11,11 @@ import pytest
 
 from crdkit.testing import Server
 from tests.checkers.crontabs import crontab, make_crd
-from tests.checkers.manifests.repository import (
-    HOST_POD,
-    deployment,
-    flux,
-    namespace,
-    needs_kustomize,
-    obj,
-    project,
-    write,
-)
+from tests.checkers.manifests.repository import HOST_POD, deployment, flux, namespace, obj, project, write
 from tests.cli.commands.test_inputs import validate
 from tests.cli.commands.test_manifest_commands import crdkit
 from tests.cli.commands.test_validate import url
+from tests.support.programs import needs_kustomize
 
 __all__ = ["project", "url"]
 

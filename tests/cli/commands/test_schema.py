@@ -13,6 +13,7 @@ import crdkit
 from crdkit.cli.main import main
 from tests.checkers.widgets import INT_OR_STRING, PRESERVE, array, integer, manifest, string, struct, version, widget
 from tests.cli.language_server import editor
+from tests.support.requirements import Requirement
 
 EITHER = {"oneOf": [{"required": ["a"]}, {"required": ["b"]}]}
 FIELDS = {
@@ -56,7 +57,7 @@ def test_configuration_file():
     assert "write-baseline" not in keys["lint"]["properties"]
 
 
-@pytest.mark.skipif(not shutil.which("yaml-language-server"), reason="needs yaml-language-server")
+@Requirement.LANGUAGE_SERVER.skip_unless(shutil.which("yaml-language-server"))
 def test_language_server_agrees_with_crdkit():
     values = {
         "size": [0, 1, "1", None],

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 import threading
 from collections.abc import Iterator
 from http.server import HTTPServer, SimpleHTTPRequestHandler
@@ -16,6 +15,7 @@ from crdkit.testing import Server
 from tests.checkers.crontabs import crontab, make_crd
 from tests.checkers.manifests.repository import write
 from tests.cli.commands.test_manifest_commands import TOO_LOW, crdkit
+from tests.support.programs import needs_helm, needs_kustomize
 
 BAD = f"bad.yaml:9: error: CronTab default/a: {TOO_LOW}\n"
 KUSTOMIZE = {
@@ -92,7 +92,7 @@ def test_findings_name_their_versions_unless_they_apply_to_all() -> None:
     assert result.stdout.endswith('in version "resource.k8s.io/v1" (Kubernetes 1.33)\n')
 
 
-@pytest.mark.skipif(not (shutil.which("kubectl") or shutil.which("kustomize")), reason="needs kubectl or kustomize")
+@needs_kustomize
 def test_only_top_level_kustomizations_are_rendered() -> None:
     write(KUSTOMIZE)
     result = crdkit("validate", "app", "--crds", "crds")
@@ -105,7 +105,7 @@ def test_only_top_level_kustomizations_are_rendered() -> None:
     assert "cycle detected" in crdkit("validate", "app").stdout
 
 
-@pytest.mark.skipif(not shutil.which("helm"), reason="needs helm")
+@needs_helm
 def test_chart_is_rendered() -> None:
     write(CHART)
     expected = f"app/templates/a.yaml:1: error: CronTab default/a (rendered from app): {TOO_LOW}\n"

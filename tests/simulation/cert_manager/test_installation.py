@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -13,7 +12,7 @@ import pytest
 from crdkit.testing import Rejected, Server
 from tests.simulation.cert_manager.conftest import SELF_SIGNED, Object, certificate, settle
 from tests.simulation.conftest import conditions
-from tests.support.programs import HELM_4
+from tests.support.programs import HELM_4, needs_kubectl
 
 NAME = "certificates.cert-manager.io"
 PATH = f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{NAME}"
@@ -31,7 +30,6 @@ THEIR_CRD = {
     },
 }
 WEB = certificate(privateKey={"algorithm": "ECDSA"})
-needs_kubectl = pytest.mark.skipif(not shutil.which("kubectl"), reason="needs kubectl")
 
 
 def webhooks(service: str, group: str = "cert-manager.io") -> Object:

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import json
 import os
-import shutil
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
+
+from tests.support.programs import needs_kubectl
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(os.name != "posix", reason="crdkit run needs Linux or macOS")]
 
@@ -29,7 +30,7 @@ def run(*commands: str) -> tuple[list[str], list[str]]:
     return result.stdout.splitlines(), result.stderr.splitlines()
 
 
-@pytest.mark.skipif(not shutil.which("kubectl"), reason="needs kubectl")
+@needs_kubectl
 def test_a_suite_creates_uses_and_deletes_a_cluster() -> None:
     pods = "kubectl --kubeconfig own --context kind-e2e -n kube-system wait pods --for condition=Ready"
     output, _ = run(

@@ -11,11 +11,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final, NamedTuple
 
-import pytest
-
 from crdkit.apiserver.storage.sqlite import SqliteDriver
 from crdkit.apiserver.storage.types import INITIAL_REVISION, Revision
 from tests.apiserver.storage.sqlite import writer
+from tests.support.requirements import Requirement
 
 PROGRAM: Final = (sys.executable, "-m", "tests.apiserver.storage.sqlite.writer")
 ROOT: Final = Path(__file__).parents[4]
@@ -124,7 +123,7 @@ def can_trace() -> bool:
     )
 
 
-@pytest.mark.skipif(not can_trace(), reason="needs strace, and the right to trace a process")
+@Requirement.STRACE.skip_unless(can_trace())
 async def test_writes_are_flushed_before_acknowledgement(tmp_path: Path) -> None:
     """Truncate the log to the size flushed at each acknowledgement; the write must still be there."""
     trace = tmp_path / "trace"

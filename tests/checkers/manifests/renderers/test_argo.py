@@ -8,18 +8,8 @@ from typing import Any
 import pytest
 
 from tests.checkers.manifests.charts import Repository, application, chart
-from tests.checkers.manifests.repository import (
-    commit,
-    config_map,
-    deployed,
-    deployment,
-    git,
-    load,
-    needs_helm,
-    needs_kustomize,
-    outcome,
-    write,
-)
+from tests.checkers.manifests.repository import commit, config_map, deployed, deployment, git, load, outcome, write
+from tests.support.programs import needs_helm, needs_kustomize
 
 pytestmark = needs_helm
 FILES = {"c/a.yaml": "port: 81", "c/env/1.yaml": "port: 82", "c/env/2.yaml": "port: 83", "shop.yaml": "port: 84"}

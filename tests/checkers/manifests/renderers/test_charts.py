@@ -11,7 +11,8 @@ from pathlib import Path
 import pytest
 
 from tests.checkers.manifests.charts import Repository, chart, flux_source, helm_release
-from tests.checkers.manifests.repository import commit, config_map, deployed, needs_helm, outcome, stream, write
+from tests.checkers.manifests.repository import commit, config_map, deployed, outcome, stream, write
+from tests.support.programs import needs_helm
 
 pytestmark = needs_helm
 

@@ -16,12 +16,12 @@ from tests.checkers.manifests.repository import (
     flux,
     load,
     names,
-    needs_kustomize,
     obj,
     objects,
     stream,
     write,
 )
+from tests.support.programs import needs_kustomize
 
 UNKNOWN = "${N:=default}"
 CIPHERTEXT = "ENC[AES256_GCM,data:YQ==]"

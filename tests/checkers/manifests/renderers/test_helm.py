@@ -19,12 +19,12 @@ from tests.checkers.manifests.repository import (
     flux,
     load,
     names,
-    needs_helm,
     needs_links,
     objects,
     stream,
     write,
 )
+from tests.support.programs import needs_helm
 
 METADATA = {"apiVersion": "v2", "name": "shop", "version": "1.0.0"}
 

@@ -8,18 +8,8 @@ from typing import Any
 import pytest
 
 from tests.checkers.manifests.charts import Repository, block, chart, flux_source, helm_release
-from tests.checkers.manifests.repository import (
-    config_map,
-    deployed,
-    flux,
-    load,
-    needs_helm,
-    needs_kustomize,
-    obj,
-    outcome,
-    stream,
-    write,
-)
+from tests.checkers.manifests.repository import config_map, deployed, flux, load, obj, outcome, stream, write
+from tests.support.programs import needs_helm, needs_kustomize
 
 pytestmark = needs_helm
 

@@ -8,7 +8,8 @@ import pytest
 
 from tests.checkers.crontabs import make_crd
 from tests.checkers.manifests.charts import SERVICE, application, chart, helm_release
-from tests.checkers.manifests.repository import deployed, needs_helm, obj, outcome, stream, write
+from tests.checkers.manifests.repository import deployed, obj, outcome, stream, write
+from tests.support.programs import needs_helm
 
 pytestmark = needs_helm
 LOOKUP = '{{ if not (lookup "v1" "Secret" "a" "b") }}{{ fail "no Secret" }}{{ end }}'

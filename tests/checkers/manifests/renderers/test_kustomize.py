@@ -16,13 +16,13 @@ from tests.checkers.manifests.repository import (
     errors,
     load,
     names,
-    needs_kustomize,
     needs_links,
     obj,
     objects,
     stream,
     write,
 )
+from tests.support.programs import needs_kustomize
 
 COMPONENT = {"apiVersion": "kustomize.config.k8s.io/v1alpha1", "kind": "Component"}
 BASE = {

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import sys
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests import documents, files
-from crdkit.checkers.upgrade import manifests
-from crdkit.checkers.upgrade.manifests import Upgraded
 from crdkit.cli import options, reporting
+
+if TYPE_CHECKING:
+    from crdkit.checkers.upgrade.manifests import Upgraded
 
 
 @click.command(epilog=options.examples("versions upgrade-v1beta1 --in-place config/crd"))
@@ -39,6 +41,10 @@ def upgrade_v1beta1(
     Exits with 0 on success, 1 if a CRD is still invalid or a document is malformed (or, with --check, a CRD needs
     upgrading), and 2 if a file could not be read, rewritten or written.
     """
+    try:
+        from crdkit.checkers.upgrade import manifests  # noqa: PLC0415 (needs an extra)
+    except ModuleNotFoundError:
+        reporting.fail("this command needs ruamel.yaml: run pip install '.[upgrade]' in a clone of crdkit")
     if not paths:
         reporting.fail("no files given")
     failed, is_first = False, True

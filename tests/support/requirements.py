@@ -1,0 +1,55 @@
+"""The programs, data and privileges without which some tests are skipped."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+from typing import Final, NoReturn
+
+import pytest
+
+
+class Requirement(StrEnum):
+    """Something that a machine may lack. CONTRIBUTING.md says how to provide each."""
+
+    AXE = "axe-core"
+    CHROMIUM = "Chromium"
+    CONTROL_PLANE = "Kubernetes' controllers"
+    ETCD = "etcd"
+    HELM = "Helm"
+    KUBECTL = "kubectl"
+    LANGUAGE_SERVER = "yaml-language-server"
+    STRACE = "strace"
+
+    GO = "Go and its module proxy"
+    LOOP_DEVICES = "root and loop devices"
+    REAL_CLUSTER = "a real cluster"
+    SHARED_DATA = "the public CRDs"
+    USER_NAMESPACES = "user namespaces"
+
+    @property
+    def reason(self) -> str:
+        """The reason that pytest shows for a skipped test."""
+        return f"needs {self}"
+
+    def skip_unless(self, is_met: object) -> pytest.MarkDecorator:
+        """Return a mark that skips a test unless the requirement is met."""
+        return pytest.mark.skipif(not is_met, reason=self.reason)
+
+    def skip(self) -> NoReturn:
+        """Skip the running test."""
+        pytest.skip(self.reason)
+
+
+INSTALLABLE: Final = frozenset(
+    {
+        Requirement.AXE,
+        Requirement.CHROMIUM,
+        Requirement.CONTROL_PLANE,
+        Requirement.ETCD,
+        Requirement.HELM,
+        Requirement.KUBECTL,
+        Requirement.LANGUAGE_SERVER,
+        Requirement.STRACE,
+    }
+)
+"""The programs that ``make test-all`` installs."""
