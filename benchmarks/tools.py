@@ -42,7 +42,8 @@ def measure_crd_library(_seconds: float) -> Iterator[Row]:
         raise Skipped("the public CRDs are not available")
     library = gateway.CRD_DIRECTORY.parents[1]
     objects = [min((library / project / "objects").iterdir()) for project in ("cert-manager", "flux-source")]
-    command = [sys.executable, "-m", "crdkit", "validate", "--strict-kinds", "--crds", str(library), *map(str, objects)]
+    command = [sys.executable, "-m", "crdkit", "validate", "--fail-on=unchecked", f"--crds={library}"]
+    command += map(str, objects)
     times = []
     for _ in range(3):
         before = os.times()

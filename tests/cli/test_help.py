@@ -41,15 +41,38 @@ def test_unknown_command_gets_a_suggestion(word: str, suggestion: str) -> None:
     assert f"Did you mean 'crdkit {suggestion}'?" in result.output
 
 
+def command_named(name: str) -> click.Command:
+    command = main
+    for word in name.split():
+        command = command.get_command(click.Context(main), word)
+    return command
+
+
+def options_of(name: str) -> set[str]:
+    return {max(param.opts, key=len) for param in command_named(name).params if isinstance(param, click.Option)}
+
+
 def test_the_commands_that_start_a_server_share_their_options() -> None:
-    serve, ui, run, envtest = (
-        CliRunner().invoke(main, [name, "--help"]).output for name in ("serve", "ui", "run", "envtest")
-    )
-    admission = re.search(r"Admission and webhooks:\n.*?\n\n", serve, re.DOTALL)[0]
-    assert all(admission in output for output in (ui, run, envtest))
-    for heading in ("Network:", "Storage:"):
-        assert [heading in output for output in (serve, ui, run, envtest)] == [True, False, False, False]
-    assert all("crdkit serve --help" in output for output in (ui, run))
+    shared = {"--feature-gates", "--simulate", "--enable-admission-plugins", "--token-file", "--access-log"}
+    only_for_serve = {"--host", "--http", "--memory", "--etcd-endpoints", "--shutdown-timeout"}
+    assert options_of("serve") >= shared | only_for_serve
+    for name in ("ui", "run", "envtest"):
+        assert options_of(name) & (shared | only_for_serve) == shared
+
+
+@pytest.mark.parametrize("name", LEAVES)
+def test_help_names_every_option_and_refers_only_to_commands_that_describe_it(name: str) -> None:
+    output = CliRunner().invoke(main, [*name.split(), "--help"]).output
+    assert set(re.findall(r"--[a-z0-9-]+", output)) >= options_of(name)
+    for other, names in re.findall(r"`crdkit (\w+) --help` describes:\n(.*?)\n\n", output, re.DOTALL):
+        assert set(names.replace(",", " ").split()) <= options_of(other)
+
+
+@pytest.mark.parametrize("value", ["600", "0", "-1s", "soon"])
+def test_duration_needs_a_unit_and_a_positive_value(value: str) -> None:
+    result = CliRunner().invoke(main, ["explore", "a.yaml", f"--time-limit={value}", "--", "true"])
+    assert result.exit_code == 2
+    assert "expected a duration such as 90s" in result.output
 
 
 def test_top_level_help_groups_the_commands() -> None:

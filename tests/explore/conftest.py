@@ -69,7 +69,7 @@ def run_explore(*arguments: str) -> subprocess.CompletedProcess[str]:
 
 def explore_kites(only: str, *bugs: str, options: tuple[str, ...] = ()) -> dict[str, Any]:
     """Return the JSON report about the Kite operator, with the standard error as ``summary``."""
-    arguments = "scenario.yaml", "--patience=2", f"--only={only}", "-o", "json", *options
+    arguments = "scenario.yaml", "--recovery-timeout=2s", f"--only={only}", "-o", "json", *options
     result = run_explore(*arguments, "--", *KITE_OPERATOR, *bugs)
     assert result.stdout, result.stderr
     report = json.loads(result.stdout) | {"summary": result.stderr}

@@ -18,7 +18,7 @@ from tests.support.programs import require_user_namespaces
 from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans"), pytest.mark.timeout(300)]
-EXPLORE = (*CRDKIT, "explore", "scenario.yaml", "--patience", "0.1")
+EXPLORE = (*CRDKIT, "explore", "scenario.yaml", "--recovery-timeout", "0.1s")
 OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("toy_operator.py")))
 SCENARIO = """\
 steps:
@@ -99,18 +99,40 @@ def test_a_finding_can_be_replayed_and_accepted() -> None:
 
 @pytest.mark.slow
 def test_a_hot_loop_is_a_finding_without_a_fault() -> None:
-    result = explore("hot-loop", "--budget", "0.000001")
+    result = explore("hot-loop", "--time-limit", "1us")
     assert result.returncode == 1
     assert (
         "Nothing disturbs the operator.\n  After step 1 (apply ConfigMap/a):\n    the operator: never stops writing"
         in result.stdout
     )
-    assert result.stderr.endswith("1 finding, but less than half of the faults could be tried: raise --budget\n")
+    assert result.stderr.endswith("1 finding, but less than half of the faults could be tried: raise --time-limit\n")
+
+
+@pytest.mark.slow
+def test_inconclusive_history_fails_only_on_request() -> None:
+    options = ("--fail-on=unchecked",)
+    assert explore("none", *options, "--only=faults:lag").returncode == 0
+    script = FAILING.format("StillBusy('busy')") + CRDKIT[2]
+    command = [sys.executable, "-c", script, *EXPLORE[3:], "--only=faults"]
+    assert subprocess.run([*command, "--", *OPERATOR, "none"], capture_output=True, check=False).returncode == 0
+    result = subprocess.run([*command, *options, "--", *OPERATOR, "none"], capture_output=True, text=True, check=False)
+    assert result.returncode == 1
+    assert "crdkit: not checked: faults:lag" in result.stderr
+
+
+@pytest.mark.slow
+def test_options_for_reading_apply_and_are_part_of_the_replay(scenario: Path) -> None:
+    Path("a.yaml").write_text("{apiVersion: v1, kind: ConfigMap, metadata: {name: '${NAME}', labels: {copy: 'yes'}}}")
+    scenario.write_text("steps: [{apply: a.yaml}]")
+    options = "--substitute NAME=given --no-render --no-config"
+    result = explore("hot-loop", *options.split(), "--time-limit=1us")
+    assert "ConfigMap default/given" in result.stderr
+    assert f"Replay: crdkit explore scenario.yaml --recovery-timeout 0.1s {options} --only " in result.stdout
 
 
 @pytest.mark.slow
 def test_a_finite_burst_is_no_hot_loop() -> None:
-    result = explore("burst", "--only=reference", "--patience=10")
+    result = explore("burst", "--only=reference", "--recovery-timeout=10s")
     assert (result.returncode, result.stderr.splitlines()[-1]) == (0, "Only the undisturbed runs were made")
 
 
@@ -118,14 +140,14 @@ def test_a_finite_burst_is_no_hot_loop() -> None:
 def test_a_killed_operator_is_restarted_during_a_command(scenario: Path) -> None:
     Path("delete.py").write_text(DELETE)
     scenario.write_text(f"{SCENARIO}{WAIT}- run: [{sys.executable}, delete.py]\n")
-    result = explore("finalizer 0", "--only=faults:down:1", "--only=faults:kill:2", "--patience=2")
+    result = explore("finalizer 0", "--only=faults:down:1", "--only=faults:kill:2", "--recovery-timeout=2s")
     assert result.returncode == 0, result.stdout + result.stderr
 
 
 @pytest.mark.slow
 def test_the_reference_waits_for_a_slow_finalizer(scenario: Path) -> None:
     scenario.write_text(f"{SCENARIO}{WAIT}- delete: configmap/a\n")
-    result = explore("finalizer 3", "--only=reference", "--patience=20")
+    result = explore("finalizer 3", "--only=reference", "--recovery-timeout=20s")
     assert "2. delete configmap/a: 1 write\n     deleted ConfigMap default/a" in result.stderr
     result = explore("finalizer 30", "--only=reference")
     assert result.returncode == 2
@@ -133,14 +155,14 @@ def test_the_reference_waits_for_a_slow_finalizer(scenario: Path) -> None:
 
 
 def test_an_error_that_is_logged_again_and_again_stops_the_reference() -> None:
-    result = explore("failing", "--patience=20")
+    result = explore("failing", "--recovery-timeout=20s")
     assert result.returncode == 2
     assert "the operator keeps failing: ERROR: no database" in result.stderr
 
 
 @pytest.mark.slow
 def test_a_request_that_is_rejected_again_and_again_stops_the_reference() -> None:
-    result = explore("rejected", "--patience=20")
+    result = explore("rejected", "--recovery-timeout=20s")
     assert result.returncode == 2
     assert 'the server keeps rejecting "create secrets default/Invalid": Secret "Invalid" is invalid' in result.stderr
 
@@ -199,7 +221,7 @@ def test_an_error_in_the_plan_of_one_kind_keeps_the_other_results() -> None:
     ("arguments", "message"),
     [
         (["--exec=a=true"], "remove those"),
-        (["--previous-program=a", "--previous-program=b", "--", "c"], "only once"),
+        (["--against-program=a", "--against-program=b", "--", "c"], "only once"),
     ],
 )
 def test_settings_that_would_be_ignored_are_rejected(scenario: Path, arguments: list[str], message: str) -> None:

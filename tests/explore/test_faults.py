@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.progress import NO_PROGRESS
 from crdkit.explore import faults, reference, run, scenario
 from crdkit.explore.cluster import Settings
@@ -91,7 +91,7 @@ def learned(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Context]:
     """Provide a context with the states of an undisturbed run."""
     path = tmp_path_factory.mktemp("explore") / "scenario.yaml"
     path.write_text(SETUP + SCENARIO + WAIT)
-    loaded = scenario.load([str(path)], DEFAULT)
+    loaded = scenario.load([str(path)], ReadOptions())
     release = scenario.Release(loaded.setup, [*OPERATOR, "replace"])
     context = Context(loaded, release, Settings(), 2, Masks(["Secret: data"]))
     with closing(Explorer(context, NO_PROGRESS)) as explorer, pytest.MonkeyPatch.context() as patch:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.explore.scenario import ExploreError, Scenario, load, previous_setup
 from crdkit.testing import Server
 from tests.testing.kites import CRD, KITE
@@ -15,7 +15,7 @@ from tests.testing.kites import CRD, KITE
 
 def read(tmp_path: Path, text: str) -> Scenario:
     (tmp_path / "scenario.yaml").write_text(text)
-    return load([str(tmp_path / "scenario.yaml")], DEFAULT)
+    return load([str(tmp_path / "scenario.yaml")], ReadOptions())
 
 
 def test_manifests_are_applied_and_deleted(tmp_path: Path, apiserver: Server) -> None:
@@ -33,8 +33,8 @@ def test_the_paths_with_custom_resources_but_no_crd_have_the_samples(tmp_path: P
     texts = {"new": f"{CRD}---{KITE}{secret('new')}", "old": CRD + secret("old"), "shared": secret("shared")}
     for name, text in (texts | {"samples": KITE.replace("name: a", "name: b") + secret("sample")}).items():
         (tmp_path / f"{name}.yaml").write_text(text)
-    scenario = load([str(tmp_path / f"{name}.yaml") for name in ("new", "shared", "samples")], DEFAULT)
-    previous = previous_setup(scenario, [str(tmp_path / "old.yaml")], DEFAULT)
+    scenario = load([str(tmp_path / f"{name}.yaml") for name in ("new", "shared", "samples")], ReadOptions())
+    previous = previous_setup(scenario, [str(tmp_path / "old.yaml")], ReadOptions())
     assert [
         [obj["metadata"]["name"] for obj in each] for each in (scenario.setup, scenario.steps[1].applied, previous)
     ] == [

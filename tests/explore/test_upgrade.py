@@ -51,7 +51,7 @@ def test_the_previous_program_runs_only_in_the_previous_images() -> None:
 
 @pytest.mark.slow
 def test_a_child_that_cannot_be_updated_is_found() -> None:
-    (found,) = differences(explore_kites("upgrade", "selector", options=("--previous-program", PROGRAM)))
+    (found,) = differences(explore_kites("upgrade", "selector", options=("--against-program", PROGRAM)))
     assert found[0].startswith('StatefulSet default/a: the server rejects "patch statefulsets default/a"')
 
 
@@ -61,7 +61,7 @@ def test_an_object_that_the_new_crd_cannot_update_is_found() -> None:
     rule = 'required: [lines]\n            x-kubernetes-validations: [{rule: "self.lines > oldSelf.lines"}]'
     Path("old.yaml").write_text(old)
     Path("crd.yaml").write_text(old.replace("required: [lines]", rule))
-    options = "--previous-program", f"{PROGRAM} no-status", "--previous", "old.yaml"
+    options = "--against-program", f"{PROGRAM} no-status", "--against", "old.yaml"
     (found,) = differences(explore_kites("upgrade", "no-status", options=options))
     assert found[0].startswith("Kite default/a: cannot be updated: ")
 
@@ -71,9 +71,9 @@ def test_an_operator_in_its_pod_is_killed_and_upgraded() -> None:
     """Its Lease never expires and its port is fixed. The new release changes the template of the Kite's pods."""
     require_user_namespaces()
     Path("install.yaml").write_text("\n---\n".join([CRD, json.dumps(DEPLOYMENT), json.dumps(BINDING)]))
-    programs = f"--exec=operator:*={PROGRAM} restarts", f"--previous-program=operator:*={PROGRAM}"
+    programs = f"--exec=operator:*={PROGRAM} restarts", f"--against-program=operator:*={PROGRAM}"
     only = "--only=upgrade", "--only=faults:kill", "--only=faults:down"
-    result = run_explore("install.yaml", "kite.yaml", *programs, *only, "--patience=5", "-o", "json")
+    result = run_explore("install.yaml", "kite.yaml", *programs, *only, "--recovery-timeout=5s", "-o", "json")
     assert result.returncode == 1, result.stderr
     assert differences(json.loads(result.stdout)) == [
         ["StatefulSet default/a: its pods are restarted, for a change of spec.template.metadata.annotations.v"]

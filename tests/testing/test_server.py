@@ -9,6 +9,7 @@ from pathlib import Path
 import httpx2
 import pytest
 
+from crdkit.apimachinery.scheme.runtime_config import parse_feature_gates
 from crdkit.testing import Rejected, Server
 from tests.support.waiting import wait_until
 from tests.testing.kites import CRD, KITES, kite
@@ -33,7 +34,9 @@ def test_controllers_work_with_the_beta_apis(version: str, gates: str) -> None:
         "metadata": {"name": "a", "namespace": "shop"},
         "spec": {"devices": {"requests": [{"name": "a", "deviceClassName": "gpu"}]}},
     }
-    with Server(tls=False, kube_version=version, feature_gates=gates, runtime_config="api/beta=true") as server:
+    with Server(
+        tls=False, kube_version=version, feature_gates=parse_feature_gates([gates]), runtime_config={"api/beta": True}
+    ) as server:
         server.apply([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}}, claim])
         path = "/apis/resource.k8s.io/v1beta2/resourceclaims"
         assert server.request("GET", path).body["items"][0]["spec"]["devices"]["requests"][0]["exactly"]["count"] == 1
@@ -43,7 +46,27 @@ def test_controllers_work_with_the_beta_apis(version: str, gates: str) -> None:
 
 def test_gate_that_is_not_implemented_causes_a_warning() -> None:
     with pytest.warns(UserWarning, match="ContainerStopSignals"):
-        Server(feature_gates="ContainerStopSignals=true")
+        Server(feature_gates={"ContainerStopSignals": True})
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"feature_gates": "EnvFiles=true"},
+        {"feature_gates": {"EnvFiles": "false"}},
+        {"runtime_config": "api/beta=true"},
+        {"exec": ["shell:*=sh"]},
+        {"exec": {"shell:*": "sh"}, "exec_allow": ["localhost:80"]},
+    ],
+)
+def test_command_line_strings_are_rejected(options: dict[str, object]) -> None:
+    with pytest.raises(TypeError, match="must be a mapping"):
+        Server(**options)
+
+
+def test_exec_allow_needs_exec() -> None:
+    with pytest.raises(ValueError, match="exec_allow needs exec"):
+        Server(exec_allow={"db:5432": "localhost:5432"})
 
 
 def test_reset_returns_to_the_checkpoint_and_keeps_crds_compiled() -> None:

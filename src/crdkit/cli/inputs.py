@@ -42,8 +42,10 @@ _OPTIONS: Final = (
     _repeatable("--helm-option", "FLAG", "Pass a flag to helm template."),
     _repeatable("--helm-values", "PATTERN", "Render each chart once with each matching value file."),
     _repeatable("--substitute", "NAME=VALUE", "Replace ${NAME} as Flux does.", callback=_check_variables),
-    click.option("-j", "--jobs", type=click.IntRange(1), metavar="N", help="Processes to use.  [default: one per CPU]"),
     config.option,
+)
+_JOBS: Final = click.option(
+    "-j", "--jobs", type=click.IntRange(1), metavar="N", help="Processes to use.  [default: one per CPU]"
 )
 
 
@@ -52,13 +54,18 @@ def read_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
     The command must also have ``--kube-version``, or the server options.
     """
+    return options.section(options.READING, _JOBS)(read_options_without_jobs(command))
+
+
+def read_options_without_jobs(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add the `read_options` to a command that has a ``--jobs`` of its own. It reads its manifests in one process."""
 
     @wraps(command)
     def wrapper(**values: Any) -> Any:
         given = {field.name: values.pop(field.name) for field in fields(ReadOptions) if field.name in values}
         source = click.get_current_context().get_parameter_source("exclude")
         given["exclude_named"] = source is ParameterSource.COMMANDLINE
-        given["jobs"] = given["jobs"] or parallel.available_cores()
+        given["jobs"] = given.get("jobs", 1) or parallel.available_cores()
         kube = getattr(values.get("flags"), "kube_version", None) or values.get("kube_version")
         kube = kube or min(values["kube_versions"])
         return command(reading=ReadOptions(kube=kube, **given), **values)

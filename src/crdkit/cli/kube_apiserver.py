@@ -44,7 +44,7 @@ def _serve(user_options: Sequence[str], suite_arguments: Sequence[str], stand_in
         apiserver_flags.drop_removed(flags, ignore)
     with ExitStack() as cleanup:
         options = [
-            f"--shutdown-timeout={SHUTDOWN_TIMEOUT_SECONDS}",
+            f"--shutdown-timeout={SHUTDOWN_TIMEOUT_SECONDS}s",
             *_storage_options(go_flags.split_lists(flags.pop("etcd-servers", [])), cleanup),
             *apiserver_flags.translate(flags, ignore),
             *(option for option in user_options if option != OLDER_SUITE),

@@ -17,6 +17,8 @@ SECTIONS: Final = {
     "Run a server": {
         "serve": "Run the API server.",
         "ui": "Explore CRDs and objects in a web console.",
+    },
+    "Test an operator": {
         "run": "Run any command against a temporary server.",
         "envtest": "Run a Go or Java operator's tests on crdkit.",
         "explore": "Find an operator's edit, upgrade and crash bugs.",
@@ -130,4 +132,4 @@ def _suggestion(unknown: str) -> str:
 )
 @click.version_option(package_name="crdkit")
 def main() -> None:
-    """Serve, validate and test Kubernetes CustomResourceDefinitions (CRDs) without a cluster."""
+    """Test Kubernetes operators, and check CRDs and manifests, without a cluster."""

@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+import textwrap
+from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
 from functools import partial, wraps
 from pathlib import Path
-from typing import Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar
 
 import click
 from click.shell_completion import CompletionItem
 
 from crdkit.apimachinery.meta.version import DEFAULT, SUPPORTED, KubeVersion
 from crdkit.apiserver.directories import STORE, default_data_directory
+
+if TYPE_CHECKING:
+    from crdkit.simulation.programs.options import Programs
 
 _DATA_DIR_HELP: Final = "Directory for persistent state."
 _Command = TypeVar("_Command", bound=Callable[..., Any])
@@ -24,6 +29,9 @@ FILE: Final = click.Path(dir_okay=False, path_type=Path)
 GENERAL: Final = "Options"
 READING: Final = "Reading manifests"
 CLUSTER: Final = "Cluster"
+UNCHECKED: Final = "unchecked"
+COMMON: Final = frozenset({"--kube-version", "--feature-gates", "--simulate", "--exclude", "--helm-values"})
+"""The options for the server and for reading manifests that most users of any command need."""
 
 
 def section(heading: str, *decorators: Callable[..., Any]) -> Callable[[_Command], _Command]:
@@ -46,7 +54,15 @@ def heading_of(param: click.Parameter) -> str:
 
 
 class Command(click.Command):
-    """A command whose help lists the options under the headings given to `section`."""
+    """A command whose help lists the options under the headings given to `section`.
+
+    If ``described`` is given, the help only names the sections' other options, and refers to a command that describes
+    them. The command's own options are always described.
+    """
+
+    def __init__(self, *args: Any, described: Collection[str] | None = None, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self._described = described
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Parse the arguments. click 8.1 ignores the configuration file for a list of positional arguments."""
@@ -56,14 +72,26 @@ class Command(click.Command):
         return remaining
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """Write the command's own options, and then each section."""
+        """Write the command's own options, then each section, and then the names of the remaining options."""
         sections: dict[str, list[tuple[str, str]]] = {GENERAL: []}
+        described_by: dict[str, list[str]] = {}
         for param in self.get_params(ctx):
-            if isinstance(param, click.Option) and (record := param.get_help_record(ctx)):
-                sections.setdefault(heading_of(param), []).append(record)
+            record = param.get_help_record(ctx) if isinstance(param, click.Option) else None
+            if record is None:
+                continue
+            heading = heading_of(param)
+            name = max(param.opts, key=len)
+            if self._described is None or heading == GENERAL or name in self._described:
+                sections.setdefault(heading, []).append(record)
+            else:
+                described_by.setdefault("validate" if heading == READING else "serve", []).append(name)
         for heading, records in sections.items():
             with formatter.section(heading):
                 formatter.write_dl(records)
+        for command, names in described_by.items():
+            with formatter.section(f"More options, which `crdkit {command} --help` describes"):
+                lines = textwrap.wrap(", ".join(names), formatter.width - 2, break_on_hyphens=False)
+                formatter.write("".join(f"  {line}\n" for line in lines))
 
 
 class WrapperCommand(Command):
@@ -92,6 +120,26 @@ class _Source(click.types.StringParamType):
 
 SOURCE: Final = _Source()
 """The type of a value that may name a file. Shells complete it as a path, but any string, such as a URL, is valid."""
+
+
+class Duration(click.ParamType):  # type: ignore[type-arg]  # generic only since click 8.4
+    """The type of a duration in Go's notation, such as ``90s`` or ``1h30m``. The command receives seconds."""
+
+    name = "duration"
+
+    def __init__(self, *, allow_zero: bool = False) -> None:
+        self._least_nanoseconds = 0 if allow_zero else 1
+
+    def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> float:
+        """Return the number of seconds. Raises `click.BadParameter`."""
+        from crdkit.apimachinery.gocompat import duration  # noqa: PLC0415 (start-up time)
+
+        if isinstance(value, float):
+            return value
+        with suppress(duration.DurationError):
+            if (nanoseconds := duration.parse(str(value))) >= self._least_nanoseconds:
+                return nanoseconds / duration.SECOND
+        raise click.BadParameter(f"expected a duration such as 90s, 30m or 1h, got {value!r}", ctx, param)
 
 
 class _Version(click.ParamType):  # type: ignore[type-arg]  # generic only since click 8.4
@@ -135,7 +183,7 @@ simulation_rules: Final = click.option(
     "--simulation-rules",
     type=INPUT_FILE,
     callback=_check_rules,
-    help="YAML file with the behaviors, logs and exec output of simulated pods. Implies --simulate.",
+    help="Simulate pods with the behaviors, logs and exec output in this YAML file.",
 )
 
 
@@ -153,8 +201,17 @@ def programs(command: Callable[..., Any]) -> Callable[..., Any]:
         "commands",
         multiple=True,
         metavar="IMAGE=COMMAND",
-        help="Run a program in place of each container whose image matches a pattern. Repeatable. Implies --simulate.",
+        help="Simulate a cluster, and run a program in place of each container whose image matches. Repeatable.",
     )(command)
+
+
+def parse_programs(commands: Sequence[str], routes: Sequence[str]) -> Programs:
+    """Return the programs that the values of ``--exec`` and ``--exec-allow`` describe. Raises `click.BadParameter`."""
+    from crdkit.simulation.programs.options import Programs, parse_commands, parse_routes  # noqa: PLC0415 (start-up time)
+
+    found = parsed("--exec", lambda values: Programs.create(parse_commands(values), {}), commands)
+    found.routes = parsed("--exec-allow", lambda values: Programs.create({}, parse_routes(values)), routes).routes
+    return found
 
 
 def gates(command: Callable[..., Any]) -> Callable[..., Any]:
@@ -186,11 +243,13 @@ def gates(command: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def _configure(kube: KubeVersion, feature_gates: Sequence[str], runtime_config: Sequence[str]) -> KubeVersion:
-    from crdkit.apimachinery.scheme.runtime_config import configure  # noqa: PLC0415 (--help must not load the tables)
+    from crdkit.apimachinery.scheme import runtime_config as flags  # noqa: PLC0415 (--help must not load the tables)
 
     report = click.get_current_context().obj or partial(click.echo, err=True)
     try:
-        return configure(kube, feature_gates, runtime_config, lambda message: report(f"warning: {message}"))
+        gate_settings = flags.parse_feature_gates(feature_gates)
+        api_settings = flags.parse_runtime_config(runtime_config)
+        return flags.configure(kube, gate_settings, api_settings, lambda message: report(f"warning: {message}"))
     except ValueError as error:
         raise click.UsageError(str(error)) from error
 
@@ -238,6 +297,33 @@ def output(*formats: str) -> Callable[[_Command], _Command]:
     """Return a decorator that adds ``--output``, which accepts ``text`` and the given formats."""
     choices = click.Choice(("text", *formats))
     return click.option("-o", "--output", type=choices, default="text", show_default=True, help="Output format.")
+
+
+class FailOn(NamedTuple):
+    """The values of ``--fail-on``: the mildest ``severity`` that fails a run, and whether ``unchecked`` input does."""
+
+    severity: str
+    unchecked: bool
+
+
+def fail_on(*severities: str, default: str, unchecked: str = "") -> Callable[[_Command], _Command]:
+    """Return a decorator that adds ``--fail-on``, which the command receives as a `FailOn`.
+
+    ``severities`` are ordered from the worst to the mildest. If the command can leave something unchecked,
+    ``unchecked`` says what, for the help.
+    """
+
+    def combine(_ctx: click.Context, _option: click.Parameter, values: tuple[str, ...]) -> FailOn:
+        given = [severity for severity in severities if severity in values]
+        return FailOn(given[-1] if given else default, UNCHECKED in values)
+
+    choices = list(severities)
+    description = "Exit with 1 on a finding of this severity or worse."
+    if unchecked:
+        choices.append(UNCHECKED)
+        description += f" With {UNCHECKED}, also {unchecked}. Repeatable."
+    description += f"  [default: {default}]"
+    return click.option("--fail-on", type=click.Choice(choices), multiple=True, callback=combine, help=description)
 
 
 def examples(*commands: str) -> str:

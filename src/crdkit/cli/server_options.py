@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 # ruff: noqa: PLC0415 (--help must not import the server)
-import contextlib
 import functools
 import inspect
 import ipaddress
@@ -34,6 +33,8 @@ if TYPE_CHECKING:
 NETWORK: Final = "Network"
 STORAGE: Final = "Storage"
 _MAX_PORT: Final = 65535
+_LOOPBACK: Final = "127.0.0.1"
+_SHUTDOWN_SECONDS: Final = 30
 
 
 def _comma_separated(_ctx: click.Context, _option: click.Parameter, values: tuple[str, ...]) -> tuple[str, ...]:
@@ -104,7 +105,7 @@ _SECTIONS: Final = (
             "--event-ttl",
             default="1h",
             show_default=True,
-            metavar="DURATION",
+            type=options.Duration(allow_zero=True),
             help="How long to keep an Event after its last write, such as 30m; 0 keeps Events forever.",
         ),
     ),
@@ -187,14 +188,15 @@ _SECTIONS: Final = (
             help="For tests: let administrators inject faults and read recorded requests.",
         ),
     ),
+)
+_PORT: Final = click.option(
+    "--port", type=click.IntRange(0, 65535), help="Port; 0 picks a free one.  [default: 6443 for serve, otherwise 0]"
+)
+_NETWORK_AND_STORAGE: Final = (
     options.section(
         NETWORK,
-        click.option("--host", default="127.0.0.1", show_default=True, help="Address to listen on."),
-        click.option(
-            "--port",
-            type=click.IntRange(0, 65535),
-            help="Port; 0 picks a free one.  [default: 6443 for serve, otherwise 0]",
-        ),
+        click.option("--host", default=_LOOPBACK, show_default=True, help="Address to listen on."),
+        _PORT,
         click.option(
             "--http", is_flag=True, help="Serve without TLS. kubectl and client-go send no token over plain HTTP."
         ),
@@ -208,10 +210,9 @@ _SECTIONS: Final = (
         ),
         click.option(
             "--shutdown-timeout",
-            default=30,
+            default=f"{_SHUTDOWN_SECONDS}s",
             show_default=True,
-            type=click.IntRange(0),
-            metavar="SECONDS",
+            type=options.Duration(allow_zero=True),
             help="How long requests may take to finish after SIGTERM.",
         ),
     ),
@@ -230,7 +231,7 @@ _SECTIONS: Final = (
 
 @record(frozen=False, kw_only=True)
 class ServerFlags:
-    """The values of the server options, under the names of their parameters."""
+    """The values of the server options, by the names of their parameters. Only ``serve`` has those with a default."""
 
     cluster: ClusterOptions
     kube_version: KubeVersion
@@ -238,7 +239,7 @@ class ServerFlags:
     simulation_rules: Path | None
     controllers: bool | None
     publish_root_ca: bool
-    event_ttl: str
+    event_ttl: float
     services: tuple[str, ...]
     skip_unresolved_webhooks: bool
     authorization_mode: str
@@ -248,17 +249,17 @@ class ServerFlags:
     audit_log_path: Path | None
     audit_policy_file: AuditPolicy | None
     fault_injection: bool
-    host: str
     port: int | None
-    http: bool
-    tls_cert_file: Path | None
-    tls_private_key_file: Path | None
-    shutdown_timeout: int
     data_dir: Path | None
-    memory: bool
-    unsafe_no_fsync: bool
-    etcd: EtcdSettings | None
-    etcd_shared: bool
+    host: str = _LOOPBACK
+    http: bool = False
+    tls_cert_file: Path | None = None
+    tls_private_key_file: Path | None = None
+    shutdown_timeout: float = _SHUTDOWN_SECONDS
+    memory: bool = False
+    unsafe_no_fsync: bool = False
+    etcd: EtcdSettings | None = None
+    etcd_shared: bool = False
 
 
 def server_options(command: Callable[..., Any]) -> Callable[..., Any]:
@@ -266,29 +267,31 @@ def server_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
     Its own options must be named parameters, or belong to `inputs.read_options` below this decorator.
     """
+    return _with_sections(command, *_SECTIONS, *_NETWORK_AND_STORAGE)
+
+
+def temporary_server_options(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add the `server_options` that make sense for a server on loopback that ends with the command."""
+    return _with_sections(
+        command, *_SECTIONS, options.section(NETWORK, _PORT), options.section(STORAGE, options.data_dir)
+    )
+
+
+def _with_sections(command: Callable[..., Any], *sections: Callable[..., Any]) -> Callable[..., Any]:
     own = {*inspect.signature(command).parameters, *(param.name for param in getattr(command, "__click_params__", ()))}
 
     @functools.wraps(command)
     def wrapper(**values: Any) -> Any:
         given = {field.name: values[field.name] for field in fields(ClusterOptions)}
         values["cluster"] = ClusterOptions(**{name: value for name, value in given.items() if value not in (None, ())})
-        flags = ServerFlags(**{field.name: values[field.name] for field in fields(ServerFlags)})
+        flags = ServerFlags(**{field.name: values[field.name] for field in fields(ServerFlags) if field.name in values})
         flags.simulate |= bool(flags.simulation_rules)
         _check_combinations(flags)
         return command(flags=flags, **{name: value for name, value in values.items() if name in own})
 
-    for section in reversed(_SECTIONS):
+    for section in reversed(sections):
         wrapper = section(wrapper)
     return wrapper
-
-
-def temporary_server_options(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Add the options like `server_options`, but leave the network and storage sections out of the help."""
-    command = server_options(command)
-    for param in getattr(command, "__click_params__", ()):
-        if options.heading_of(param) in (NETWORK, STORAGE):
-            param.hidden = True
-    return command
 
 
 def _check_combinations(flags: ServerFlags) -> None:
@@ -334,7 +337,7 @@ def settings(flags: ServerFlags, directory: Path, programs: Programs | None = No
         in_memory=flags.memory,
         fsync=not flags.unsafe_no_fsync,
         etcd=replace(flags.etcd, compacts=not flags.etcd_shared) if flags.etcd else None,
-        event_ttl=_event_ttl(flags.event_ttl),
+        event_ttl=flags.event_ttl,
         kube=flags.kube_version,
         controllers=not flags.etcd_shared if flags.controllers is None else flags.controllers,
         components=_simulated_components(flags, programs),
@@ -355,15 +358,6 @@ def _simulated_components(flags: ServerFlags, programs: Programs | None) -> Simu
     from crdkit.simulation.components import SimulatedComponents
 
     return SimulatedComponents(flags.simulation_rules, programs)
-
-
-def _event_ttl(value: str) -> float:
-    from crdkit.apimachinery.gocompat import duration
-
-    with contextlib.suppress(duration.DurationError):
-        if (nanoseconds := duration.parse(value)) >= 0:
-            return nanoseconds / 1e9
-    raise click.BadParameter(f"expected a duration such as 90s, 30m or 1h, got {value!r}", param_hint="--event-ttl")
 
 
 def _try_lock(directory: Path) -> bool:

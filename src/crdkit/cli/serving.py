@@ -42,7 +42,7 @@ def configured(
         flags.port = 0 if temporary else DEFAULT_PORT
     with _reporting_errors(f"{flags.host}:{flags.port}"), contextlib.ExitStack() as cleanup:
         if temporary and not flags.data_dir:
-            flags.memory = not flags.etcd
+            flags.memory = True
             directory = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="crdkit-")))
         else:  # --memory has its own default, so that it does not overwrite the kubeconfig of a persistent server.
             directory = flags.data_dir or default_data_directory() / ("memory" if flags.memory else "")

@@ -16,7 +16,7 @@ from crdkit.apiserver.settings import LOOPBACK
 from crdkit.explore.journal import Journal
 from crdkit.explore.scenario import ExploreError, Release, Scenario
 from crdkit.explore.state import Masks
-from crdkit.simulation.programs.options import Programs
+from crdkit.simulation.programs.options import Programs, parse_commands, parse_routes
 from crdkit.simulation.supervision.environment import isolated_environment
 from crdkit.simulation.supervision.restartable import RestartableCommand
 from crdkit.testing import Rejected, Server
@@ -44,8 +44,8 @@ class Cluster:
             kube_version=settings.kube,
             simulate=True,
             simulation_rules=settings.rules,
-            exec=settings.programs,
-            exec_allow=settings.routes,
+            exec=parse_commands(settings.programs),
+            exec_allow=parse_routes(settings.routes) if settings.programs else None,
             tokens={self._token: _OPERATOR},
         )
         with ExitStack() as cleanup:
@@ -76,5 +76,6 @@ class Cluster:
             kubeconfig.write(Path(path), url=server.url, token=self._token, ca_bundle=ca_bundle)
         command = RestartableCommand(path, in_cluster=scenario.in_cluster)
         if settings.is_isolated:
-            command.isolate([(LOOPBACK, port, LOOPBACK, port), *Programs.parse((), settings.routes).routes], cleanup)
+            routes = Programs.create({}, parse_routes(settings.routes)).routes
+            command.isolate([(LOOPBACK, port, LOOPBACK, port), *routes], cleanup)
         return command

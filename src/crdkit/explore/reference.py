@@ -130,7 +130,9 @@ def finish_step(run: Run, *, watch_loop: bool = False) -> list[Difference]:
                     for it in run.journal.objects.values()
                     if it["kind"] == "Pod" and "nodeName" not in it["spec"]
                 ]
-                remedy = f"{pods[0]} is unschedulable: add Nodes to the setup" if pods else "Try a higher --patience"
+                remedy = (
+                    f"{pods[0]} is unschedulable: add Nodes to the setup" if pods else "Try a higher --recovery-timeout"
+                )
                 raise ExploreError(f"after {run.after}, {pending[0]}. {remedy}.")
         elif seconds > (patience if watch_loop and run.hot_loop() else min(patience, _REPEAT_SECONDS) * is_rejected):
             return run.hot_loop()

@@ -26,6 +26,7 @@ from crdkit.explore.state import State, format_path
 _SHOWN_LINES: Final = 8
 _MAX_TIMELINE: Final = 200
 _MAX_OUTPUT: Final = 64 * 1024
+_PASSING: Final = ("passed", "accepted", "rejected")
 _NOTHING_TO_TRY: Final = {
     "edits": "no step applies a custom resource that can be varied",
     "drift": "the operator creates no object with an owner",
@@ -130,7 +131,7 @@ class Report:
         verdict = counted(len(self.findings), "finding") if self.results else "Only the undisturbed runs were made"
         verdict += f", and {len(self.unconfirmed)} that did not recur" if self.unconfirmed else ""
         if lacking:
-            advice = ": raise --budget" if any(each.inconclusive == NOT_RUN for each in self.results) else ""
+            advice = ": raise --time-limit" if any(each.inconclusive == NOT_RUN for each in self.results) else ""
             verdict += f", but less than half of the {' and '.join(lacking)} could be tried{advice}"
         return "\n".join(formats.printable(line) for text in [*lines, verdict] for line in text.splitlines())
 
@@ -141,6 +142,10 @@ class Report:
         if any(kind_of(each.history) == "upgrade" and each.inconclusive for each in self.results):
             return "the upgrade was not checked"
         return "nothing was checked" if self.results and all(each.inconclusive for each in self.results) else ""
+
+    def unchecked(self) -> list[Result]:
+        """Return the histories that were not tried, were inconclusive, or had a difference that did not recur."""
+        return [result for result in self.results if self._status(result) not in ("failed", *_PASSING)]
 
     def _replay(self, result: Result) -> str:
         command = ["--", *self.context.release.command] if self.context.release.command else []
@@ -219,7 +224,7 @@ class Report:
             if (status := self._status(result)) == "failed":
                 text, line = self._text(Finding([result])), scenario.steps[result.origin].line
                 report.findings.append(findings.Finding(subject, line, findings.Severity.ERROR, "", text))
-            elif status not in ("passed", "accepted", "rejected"):
+            elif status not in _PASSING:
                 report.skip(subject, result.inconclusive or "the difference did not recur")
         return formats.render(report, formats.Output.JUNIT)
 

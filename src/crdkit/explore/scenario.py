@@ -14,6 +14,7 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests import documents, lines
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
+from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
 
 _KEYS: Final = dict.fromkeys(("setup", "steps", "rules", "ignore"), list) | {
@@ -120,32 +121,32 @@ class Scenario:
         return [obj for source in self.sources for obj in source]
 
 
-def load(paths: Sequence[str], kube: KubeVersion) -> Scenario:
+def load(paths: Sequence[str], reading: ReadOptions) -> Scenario:
     """Read a scenario file, or make a scenario that applies and deletes manifests. Raises `ExploreError`."""
     try:
         data = Path(paths[0]).read_bytes() if len(paths) == 1 and Path(paths[0]).is_file() else b""
         content = yaml.read(data).value if data else None
         if isinstance(content, dict) and "kind" not in content:
-            return _parse(paths[0], content, documents.Source(data, 1), kube)
-        return _from_manifests(paths[0], [read(path, Path(), kube) for path in paths], kube)
+            return _parse(paths[0], content, documents.Source(data, 1), reading)
+        return _from_manifests(paths[0], [read(path, Path(), reading) for path in paths], reading)
     except (OSError, ValueError, ManifestError) as error:
         raise ExploreError(f"{' '.join(paths)}: {error}") from error
 
 
-def previous_setup(scenario: Scenario, paths: Sequence[str], kube: KubeVersion) -> list[JsonObject]:
+def previous_setup(scenario: Scenario, paths: Sequence[str], reading: ReadOptions) -> list[JsonObject]:
     """Return the setup with the manifests of an earlier release in ``paths``. Raises `ExploreError`.
 
     These replace the sources that have CRDs or workloads. The rest, such as a StorageClass, serves both releases.
     """
     try:
-        old = read(list(paths), Path(), kube)
+        old = read(list(paths), Path(), reading)
     except ManifestError as error:
         raise ExploreError(str(error)) from error
     shared = [obj for it in scenario.sources if not _has(it, _CRD, *_WORKLOADS) for obj in it]
     return list({object_key(obj): obj for obj in (*shared, *old)}.values())
 
 
-def _from_manifests(file: str, sources: Sequence[list[JsonObject]], kube: KubeVersion) -> Scenario:
+def _from_manifests(file: str, sources: Sequence[list[JsonObject]], reading: ReadOptions) -> Scenario:
     """Return a scenario that applies and deletes the samples among the objects of some paths.
 
     A path with custom resources but no CRD has the samples. If there is none, all custom resources are samples.
@@ -153,7 +154,7 @@ def _from_manifests(file: str, sources: Sequence[list[JsonObject]], kube: KubeVe
     defined = {defined_kind(obj) for source in sources for obj in source if obj["kind"] == _CRD}
     own = [it for it in sources if not _has(it, _CRD) and not defined.isdisjoint(map(group_kind, it))]
     samples = [obj for source in own for obj in source if obj["kind"] != "Namespace"]
-    if not (samples := samples or [obj for source in sources for obj in source if needs_operator(obj, kube)]):
+    if not (samples := samples or [obj for source in sources for obj in source if needs_operator(obj, reading.kube)]):
         raise ExploreError("the manifests contain no custom resource to apply")
     scenario = Scenario(file, [[obj for obj in source if obj not in samples] for source in sources])
     scenario.steps.append(apply_step("apply the samples", samples, "default"))
@@ -171,7 +172,7 @@ def apply_step(title: str, objects: Sequence[JsonObject], namespace: str) -> Ste
     return Step(title, lambda server, _: server.apply(objects, namespace=namespace), applied=applied)
 
 
-def _parse(file: str, content: JsonObject, source: documents.Source, kube: KubeVersion) -> Scenario:
+def _parse(file: str, content: JsonObject, source: documents.Source, reading: ReadOptions) -> Scenario:
     for key, value in content.items():
         if key not in _KEYS:
             raise ValueError(f"unknown key {key!r}: expected {', '.join(_KEYS)}")
@@ -182,7 +183,7 @@ def _parse(file: str, content: JsonObject, source: documents.Source, kube: KubeV
     directory = Path(file).parent
     scenario = Scenario(
         file,
-        [read(entry, directory, kube) for entry in content.get("setup", ())],
+        [read(entry, directory, reading) for entry in content.get("setup", ())],
         service_account=content.get("serviceAccount", ""),
         in_cluster=content.get("inCluster", False),
         pods=content.get("pods", ""),
@@ -191,7 +192,7 @@ def _parse(file: str, content: JsonObject, source: documents.Source, kube: KubeV
     )
     for index, entry in enumerate(content["steps"]):
         try:
-            parsed = _parse_step(entry, directory, kube)
+            parsed = _parse_step(entry, directory, reading)
         except (ValueError, ManifestError) as error:
             raise ValueError(f"steps[{index}]: {error}") from error
         if isinstance(parsed, Condition):
@@ -211,7 +212,7 @@ def _pattern(entry: object) -> str:
     return entry
 
 
-def _parse_step(entry: Any, directory: Path, kube: KubeVersion) -> Step | Condition:
+def _parse_step(entry: Any, directory: Path, reading: ReadOptions) -> Step | Condition:
     verbs = [key for key in entry if key in _STEP_OPTIONS] if isinstance(entry, dict) else []
     if len(verbs) != 1:
         raise ValueError(f"expected exactly one of {', '.join(_STEP_OPTIONS)}")
@@ -221,11 +222,11 @@ def _parse_step(entry: Any, directory: Path, kube: KubeVersion) -> Step | Condit
     title = f"{verb} {_describe(value)}"
     match verb:
         case "apply":
-            return apply_step(title, read(value, directory, kube), namespace)
+            return apply_step(title, read(value, directory, reading), namespace)
         case "delete" if isinstance(value, str) and value.count("/") == 1 and not (directory / value).exists():
             return Step(title, lambda server, _: server.delete(*_reference(value), namespace=namespace))
         case "delete":
-            objects = read(value, directory, kube)
+            objects = read(value, directory, reading)
             return Step(title, lambda server, _: delete(objects, namespace, server))
         case "patch":
             if not isinstance(entry.get("with"), dict | list):
@@ -258,11 +259,11 @@ def _reference(value: object) -> tuple[str, str]:
     return kind, name
 
 
-def read(value: Any, directory: Path, kube: KubeVersion) -> list[JsonObject]:
+def read(value: Any, directory: Path, reading: ReadOptions) -> list[JsonObject]:
     """Return the objects in a path, an inline object, or a list of those. Raises `ManifestError`."""
     entries = value if isinstance(value, list) else [value]
     sources = [entry if isinstance(entry, dict) else directory / str(entry) for entry in entries]
-    return [obj.value for obj in manifests.read(sources, kube, {}, strict=True)]
+    return [obj.value for obj in manifests.read(sources, lambda: reading, strict=True)]
 
 
 def delete(objects: Sequence[JsonObject], namespace: str, server: Server) -> None:

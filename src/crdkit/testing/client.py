@@ -88,7 +88,7 @@ class Client:
         object that the server rejects; earlier objects stay applied.
         """
         kube, simulation = self._backend.settings.kube, self._backend.simulation
-        objects = manifests.read(manifest, kube, options or {}, strict=strict)
+        objects = manifests.read(manifest, lambda: manifests.read_options(kube, options or {}), strict=strict)
         if not (simulation and simulation.programs):
             return self._apply_all(objects, namespace, strict=strict)
         first, later = ([it for it in objects if needs_operator(it.value, kube) == late] for late in (False, True))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import textwrap
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.gocompat import json
@@ -26,14 +26,14 @@ class ManifestObject(NamedTuple):
     origin: str
 
 
-def read(manifest: Manifest, kube: KubeVersion, options: Mapping[str, Any], *, strict: bool) -> list[ManifestObject]:
+def read(manifest: Manifest, options: Callable[[], ReadOptions], *, strict: bool) -> list[ManifestObject]:
     """Return a manifest's objects in the order in which to apply them: CRDs, Namespaces, then all other kinds.
 
-    Paths are read as by the commands. ``options`` has keys of the configuration file, and overrides that file. Raises
+    Paths are read as by the commands, with the result of ``options``, which is not called for other manifests. Raises
     `ManifestError` for an empty or invalid manifest. With ``strict``, a duplicate YAML or JSON key is invalid.
     """
     try:
-        objects = [_checked(document, strict=strict) for document in _documents(manifest, kube, options)]
+        objects = [_checked(document, strict=strict) for document in _documents(manifest, options)]
     except (documents.NoInput, OSError) as error:
         raise ManifestError(str(error)) from None
     if not objects:
@@ -41,7 +41,7 @@ def read(manifest: Manifest, kube: KubeVersion, options: Mapping[str, Any], *, s
     return sorted(objects, key=lambda obj: _APPLY_ORDER.get(obj.value["kind"], len(_APPLY_ORDER)))
 
 
-def _documents(manifest: Manifest, kube: KubeVersion, options: Mapping[str, Any]) -> Iterator[documents.Document]:
+def _documents(manifest: Manifest, options: Callable[[], ReadOptions]) -> Iterator[documents.Document]:
     if isinstance(manifest, Mapping):
         yield from _parse(json.encode(dict(manifest)), "<dict>")
     elif isinstance(manifest, bytes):
@@ -49,13 +49,14 @@ def _documents(manifest: Manifest, kube: KubeVersion, options: Mapping[str, Any]
     elif isinstance(manifest, str) and (not manifest or "\n" in manifest or manifest.lstrip().startswith("{")):
         yield from _parse(textwrap.dedent(manifest).encode(), "<string>")
     elif isinstance(manifest, str | os.PathLike):
-        yield from _read_path(os.fspath(manifest), _read_options(kube, options))
+        yield from _read_path(os.fspath(manifest), options())
     else:
         for entry in manifest:
-            yield from _documents(entry, kube, options)
+            yield from _documents(entry, options)
 
 
-def _read_options(kube: KubeVersion, options: Mapping[str, Any]) -> ReadOptions:
+def read_options(kube: KubeVersion, options: Mapping[str, Any]) -> ReadOptions:
+    """Return the options in the configuration file, with those in ``options`` instead. Raises `ManifestError`."""
     if unknown := options.keys() - set(SHARED_KEYS):
         raise ManifestError(f"unknown option {min(unknown)!r}")
     try:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+# ruff: noqa: PLC0415 (a pytest run that does not use crdkit imports as little as possible)
 import warnings
 from collections.abc import Generator
 from contextlib import ExitStack
@@ -58,12 +59,12 @@ def _read_options(config: pytest.Config) -> None:
     options: dict[str, Any] = {}
     for name, parse in (
         ("kube_version", KubeVersion.parse),
-        ("feature_gates", lambda value: ",".join(value.split())),
-        ("runtime_config", lambda value: ",".join(value.split())),
+        ("feature_gates", _parse_feature_gates),
+        ("runtime_config", _parse_runtime_config),
         ("simulate", bool),
         ("simulation_rules", (config.inipath.parent if config.inipath else config.rootpath).joinpath),
-        ("exec", _checked_programs),
-        ("exec_allow", tuple),
+        ("exec", _parse_commands),
+        ("exec_allow", _parse_routes),
         ("skip_unresolved_webhooks", bool),
         ("enable_admission_plugins", tuple),
         ("timeout", float),
@@ -73,6 +74,8 @@ def _read_options(config: pytest.Config) -> None:
                 options[name] = parse(value)
         except ValueError as error:
             raise pytest.UsageError(f"crdkit_{name}: {error}") from error
+    if "exec_allow" in options and "exec" not in options:
+        raise pytest.UsageError("crdkit_exec_allow needs crdkit_exec")
     if "feature_gates" in options or "runtime_config" in options:
         _check_gates(options)
     config.stash[_OPTIONS] = options
@@ -81,19 +84,41 @@ def _read_options(config: pytest.Config) -> None:
             raise pytest.UsageError(f"crdkit_crds: {path} does not exist")
 
 
-def _checked_programs(values: list[str]) -> list[str]:
-    from crdkit.simulation.programs.options import Programs  # noqa: PLC0415 (keeps pytest's start-up fast)
+def _parse_feature_gates(value: str) -> dict[str, bool]:
+    from crdkit.apimachinery.scheme.runtime_config import parse_feature_gates
 
-    Programs.parse(values, ())
-    return values
+    return parse_feature_gates(value.split())
+
+
+def _parse_runtime_config(value: str) -> dict[str, bool]:
+    from crdkit.apimachinery.scheme.runtime_config import parse_runtime_config
+
+    return parse_runtime_config(value.split())
+
+
+def _parse_commands(lines: list[str]) -> dict[str, str]:
+    from crdkit.simulation.programs.options import Programs, parse_commands
+
+    commands = parse_commands(lines)
+    Programs.create(commands, {})  # reports a missing program before any test starts
+    return commands
+
+
+def _parse_routes(lines: list[str]) -> dict[str, str]:
+    from crdkit.simulation.programs.options import Programs, parse_routes
+
+    routes = parse_routes(lines)
+    Programs.create({}, routes)  # reports a malformed address before any test starts
+    return routes
 
 
 def _check_gates(options: dict[str, Any]) -> None:
-    from crdkit.apimachinery.scheme.runtime_config import configure  # noqa: PLC0415 (keeps pytest's start-up fast)
+    from crdkit.apimachinery.scheme.runtime_config import configure
 
-    gates, apis = options.get("feature_gates", ""), options.get("runtime_config", "")
+    gates = options.get("feature_gates", {})
+    apis = options.get("runtime_config", {})
     try:  # The server issues the warnings when it starts.
-        configure(options.get("kube_version", DEFAULT), [gates], [apis], lambda _: None)
+        configure(options.get("kube_version", DEFAULT), gates, apis, lambda _: None)
     except ValueError as error:
         raise pytest.UsageError(f"crdkit_feature_gates or crdkit_runtime_config: {error}") from error
 
@@ -188,7 +213,7 @@ def _redirect(item: pytest.Item, server: Server) -> None:
 def _session_server(config: pytest.Config) -> Server:
     """Return the server of this pytest process, starting it on first use."""
     if _SERVER not in config.stash:
-        from crdkit.testing.server import Server  # noqa: PLC0415 (keeps pytest's start-up fast)
+        from crdkit.testing.server import Server
 
         with ExitStack() as cleanup:
             server = cleanup.enter_context(Server(**config.stash[_OPTIONS]))

@@ -60,11 +60,15 @@ class Server(RecordingClient):
     webhooks whose Service has no address, and ``enable_admission_plugins`` adds plugins to the defaults. Raises
     `ValueError` for an unsupported version or plugin.
 
-    ``simulation_rules``, ``exec`` and ``exec_allow`` take the values of the ``crdkit run`` options with those names,
-    such as ``exec=["example.com/operator:*=bin/manager"]``, and imply ``simulate``. An invalid one raises `ValueError`.
+    ``simulation_rules`` is the path of a YAML file with rules for simulated pods. ``exec`` maps image patterns to the
+    programs that run in place of those containers, each a command line or a list of words, as in
+    ``{"example.com/operator:*": "bin/manager"}``. Both imply ``simulate``. ``exec_allow`` maps each further address
+    that those programs may connect to onto the one that they then reach, as in ``{"db:5432": "localhost:15432"}``.
 
-    ``feature_gates`` and ``runtime_config`` take the values of kube-apiserver's flags, such as ``EnvFiles=true`` and
-    ``api/beta=true``. An invalid one raises `ValueError`, and one that crdkit does not implement causes a warning.
+    ``feature_gates`` and ``runtime_config`` turn features and optional APIs on or off, as kube-apiserver's flags do:
+    ``{"EnvFiles": True}`` and ``{"api/beta": True}``. One that crdkit does not implement causes a warning.
+
+    An invalid value raises `ValueError`, and one of the wrong type `TypeError`.
 
     The methods act as an administrator, take and return objects as dictionaries, and raise `Rejected` for an error
     response. A ``kind`` is any name that kubectl accepts: ``Deployment``, ``deploy`` or ``deployments.v1.apps``. The
@@ -93,13 +97,13 @@ class Server(RecordingClient):
         *,
         tls: bool = True,
         kube_version: KubeVersion | str = DEFAULT,
-        feature_gates: str = "",
-        runtime_config: str = "",
+        feature_gates: Mapping[str, bool] | None = None,
+        runtime_config: Mapping[str, bool] | None = None,
         controllers: bool = True,
         simulate: bool = False,
         simulation_rules: Path | str | None = None,
-        exec: Sequence[str] = (),  # noqa: A002 (the name of the option)
-        exec_allow: Sequence[str] = (),
+        exec: Mapping[str, str | Sequence[str]] | None = None,  # noqa: A002 (the name of the option)
+        exec_allow: Mapping[str, str] | None = None,
         skip_unresolved_webhooks: bool = False,
         enable_admission_plugins: Sequence[str] = (),
         tokens: Mapping[str, User] | None = None,
@@ -109,20 +113,26 @@ class Server(RecordingClient):
         kube = KubeVersion.parse(kube_version) if isinstance(kube_version, str) else kube_version
         cluster = ClusterOptions(enable_admission_plugins=tuple(enable_admission_plugins))
         check_plugin_names(cluster)
+        gates = _checked_mapping("feature_gates", feature_gates, bool)
+        apis = _checked_mapping("runtime_config", runtime_config, bool)
+        commands = _checked_mapping("exec", exec, Sequence)
+        routes = _checked_mapping("exec_allow", exec_allow, str)
+        if routes and not commands:
+            raise ValueError("exec_allow needs exec")
         if exec and not tls:
             raise ValueError("exec needs TLS")
         self.timeout, self.simulates = timeout, simulate or bool(simulation_rules or exec)
         self.aio = AsyncMethods(self)
         self._tls = tls
         self._rules = Path(simulation_rules) if simulation_rules else None
-        self._programs = Programs.parse(exec, exec_allow) if exec else None
+        self._programs = Programs.create(commands, routes) if commands else None
         self._cleanup = ExitStack()
         self._create_settings = partial(
             Settings,
             port=port,
             in_memory=True,
             tokens=dict(tokens or {}),
-            kube=configure(kube, [feature_gates], [runtime_config], warnings.warn),
+            kube=configure(kube, gates, apis, warnings.warn),
             controllers=controllers,
             services=ServiceResolver(skip_unresolved=skip_unresolved_webhooks),
             cluster=cluster,
@@ -229,6 +239,15 @@ class Server(RecordingClient):
         path = Path(kubeconfig or self.kubeconfig)
         token = yaml.read(path.read_bytes()).value["users"][0]["user"]["token"]
         return redirect_clients(Address(self.url, token, path), self.certificate_authority)
+
+
+def _checked_mapping(name: str, mapping: Mapping[str, T] | None, value_type: type) -> Mapping[str, T]:
+    """Return the argument ``name``, or an empty mapping for None. Raises `TypeError` if it has the wrong type."""
+    if mapping is None:
+        return {}
+    if not isinstance(mapping, Mapping) or not all(isinstance(value, value_type) for value in mapping.values()):
+        raise TypeError(f"{name} must be a mapping from str to {value_type.__name__}, not {mapping!r}")
+    return mapping
 
 
 def _awaitable(method: Callable[P, T]) -> Callable[P, Coroutine[Any, Any, T]]:

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_35, V1_36, V1_37, KubeVersion
-from crdkit.apimachinery.scheme.runtime_config import configure
+from crdkit.apimachinery.scheme.runtime_config import configure, parse_runtime_config
 from crdkit.apiserver.controllers.manager import CRDControllers
 from crdkit.apiserver.controllers.storage_migration import (
     StorageMigrationController,
@@ -242,7 +242,9 @@ def test_pending_migrations():
     [({}, True, True), ({}, False, False), ({"true": ""}, False, True), ({"false": ""}, True, False)],
 )
 async def test_api_is_served_with_controllers_or_by_runtime_config(switches, controllers, served):
-    kube = configure(V1_36, [], [f"storagemigration.k8s.io/v1beta1={value}" for value in switches], pytest.fail)
+    kube = configure(
+        V1_36, {}, parse_runtime_config(f"storagemigration.k8s.io/v1beta1={value}" for value in switches), pytest.fail
+    )
     registry = Registry(Cache(MemoryDriver()), kube, controllers=controllers)
     assert (registry.find(*MIGRATIONS) is not None) is served
 

@@ -18,12 +18,10 @@ ROOT = "spec.versions[0].schema.openAPIV3Schema"
 SPEC = f"{ROOT}.properties[spec]"
 
 
-def linted(*crds: dict[str, Any], without: tuple[str, ...] = (), errors_only: bool = False) -> Report:
+def linted(*crds: dict[str, Any], without: tuple[str, ...] = ()) -> Report:
     text = "\n".join(json.dumps(item) for item in crds)
     inputs = [Input("a.json", document) for document in documents.scan_bytes(text.encode(), "a.json")]
-    return lint(
-        inputs, DEFAULT, enabled=frozenset(rule.id for rule in RULES).difference(without), errors_only=errors_only
-    )
+    return lint(inputs, DEFAULT, enabled=frozenset(rule.id for rule in RULES).difference(without))
 
 
 def violations(rule: str, *crds: dict[str, Any]) -> list[tuple[str, str]]:
@@ -334,7 +332,6 @@ def test_rules_can_be_disabled() -> None:
     rules = {finding.rule for finding in linted(broken).findings}
     assert rules == {"list-without-type", "no-description"}
     assert {finding.rule for finding in linted(broken, without=("no-description",)).findings} == {"list-without-type"}
-    assert linted(broken, errors_only=True).findings == []
 
 
 def test_unknown_format_is_reported_once() -> None:

@@ -169,7 +169,7 @@ class TestCel:
     def test_sees_nested_fields_and_defaults(self, tmp_path: Path, expression: str, field: str, value: str) -> None:
         options = {"type": "object", "default": {}, "properties": {"size": {"type": "string", "default": "M"}}}
         crd = write(tmp_path / "crd.json", make_crd(options=options, note={"type": "string"}))
-        result = crdkit("cel", expression, "--schema", crd, "--field", field, "--self", value, "--old", value)
+        result = crdkit("cel", expression, "--schema", crd, "--field", field, "--self", value, "--old-self", value)
         assert result.stdout.startswith("value: true\n")
 
     def test_schema_alone_prints_type_and_estimate(self, jobs: Path) -> None:
@@ -179,16 +179,16 @@ class TestCel:
     @pytest.mark.parametrize(
         "arguments",
         [
-            ("self == 'a' && oldSelf == -1.5", "--self", '"a"', "--old", "-1.5"),
+            ("self == 'a' && oldSelf == -1.5", "--self", '"a"', "--old-self", "-1.5"),
             ("!oldSelf.hasValue()", "--optional-old-self"),
-            ("oldSelf.value() == 1", "--optional-old-self", "--old", "1"),
+            ("oldSelf.value() == 1", "--optional-old-self", "--old-self", "1"),
             ("object.a == 1 && oldObject == null", "--var", 'object={"a":1}', "--var", "oldObject=null"),
         ],
     )
     def test_inline_variables(self, arguments: tuple[str, ...]) -> None:
         assert crdkit("cel", *arguments).stdout.startswith("value: true\n")
 
-    @pytest.mark.parametrize(("name", "option"), [("self", "--self"), ("oldSelf", "--old"), ("object", "--var")])
+    @pytest.mark.parametrize(("name", "option"), [("self", "--self"), ("oldSelf", "--old-self"), ("object", "--var")])
     def test_missing_variable_gets_a_hint(self, name: str, option: str) -> None:
         assert f"hint: set {name} with {option}" in crdkit("cel", f"{name}.spec").stderr
 

@@ -14,7 +14,7 @@ from crdkit.checkers.manifests import documents, sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.validate import crd_cache
+from crdkit.checkers.validate import coverage, crd_cache
 from crdkit.checkers.validate.library import CRDLibrary
 from crdkit.checkers.validate.validator import Settings, validate
 from tests.checkers.crontabs import crontab, make_crd, schema, version
@@ -33,8 +33,10 @@ def find(*locations: str, kind: GroupKind = CRONTAB, versions: str = "v1", **opt
     return [(item.file, from_catalog) for item, from_catalog in found]
 
 
-def problems(value: dict[str, Any], *locations: str, **settings: Any) -> list[str]:
-    report = validate(placed("a.yaml", value), Settings(**settings), library=CRDLibrary(locations))
+def problems(value: dict[str, Any], *locations: str, fail_on_unchecked: bool = False) -> list[str]:
+    report = validate(placed("a.yaml", value), Settings(), library=CRDLibrary(locations))
+    if fail_on_unchecked:
+        report.findings += coverage.as_errors(report)
     return [f"{it.severity}: {it.field or it.message}" for it in report.findings] + [*report.skipped, *report.hints]
 
 
@@ -153,8 +155,8 @@ def test_download_is_reused_for_a_day_and_after_that_if_the_server_fails(
         (
             V1,
             crontab(api="example.com/v2"),
-            {"strict_kinds": True},
-            ["error: apiVersion", "If your cluster's CRDs differ"],
+            {"fail_on_unchecked": True},
+            ["warning: the catalog has only older", "error: not checked: the catalog has only older", "the catalog"],
         ),
         (
             INVALID,
@@ -165,8 +167,8 @@ def test_download_is_reused_for_a_day_and_after_that_if_the_server_fails(
         (
             INVALID,
             crontab(),
-            {"strict_kinds": True},
-            ["error: ", "warning: the catalog's", "If your cluster's CRDs differ"],
+            {"fail_on_unchecked": True},
+            ["warning: the catalog's", "error: not checked: the CRD for CronTab.example.com is invalid", "the CRD"],
         ),
         (SIBLING, crontab(), {}, ["no CRD for CronTab.example.com"]),
     ],

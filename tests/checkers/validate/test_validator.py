@@ -14,6 +14,7 @@ from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.findings import Report
 from crdkit.checkers.report.progress import Progress
+from crdkit.checkers.validate import coverage
 from crdkit.checkers.validate.validator import Settings, validate
 from tests.checkers.crontabs import crontab, make_crd, schema, version
 from tests.checkers.manifests.repository import obj
@@ -73,8 +74,9 @@ def test_duplicate_field_is_a_warning() -> None:
 def test_unknown_kinds_are_skipped_and_counted() -> None:
     report = validate(inputs(crontab("a"), crontab("b")), Settings())
     assert (report.findings, report.skipped) == ([], {"no CRD for CronTab.example.com": 2})
-    report = validate(inputs(crontab()), Settings(strict_kinds=True))
-    assert messages(report) == [("error", 'apiVersion: no matches for kind "CronTab" in version "example.com/v1"')]
+    assert [error.message for error in coverage.as_errors(report)] == [
+        "not checked: no CRD for CronTab.example.com"
+    ] * 2
 
 
 @pytest.mark.parametrize(
@@ -97,9 +99,9 @@ def test_misspelled_type_gets_a_suggestion(api_version: str, kind: str, severity
 
 
 @pytest.mark.parametrize("name", ["CronTab", "CronTab.example.com"])
-def test_skip_kinds(name: str) -> None:
-    report = validate(inputs(make_crd(), crontab(replicas=0)), Settings(skip_kinds=(name,)))
-    assert (report.findings, report.skipped) == ([], {"--skip-kind CronTab.example.com": 1})
+def test_ignore_kinds(name: str) -> None:
+    report = validate(inputs(make_crd(), crontab(replicas=0)), Settings(ignore_kinds=(name,)))
+    assert (report.findings, report.skipped) == ([], {"--ignore-kind CronTab.example.com": 1})
 
 
 def test_null_is_rejected_only_by_server_side_apply() -> None:
@@ -269,7 +271,7 @@ def test_repeated_objects_get_no_warning_if_they_are_skipped_unnamed_or_in_other
         *placed("x", obj("Secret", "a"), label="one"),
     ]
     repeated += [*placed("x", obj("Secret", "a"), label="two"), *placed("y", obj("Secret", "a"), label="one")]
-    assert validate(repeated, Settings(skip_kinds=("Node",)), against=inputs(generated)).findings == []
+    assert validate(repeated, Settings(ignore_kinds=("Node",)), against=inputs(generated)).findings == []
 
 
 def test_findings_of_shared_context_are_reported_once() -> None:

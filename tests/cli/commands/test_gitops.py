@@ -88,7 +88,7 @@ def test_json_schema_is_the_fallback() -> None:
 def test_other_kind_of_a_custom_group_is_skipped_with_a_warning() -> None:
     write({"crd.yaml": make_crd(), "a.yaml": obj("Gadget", "a", "example.com/v1")})
     assert (fields("."), len(fields(".", severity="warning"))) == ([], 1)
-    assert fields(".", "--strict-kinds") == ["kind"]
+    assert validate(".", "--fail-on=unchecked")["errors"] == ["a.yaml"]
 
 
 @pytest.mark.parametrize(
@@ -222,7 +222,7 @@ def test_pod_security_level_that_another_overlay_lacks_is_named() -> None:
 def test_skipped_kinds_still_affect_other_objects() -> None:
     pod = HOST_POD | {"metadata": {"name": "a", "namespace": "shop"}}
     write({"crd.yaml": make_crd(), "valid.yaml": crontab(), "shop.yaml": namespace("baseline"), "pod.yaml": pod})
-    assert validate(".", "--skip-kind=CustomResourceDefinition", "--skip-kind=Namespace")["errors"] == ["pod.yaml"]
+    assert validate(".", "--ignore-kind=CustomResourceDefinition", "--ignore-kind=Namespace")["errors"] == ["pod.yaml"]
 
 
 @needs_kustomize

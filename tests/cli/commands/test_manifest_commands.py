@@ -75,8 +75,20 @@ def test_options_are_passed_on(tmp_path: Path, crds: Path) -> None:
     assert crdkit("validate", crds, unknown).exit_code == 1
     assert crdkit("validate", crds, unknown, "--field-validation", "warn").exit_code == 0
     assert crdkit("validate", crds, unknown, "--field-validation", "ignore").stdout == ""
-    assert crdkit("validate", crds, unknown, "--field-validation", "ignore", "--strict-kinds").exit_code == 1
+    assert crdkit("validate", crds, unknown, "--field-validation", "ignore", "--fail-on=unchecked").exit_code == 1
     assert "supported versions are 1.33, 1.34" in crdkit("validate", crds, "--kube-version", "1.2").stderr
+
+
+@pytest.mark.parametrize(
+    ("values", "on_warning", "on_unchecked"),
+    [("error", 0, 0), ("warning", 1, 0), ("unchecked", 0, 1), ("warning unchecked", 1, 1), ("warning error", 1, 0)],
+)
+def test_values_of_fail_on_add_up(values: str, on_warning: int, on_unchecked: int, tmp_path: Path, crds: Path) -> None:
+    flags = ["--field-validation=warn", *(f"--fail-on={value}" for value in values.split())]
+    with_warning = write(tmp_path / "warning.yaml", [crontab(color=1)])
+    without_crd = write(tmp_path / "unchecked.yaml", [{"apiVersion": "other.io/v1", "kind": "Kite"}])
+    assert crdkit("validate", crds, with_warning, *flags).exit_code == on_warning
+    assert crdkit("validate", crds, without_crd, *flags).exit_code == on_unchecked
 
 
 def test_output_formats(crds: Path, bad: Path) -> None:
@@ -88,7 +100,7 @@ def test_output_formats(crds: Path, bad: Path) -> None:
 
 
 def test_lint_style_rules_are_opt_in(crds: Path) -> None:
-    for flags in ("", "--style --without no-description", "--style --errors-only", "--style --only enum-type"):
+    for flags in ("", "--style --ignore no-description", "--style --only enum-type"):
         result = crdkit("lint", crds, *flags.split())
         assert (result.exit_code, result.stdout) == (0, "")
     result = crdkit("lint", crds, "--style")
@@ -123,13 +135,13 @@ def test_lint_finds_nothing_in_the_examples() -> None:
 
 def test_lint_lists_rules_and_rejects_unknown_ones(crds: Path) -> None:
     assert "pattern-unanchored (note)\n    why: " in crdkit("lint", "--list-rules").stdout
-    wrong = crdkit("lint", crds, "--without", "no-such")
+    wrong = crdkit("lint", crds, "--ignore", "no-such")
     assert (wrong.exit_code, wrong.stderr) == (2, "crdkit: unknown rule no-such; see --list-rules\n")
 
 
 def test_lint_exits_with_1_for_an_invalid_crd(tmp_path: Path) -> None:
     rejected = write(tmp_path / "rejected.yaml", [make_crd(version(), version())])
-    result = crdkit("lint", rejected, "--errors-only")
+    result = crdkit("lint", rejected, "--fail-on=error")
     assert result.exit_code == 1
     assert "must contain unique version names" in result.stdout
 

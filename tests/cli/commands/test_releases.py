@@ -90,9 +90,9 @@ def test_one_option_fails_what_is_unchecked() -> None:
     write({"a.yaml": stream(SETTINGS, application("", chart="c", repoURL="https://example.com"))})
     status, output = run(".")
     assert (status, "1 object checked only in part" in output, "add: --allow-remote" in output) == (0, True, True)
-    assert run(".", "--fail-on-unchecked", "--skip-kind", "Application")[0] == 1
+    assert run(".", "--fail-on=unchecked", "--ignore-kind", "Application")[0] == 1
     write({"a.yaml": stream(SETTINGS, crontab())})
-    assert [run(".", "--fail-on-unchecked", "--skip-kind", kind)[0] for kind in ("Job", "CronTab")] == [1, 0]
+    assert [run(".", "--fail-on=unchecked", "--ignore-kind", kind)[0] for kind in ("Job", "CronTab")] == [1, 0]
 
 
 @pytest.mark.parametrize(
@@ -248,7 +248,7 @@ def test_the_base_does_not_fail_a_good_change(
     write(old | {"README": ""})
     commit()
     write(new)
-    status, output = run(*arguments, "--against", "HEAD", "--fail-on", "warning", "--fail-on-unchecked")
+    status, output = run(*arguments, "--against", "HEAD", "--fail-on", "warning", "--fail-on=unchecked")
     assert status == 0, output
 
 

@@ -80,7 +80,7 @@ def test_language_server_agrees_with_crdkit():
         assert server.problems("samples/other.yaml", "apiVersion: v1\nkind: Pod\nspec: {a: 1}") == []
         server.problems("samples/new.yaml", f"apiVersion: {widget({})['apiVersion']}\nkind: Widget\nspec:\n  ")
         assert server.completions("samples/new.yaml", 3, 2) >= FIELDS.keys()
-        config = "kube-version: [1.34]\nsubstitute: {A: 1}\ndiff: {ignore-path: status, failon: review}"
+        config = "kube-version: [1.34]\nsubstitute: {A: 1}\ndiff: {ignore-field: status, failon: review}"
         assert server.problems(".crdkit.yaml", config) == ["Property failon is not allowed."]
         suite = "crd: a\ncases: [{name: a, object: {}, expect: {error: [a]}}]"
         assert server.problems("a.test.yaml", suite) == ["Property error is not allowed."]

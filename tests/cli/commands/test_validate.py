@@ -135,7 +135,7 @@ def test_options_override_the_configuration_file() -> None:
         ("valdate: {}", "unknown command 'valdate'"),
         ("validate: {crd: x}", "unknown option 'crd'"),
         ("validate: {output: [json]}", "output must be a single value"),
-        ("validate: {strict-kinds: maybe}", "not a valid boolean"),
+        ("validate: {force-conflicts: maybe}", "not a valid boolean"),
         ("[a]", "expected a mapping"),
         ("[", "config.yaml: while parsing"),
     ],

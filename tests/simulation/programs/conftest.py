@@ -17,7 +17,7 @@ from tests.support.waiting import TIMEOUT, wait_until
 
 Object = dict[str, Any]
 WEBHOOK = shlex.join([sys.executable, str(Path(__file__).with_name("webhook.py"))])
-PROGRAMS = ["shell:*=sh -c", f"python:*={shlex.quote(sys.executable)} -c", f"webhook:*={WEBHOOK}"]
+PROGRAMS = {"shell:*": "sh -c", "python:*": [sys.executable, "-c"], "webhook:*": WEBHOOK}
 FOREVER = "while sleep 0.05; do :; done"
 
 
@@ -32,7 +32,11 @@ def outside() -> Iterator[socket.socket]:
 @pytest.fixture(scope="package")
 def running_server(outside: socket.socket) -> Iterator[Server]:
     require_user_namespaces()
-    routes = [f"db.example.com:5432=127.0.0.1:{outside.getsockname()[1]}", "hook.default.svc:8443", "127.0.0.1:1"]
+    routes = {
+        "db.example.com:5432": f"127.0.0.1:{outside.getsockname()[1]}",
+        "hook.default.svc:8443": "hook.default.svc:8443",
+        "127.0.0.1:1": "127.0.0.1:1",
+    }
     with Server(exec=PROGRAMS, exec_allow=routes, timeout=TIMEOUT) as server:
         yield server
 

@@ -1,4 +1,4 @@
-"""The stand-in for kind that ``crdkit run --kind`` provides."""
+"""The stand-in for kind that ``crdkit run --fake-kind`` provides."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def isolated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def run(*commands: str) -> tuple[list[str], list[str]]:
     """Run shell commands that must all succeed, and return the lines of their standard output and error."""
-    arguments = [sys.executable, "-m", "crdkit", "run", "--kind", "--", "sh", "-c", " && ".join(commands)]
+    arguments = [sys.executable, "-m", "crdkit", "run", "--fake-kind", "--", "sh", "-c", " && ".join(commands)]
     result = subprocess.run(arguments, capture_output=True, text=True, check=False)
     assert result.returncode == 0, result.stderr
     return result.stdout.splitlines(), result.stderr.splitlines()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import Final
 
 from crdkit.apimachinery.meta.features import IMPLEMENTED_GATES
@@ -23,20 +23,33 @@ _DISPENSABLE_GROUPS: Final = ("resource.k8s.io", MIGRATION.group)
 
 
 def configure(
-    kube: KubeVersion, feature_gates: Iterable[str], runtime_config: Iterable[str], warn: Callable[[str], object]
+    kube: KubeVersion,
+    feature_gates: Mapping[str, bool],
+    runtime_config: Mapping[str, bool],
+    warn: Callable[[str], object],
 ) -> KubeVersion:
     """Return a Kubernetes release with the given feature gates and APIs turned on or off.
 
-    Each item is the value of one flag, such as ``A=true,B=false`` or ``api/beta=true``. ``warn`` is called with a
-    message about the settings that crdkit does not implement. Raises `ValueError` if kube-apiserver would not start.
+    The keys of ``runtime_config`` are those of the flag, such as ``api/beta``. ``warn`` is called with a message
+    about the settings that crdkit does not implement. Raises `ValueError` if kube-apiserver would not start.
     """
-    gates = {name.removeprefix("kube:"): on for name, on in _parse(feature_gates, implied="").items()}
-    apis = {re.sub("^api/v1", "v1", name): on for name, on in _parse(runtime_config, implied="true").items()}
+    gates = {name.removeprefix("kube:"): on for name, on in feature_gates.items()}
+    apis = {re.sub("^api/v1", "v1", name): on for name, on in runtime_config.items()}
     if gates:
         kube = kube._replace(flipped_gates=_flipped_gates(gates, kube))
         if names := ", ".join(sorted(kube.flipped_gates - IMPLEMENTED_GATES)):
             warn(f"crdkit does not implement these feature gates, and does not validate their fields: {names}")
     return kube._replace(apis=_apis(apis, kube, warn)) if apis else kube
+
+
+def parse_feature_gates(values: Iterable[str]) -> dict[str, bool]:
+    """Parse the values of ``--feature-gates``, such as ``A=true,B=false``. Raises `ValueError`."""
+    return _parse(values, implied="")
+
+
+def parse_runtime_config(values: Iterable[str]) -> dict[str, bool]:
+    """Parse the values of ``--runtime-config``, such as ``api/beta=true`` or ``api/beta``. Raises `ValueError`."""
+    return _parse(values, implied="true")
 
 
 def _parse(values: Iterable[str], *, implied: str) -> dict[str, bool]:

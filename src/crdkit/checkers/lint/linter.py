@@ -26,19 +26,14 @@ def lint(
     kube: KubeVersion,
     *,
     enabled: frozenset[str] = DEFAULT_RULES,
-    errors_only: bool = False,
     advance: Callable[[], None] = lambda: None,
 ) -> Report:
     """Report the API server's errors and the lint rules' findings for the CRDs in the input.
 
-    ``enabled`` has the IDs of the rules to run, and ``errors_only`` disables all warnings. ``advance`` is called
-    after each document, to show progress.
+    ``enabled`` has the IDs of the rules to run. ``advance`` is called after each document, to show progress.
     """
     report, valid_crds = check_crds(inputs, kube, advance)
-    if errors_only:
-        report.findings = [finding for finding in report.findings if finding.severity is Severity.ERROR]
-    else:
-        add_rule_findings(report, valid_crds, enabled)
+    add_rule_findings(report, valid_crds, enabled)
     return report
 
 

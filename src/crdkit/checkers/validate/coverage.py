@@ -13,7 +13,7 @@ from crdkit.checkers.manifests.documents import Document, DocumentSyntaxError, I
 from crdkit.checkers.manifests.renderers.helm_template import ONLY_AS_INSTALL
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 
-_TOLERATED: Final = ("--skip-kind", "cases for crdkit test", ONLY_AS_INSTALL)
+_TOLERATED: Final = ("--ignore-kind", "cases for crdkit test", ONLY_AS_INSTALL)
 """The reasons that do not fail a run: the user chose them, or they arise only with a base."""
 _MAX_PATTERNS: Final = 5
 _NOT_FOR_A_CLUSTER: Final = re.compile(rb"\{\{|\{%|^status:|[{,] ?status:", re.MULTILINE)

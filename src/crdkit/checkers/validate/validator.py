@@ -60,16 +60,14 @@ _NO_CRD: Final = "no CRD for "
 class Settings:
     """The options of ``crdkit validate``.
 
-    ``validation`` says how to treat unknown fields. ``strict_kinds`` makes an object without a CRD an error instead
-    of skipping it. ``skip_kinds`` has names such as ``Issuer`` or ``Issuer.cert-manager.io``. ``jobs`` is the number
-    of processes to use.
+    ``validation`` says how to treat unknown fields. ``ignore_kinds`` has names such as ``Issuer`` or
+    ``Issuer.cert-manager.io``. ``jobs`` is the number of processes to use.
     """
 
     kube: KubeVersion = DEFAULT
     validation: FieldValidation = FieldValidation.STRICT
-    strict_kinds: bool = False
     deployer: Deployer = DEFAULT_DEPLOYER
-    skip_kinds: tuple[str, ...] = ()
+    ignore_kinds: tuple[str, ...] = ()
     jobs: int = 1
     store: bool = False
     """Whether to store every valid object, instead of only those that affect others. Unknown values are not guessed."""
@@ -182,7 +180,7 @@ def _ignored(steps: Sequence[Step]) -> Iterator[Finding]:
 
 
 def _is_skipped(step: Step, settings: Settings) -> bool:
-    return step.key.group_kind.kind in settings.skip_kinds or str(step.key.group_kind) in settings.skip_kinds
+    return step.key.group_kind.kind in settings.ignore_kinds or str(step.key.group_kind) in settings.ignore_kinds
 
 
 def _finding(step: Step, path: str, message: str, severity: Severity = Severity.WARNING) -> Finding:
@@ -227,7 +225,7 @@ class _Validator:
     async def _run_step(self, step: Step) -> None:
         is_skipped = _is_skipped(step, self._settings)
         if is_skipped and step.role is Role.CHECKED:
-            self._report.skip(step.subject, f"--skip-kind {step.key.group_kind}")
+            self._report.skip(step.subject, f"--ignore-kind {step.key.group_kind}")
         if is_skipped and not step.is_context:  # A skipped CRD, Namespace or policy still affects others.
             return
         if step.role in (Role.CHECKED, Role.CONTEXT):
@@ -327,17 +325,14 @@ class _Validator:
             return placeholders.ENCRYPTED
         if self._settings.store and step.is_webhook_configuration and not self._settings.webhooks:
             return "its webhook server is not running"
-        if (problem := self._unusable_crds.get(kind)) and not self._settings.strict_kinds:
+        if problem := self._unusable_crds.get(kind):
             return f"the CRD for {kind} {problem}"
-        if (
-            unknown_kinds.is_newer(manifest, served_versions(self._catalog.get(kind, {})))
-            and not self._settings.strict_kinds
-        ):
+        if unknown_kinds.is_newer(manifest, served_versions(self._catalog.get(kind, {}))):
             reason = f"the catalog has only older versions of {kind}"
             report.findings.append(_finding(step, "apiVersion", reason))
             return reason
         is_served = self._cluster.find(manifest)  # A running server may have CRDs that are not in the input.
-        if is_served or self._settings.strict_kinds or not unknown_kinds.may_have_crd(manifest, self._kinds):
+        if is_served or not unknown_kinds.may_have_crd(manifest, self._kinds):
             return None
         if mistake := unknown_kinds.likely_mistake(manifest, self._kinds):
             report.findings.append(_finding(step, mistake[0], f"{_NO_CRD}{kind} ({mistake[1]})"))

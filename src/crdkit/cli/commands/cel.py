@@ -26,7 +26,7 @@ from crdkit.cli import options, reporting
 
 _HINTS: Final = {
     re.compile("no such attribute.*: self$"): "set self with --self VALUE",
-    re.compile("no such attribute.*: oldSelf$"): "set oldSelf with --old VALUE",
+    re.compile("no such attribute.*: oldSelf$"): "set oldSelf with --old-self VALUE",
     re.compile("undeclared reference to '(object|oldObject|params|request|namespaceObject|variables)'"): (
         r"set \1 with --var \1=VALUE"
     ),
@@ -53,7 +53,7 @@ class _Inputs(TypedDict):
 )
 @click.argument("expression", metavar="EXPR")
 @click.option("--self", "new", type=options.SOURCE, metavar="VALUE", help="Value of self.")
-@click.option("--old", type=options.SOURCE, metavar="VALUE", help="Value of oldSelf.")
+@click.option("--old-self", "old", type=options.SOURCE, metavar="VALUE", help="Value of oldSelf.")
 @click.option("--optional-old-self", is_flag=True, help="Make oldSelf an optional, as optionalOldSelf does.")
 @click.option("--var", "assignments", metavar="NAME=VALUE", multiple=True, help="Another variable, such as object.")
 @click.option("--schema", type=options.SOURCE, metavar="FILE", help="CRD file that defines the type of self.")
@@ -66,9 +66,9 @@ def cel(*, expression: str, kube_version: KubeVersion, output: str, **inputs: Un
 
     A VALUE is a YAML or JSON file, - for standard input, or inline JSON.
 
-    With --schema, the expression is type-checked, its maximum cost is estimated, and --self and --old also accept
-    complete custom resources. Values are pruned and defaulted. If you pass no values, only the type and the
-    estimated cost are printed.
+    With --schema, the expression is type-checked, its maximum cost is estimated, and --self and --old-self also
+    accept complete custom resources. Values are pruned and defaulted. If you pass no values, only the type and
+    the estimated cost are printed.
 
     Exits with 0 on success, 1 if compilation or evaluation fails, and 2 if the input could not be read.
     """

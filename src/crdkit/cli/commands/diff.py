@@ -25,20 +25,21 @@ from crdkit.cli import inputs, options, reporting
         "diff old.yaml new.yaml",
         "diff origin/main config/crd -o markdown",
         "diff v1.0.0:config/crd v1.1.0:config/crd",
-        "diff cluster: config/crd --objects cluster:",
+        "diff cluster: config/crd --against cluster:",
     ),
 )
 @click.argument("old", type=options.SOURCE)
 @click.argument("new", type=options.SOURCE)
 @click.option(
-    "--objects",
+    "--against",
+    "objects",
     multiple=True,
     type=options.SOURCE,
     metavar="SOURCE",
     help="Existing custom resources to check: a file, a directory, a URL or cluster:[CONTEXT]. Repeatable.",
 )
 @click.option(
-    "--ignore-path",
+    "--ignore-field",
     multiple=True,
     metavar="PATTERN",
     help="Ignore changes at or below a field, such as status. Repeatable.",
@@ -49,19 +50,20 @@ from crdkit.cli import inputs, options, reporting
     metavar="PATTERN",
     help="Ignore changes to a version, such as v1alpha*. Repeatable.",
 )
-@click.option(
-    "--fail-on",
-    type=click.Choice(("breaking", "review")),
-    default="breaking",
-    show_default=True,
-    help="Mildest verdict that makes the command fail.",
-)
+@options.fail_on("breaking", "review", default="breaking")
 @options.kube_version
 @reporting.report_options
 @inputs.read_options
 @reporting.input_errors()
 def diff(
-    *, old: str, new: str, reading: ReadOptions, objects: tuple[str, ...], fail_on: str, output: str, **values: Any
+    *,
+    old: str,
+    new: str,
+    reading: ReadOptions,
+    objects: tuple[str, ...],
+    fail_on: options.FailOn,
+    output: str,
+    **values: Any,
 ) -> None:
     """Classify each change from the CRDs in OLD to those in NEW as breaking, review or compatible.
 
@@ -79,14 +81,14 @@ def diff(
     for revision in revisions:
         reporting.warn_about(revision.manifests)
     affected = check_objects(objects, *revisions) if objects else None
-    relevant = [it for it in changes if not findings.is_ignored(it, values["ignore_path"], values["ignore_version"])]
+    relevant = [it for it in changes if not findings.is_ignored(it, values["ignore_field"], values["ignore_version"])]
     remaining, located = _apply_baseline(values["baseline"], relevant, affected, *revisions)
     report = DiffReport(len(compared_names(*revisions)), remaining, affected, len(changes) - len(remaining))
     if rendered := report.render(Output(output), located):
         click.echo(rendered)
     if output in ("github", "sarif"):
         click.echo(report.summary(), err=True)
-    sys.exit(1 if report.verdict in (Verdict.BREAKING, fail_on) else 0)
+    sys.exit(1 if report.verdict in (Verdict.BREAKING, fail_on.severity) else 0)
 
 
 def _compare(old: Revision, new: Revision, *, checks_objects: bool) -> list[Change]:

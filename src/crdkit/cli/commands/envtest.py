@@ -28,6 +28,7 @@ _SERVER_OPTIONS: Final = [
 
 @click.command(
     cls=options.WrapperCommand,
+    described={*options.COMMON, "--controllers"},
     epilog=options.examples(
         "envtest -- go test ./...",
         "envtest --kube-version 1.34 --controllers -- make test",

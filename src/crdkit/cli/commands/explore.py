@@ -12,10 +12,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 import click
-from click.core import ParameterSource
 
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.cli import options, reporting
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.report import formats
+from crdkit.cli import inputs, options, reporting
 from crdkit.simulation.supervision.command import forwarded_signals
 
 if TYPE_CHECKING:
@@ -26,52 +27,67 @@ if TYPE_CHECKING:
 
 # ruff: noqa: PLC0415 (the package is imported late, to keep --help fast)
 
-DEFAULT_PATIENCE: Final = 75.0
-"""Longer than the 60 seconds for which kopf waits after an error."""
-_KINDS: Final = ("reference", "edits", "drift", "faults", "upgrade")
-_NOT_REPLAYED: Final = ("paths", "only", "budget", "html", "output", "baseline", "write_baseline")
-_SECONDS: Final = click.FloatRange(0, min_open=True)
+_CHECKS: Final = ("reference", "edits", "drift", "faults", "upgrade")
+_NOT_REPLAYED: Final = ("only", "time_limit", "fail_on", "html", "output", "baseline", "write_baseline")
 
 
 @click.command(
     cls=options.WrapperCommand,
+    described={*options.COMMON, "--simulation-rules"},
     epilog=options.examples(
         "explore --exec 'controller:*=bin/manager' config/default config/samples",
         "explore scenario.yaml --only edits -- kopf run -A operator.py",
     ),
 )
-@click.argument("paths", nargs=-1, required=True, metavar="PATH...")
+@click.argument("paths", nargs=-1, required=True, type=options.SOURCE, metavar="PATH...")
 @click.option(
     "--only",
     multiple=True,
-    metavar="KIND",
-    help=f"Try only one kind of history ({', '.join(_KINDS)}), or one that a report names. Repeatable.",
+    metavar="CHECK",
+    help=f"Run only this check ({', '.join(_CHECKS)}), or one history that a report names. Repeatable.",
 )
 @options.programs
 @click.option(
-    "--previous", multiple=True, metavar="PATH", help="The manifests to upgrade from. Needs --previous-program."
+    "--against",
+    multiple=True,
+    type=options.SOURCE,
+    metavar="PATH",
+    help="The manifests of the installed release, to upgrade from. Needs --against-program. Repeatable.",
 )
 @click.option(
-    "--previous-program",
+    "--against-program",
     multiple=True,
     metavar="[IMAGE=]COMMAND",
     help="The program of the release to upgrade from: IMAGE=COMMAND with --exec, and otherwise a command.",
 )
-@click.option("--budget", type=_SECONDS, default=600, show_default=True, help="Start new runs for this many seconds.")
 @click.option(
-    "--patience",
-    type=_SECONDS,
-    default=DEFAULT_PATIENCE,
-    show_default=True,
-    help="Seconds that the operator may take to recover. It must exceed its back-off.",
+    "--time-limit", type=options.Duration(), default="10m", show_default=True, help="How long to start new runs."
 )
-@click.option("-j", "--jobs", type=click.IntRange(1), help="Runs at a time.  [default: twice the CPUs]")
+@click.option(
+    "--recovery-timeout",
+    type=options.Duration(),
+    default="75s",  # kopf waits 60 seconds after an error.
+    show_default=True,
+    help="How long the operator may take to recover. This must exceed its back-off.",
+)
+@options.fail_on("error", default="error", unchecked="on a history that was not tried or is inconclusive")
+@click.option(
+    "-j", "--jobs", "runs", type=click.IntRange(1), metavar="N", help="Runs at a time.  [default: twice the CPUs]"
+)
 @click.option("--html", type=options.FILE, help="Also write the report, with timelines, to this file.")
-@options.simulation_rules
 @reporting.baseline_options
 @options.output("json", "junit")
-@options.kube_version
-def explore(*, budget: float, html: Path | None, baseline: reporting.BaselineFiles, output: str, **values: Any) -> None:
+@options.section(options.CLUSTER, options.kube_version, options.gates, options.simulation_rules)
+@inputs.read_options_without_jobs
+def explore(
+    *,
+    time_limit: float,
+    fail_on: options.FailOn,
+    html: Path | None,
+    baseline: reporting.BaselineFiles,
+    output: str,
+    **values: Any,
+) -> None:
     """Find the edits, deletions, faults and upgrades after which an operator's objects differ from a fresh install.
 
     The operator runs many times on a temporary, simulated cluster: in its own pods with --exec, or else as COMMAND.
@@ -86,7 +102,7 @@ def explore(*, budget: float, html: Path | None, baseline: reporting.BaselineFil
     for number in forwarded_signals():
         signal.signal(number, signal.default_int_handler)
     try:
-        report, internal_errors = _explore(_context(**values), budget, baseline)
+        report, internal_errors = _explore(_context(**values), time_limit, baseline)
     except ExploreError as error:
         reporting.fail(str(error))
     except KeyboardInterrupt:
@@ -96,61 +112,65 @@ def explore(*, budget: float, html: Path | None, baseline: reporting.BaselineFil
         reporting.fail(f"the results are incomplete because of an internal error: {internal_errors[0]}")
     if not report.findings and (reason := report.why_unchecked()):
         reporting.fail(reason)
+    if fail_on.unchecked and (unchecked := report.unchecked()):
+        reporting.warn(f"crdkit: not checked: {formats.abbreviate([result.history.id for result in unchecked])}")
+        sys.exit(1)
     sys.exit(1 if report.findings else 0)
 
 
 def _context(  # noqa: PLR0913 (one parameter per option)
     *,
     paths: tuple[str, ...],
+    reading: ReadOptions,
     command: list[str],
     only: tuple[str, ...],
     commands: tuple[str, ...],
     routes: tuple[str, ...],
-    previous: tuple[str, ...],
-    previous_program: tuple[str, ...],
-    patience: float,
-    jobs: int | None,
+    against: tuple[str, ...],
+    against_program: tuple[str, ...],
+    recovery_timeout: float,
+    runs: int | None,
     simulation_rules: Path | None,
     kube_version: KubeVersion,
 ) -> Context:
     from crdkit.explore import cluster, run, scenario, state, upgrade
-    from crdkit.simulation.programs.options import Programs
     from crdkit.simulation.supervision.network import isolation_error
 
     if bool(command) == bool(commands):
         raise click.UsageError("give either --exec, or the command that starts the operator after --")
-    if unknown := [each for each in only if each.partition(":")[0] not in _KINDS]:
-        raise click.UsageError(f"--only {unknown[0]}: expected one of {', '.join(_KINDS)}")
-    if not previous_program and (previous or any(each.startswith("upgrade") for each in only)):
-        raise click.UsageError("an upgrade needs --previous-program")
-    if command and previous_program[1:]:
-        raise click.UsageError("without --exec, --previous-program can be given only once")
-    options.parsed("--exec", lambda each: Programs.parse(each, routes), commands + previous_program * bool(commands))
-    loaded, old = scenario.load(paths, kube_version), None
+    if unknown := [name for name in only if name.partition(":")[0] not in _CHECKS]:
+        raise click.UsageError(f"--only {unknown[0]}: expected one of {', '.join(_CHECKS)}")
+    if not against_program and (against or any(name.startswith("upgrade") for name in only)):
+        raise click.UsageError("an upgrade needs --against-program")
+    if command and len(against_program) > 1:
+        raise click.UsageError("without --exec, --against-program can be given only once")
+    options.parse_programs(commands + against_program if commands else (), routes)
+    loaded = scenario.load(paths, reading)
     if commands and (loaded.service_account or loaded.in_cluster):
         raise click.UsageError("with --exec, the pods decide what serviceAccount and inCluster would; remove those")
     release = scenario.Release(loaded.setup, command)
-    if previous_program:
-        manifests = scenario.previous_setup(loaded, previous, kube_version) if previous else loaded.setup
+    previous = None
+    if against_program:
+        manifests = scenario.previous_setup(loaded, against, reading) if against else loaded.setup
         if command:
-            old = scenario.Release(manifests, ["/bin/sh", "-c", f"exec {previous_program[0]}"])
+            previous = scenario.Release(manifests, ["/bin/sh", "-c", f"exec {against_program[0]}"])
         else:
-            old, rules = upgrade.previous_pods(manifests, release, previous_program)
+            previous, rules = upgrade.previous_pods(manifests, release, against_program)
             commands += tuple(rules)
     is_isolated = not asyncio.run(isolation_error())
     settings = cluster.Settings(kube_version, commands, routes, simulation_rules, is_isolated)
-    jobs = jobs or (2 * (os.cpu_count() or 1) if is_isolated or command else 1)  # Pods have fixed ports.
-    return run.Context(loaded, release, settings, patience, state.Masks(loaded.ignore), old, jobs, only)
+    runs = runs or (2 * (os.cpu_count() or 1) if is_isolated or command else 1)  # Pods have fixed ports.
+    return run.Context(loaded, release, settings, recovery_timeout, state.Masks(loaded.ignore), previous, runs, only)
 
 
-def _explore(context: Context, budget: float, baseline: reporting.BaselineFiles) -> tuple[Report, list[str]]:
+def _explore(context: Context, time_limit: float, baseline: reporting.BaselineFiles) -> tuple[Report, list[str]]:
     """Return the report, and the internal errors that have left it incomplete."""
     from crdkit.explore import explorer, report
 
     with reporting.progress() as progress, closing(explorer.Explorer(context, progress)) as runs:
         runs.learn()
         reporting.warn(report.describe_references(context))
-        results = runs.explore(runs.plan(), budget)
+        results = runs.explore(runs.plan(), time_limit)
         runs.confirm(results)
     groups = explorer.group(results)
     findings = _unaccepted([each for each in groups if each.is_confirmed], context.scenario, baseline)
@@ -162,11 +182,17 @@ def _arguments() -> Iterator[str]:
     """Yield the arguments that a replay needs."""
     context = click.get_current_context()
     yield from context.params["paths"]
-    for option in (each for each in context.command.params if each.name and each.name not in _NOT_REPLAYED):
-        if context.get_parameter_source(option.name or "") is ParameterSource.COMMANDLINE:
-            given = context.params[option.name or ""]
-            for value in given if option.multiple else [given]:
-                yield from (option.opts[-1], f"{value:g}" if isinstance(value, float) else str(value))
+    # The parser returns the values as the user wrote them, and the options in the order in which they were given.
+    values, _, given = context.command.make_parser(context).parse_args(list(context.meta["arguments"]))
+    for option in dict.fromkeys(given):
+        if not isinstance(option, click.Option) or option.name in _NOT_REPLAYED:
+            continue
+        value = values[str(option.name)]
+        if option.is_flag:
+            yield option.opts[-1] if value else option.secondary_opts[-1]
+        else:
+            for item in value if option.multiple else [value]:
+                yield from (option.opts[-1], item)
 
 
 def _unaccepted(findings: Sequence[Finding], scenario: Scenario, baseline: reporting.BaselineFiles) -> list[Finding]:

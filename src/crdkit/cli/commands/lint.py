@@ -20,26 +20,18 @@ class _Options:
     reading: ReadOptions
     style: bool
     only: tuple[str, ...]
-    without: tuple[str, ...]
-    errors_only: bool
+    ignore: tuple[str, ...]
     kube_version: KubeVersion
 
 
 @click.command(
-    cls=options.Command, epilog=options.examples("lint config/crd", "lint config/crd --style --without no-description")
+    cls=options.Command, epilog=options.examples("lint config/crd", "lint config/crd --style --ignore no-description")
 )
 @options.inputs
 @click.option("--style", is_flag=True, help="Also run the style rules, which report notes.")
 @click.option("--only", multiple=True, metavar="RULE", help="Run only this rule. Repeatable.")
-@click.option("--without", multiple=True, metavar="RULE", help="Disable a rule. Repeatable.")
-@click.option(
-    "--fail-on",
-    type=click.Choice([severity.value for severity in Severity]),
-    default="warning",
-    show_default=True,
-    help="Lowest severity that makes the command fail.",
-)
-@click.option("--errors-only", is_flag=True, help="Report only errors for which the API server would reject a CRD.")
+@click.option("--ignore", multiple=True, metavar="RULE", help="Do not run this rule. Repeatable.")
+@options.fail_on("error", "warning", "note", default="warning")
 @click.option("--list-rules", is_flag=True, help="List the rules with their rationale and fix, and exit.")
 @options.kube_version
 @reporting.report_options
@@ -47,7 +39,13 @@ class _Options:
 @inputs.read_options
 @reporting.input_errors()
 def lint(
-    *, list_rules: bool, fail_on: str, output: str, verbose: bool, baseline: reporting.BaselineFiles, **values: Any
+    *,
+    list_rules: bool,
+    fail_on: options.FailOn,
+    output: str,
+    verbose: bool,
+    baseline: reporting.BaselineFiles,
+    **values: Any,
 ) -> None:
     """Check CRDs for errors that the API server would report, and for likely mistakes that it would accept.
 
@@ -62,14 +60,14 @@ def lint(
         return
     report = _run(_Options(**values))
     baseline.apply(report, eligible=lambda finding: finding.rule)  # No rule runs on a CRD that the server rejects.
-    reporting.finish(report, output, failed=report.fails_at(Severity(fail_on)), verbose=verbose)
+    reporting.finish(report, output, failed=report.fails_at(Severity(fail_on.severity)), verbose=verbose)
 
 
 def _enabled_rules(given: _Options) -> frozenset[str]:
     known = {rule.id for rule in linter.RULES}
-    if unknown := {*given.only, *given.without} - known:
+    if unknown := {*given.only, *given.ignore} - known:
         reporting.fail(f"unknown rule {min(unknown)}; see --list-rules")
-    return frozenset(given.only or (known if given.style else linter.DEFAULT_RULES)).difference(given.without)
+    return frozenset(given.only or (known if given.style else linter.DEFAULT_RULES)).difference(given.ignore)
 
 
 def _run(given: _Options) -> Report:
@@ -78,8 +76,6 @@ def _run(given: _Options) -> Report:
         manifests = inputs.load(given.paths, given.reading, progress)
         found = manifests.distinct()
         progress.begin("Checking", len(found))
-        report = linter.lint(
-            found, given.kube_version, enabled=enabled, errors_only=given.errors_only, advance=progress.advance
-        )
+        report = linter.lint(found, given.kube_version, enabled=enabled, advance=progress.advance)
     manifests.add_to(report)
     return report

@@ -21,7 +21,6 @@ from crdkit.checkers.report import formats
 from crdkit.checkers.report.findings import Severity
 from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import ServerFlags, temporary_server_options
-from crdkit.simulation.programs.options import Programs
 from crdkit.simulation.supervision.command import Command, forwarded_signals
 from crdkit.simulation.supervision.environment import client_environment
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
@@ -33,6 +32,7 @@ if TYPE_CHECKING:
 
 @click.command(
     cls=options.WrapperCommand,
+    described=options.COMMON,
     epilog=options.examples(
         "run config/crd -- pytest",
         "run --simulate -- helm install web ./chart --wait",
@@ -40,7 +40,7 @@ if TYPE_CHECKING:
         "run --in-cluster config/crd -- ./operator",
     ),
 )
-@click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[MANIFESTS]...")
+@click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
 @options.programs
 @click.option(
     "--in-cluster/--no-in-cluster",
@@ -48,7 +48,7 @@ if TYPE_CHECKING:
     help="Give COMMAND a pod's variables and ServiceAccount files. Needs Linux user namespaces.  "
     "[default: only Python's load_incluster_config() works]",
 )
-@click.option("--kind", is_flag=True, help="Put a stand-in for kind on COMMAND's PATH. Implies --simulate.")
+@click.option("--fake-kind", is_flag=True, help="Simulate a cluster, and put a stand-in for kind on COMMAND's PATH.")
 @temporary_server_options
 @inputs.read_options
 @reporting.input_errors()
@@ -59,31 +59,27 @@ def run(  # noqa: PLR0913 (one parameter per option)
     commands: tuple[str, ...],
     routes: tuple[str, ...],
     in_cluster: bool | None,
-    kind: bool,
+    fake_kind: bool,
     flags: ServerFlags,
     command: Sequence[str],
 ) -> None:
-    """Start a temporary API server, apply MANIFESTS, and run COMMAND with KUBECONFIG set.
+    """Start a temporary API server, apply the manifests in each PATH, and run COMMAND with KUBECONFIG set.
 
     The exit status is that of COMMAND, or 2 if a manifest cannot be applied. When COMMAND ends, the server and every
     process that COMMAND started are stopped.
-
-    The network and storage options in `crdkit serve --help` also work here.
     """
     if os.name != "posix":
         raise click.ClickException("crdkit run needs Linux or macOS; on Windows, use WSL")
     if not command:
         raise click.UsageError("expected a command after --, as in: crdkit run config/crd -- pytest")
-    if (in_cluster or commands) and flags.http:
-        raise click.UsageError(f"{'--exec' if commands else '--in-cluster'} cannot be used with --http")
     if routes and not commands:
         raise click.UsageError("--exec-allow needs --exec")
-    programs = options.parsed("--exec", lambda values: Programs.parse(values, routes), commands) if commands else None
-    flags.simulate |= kind or bool(programs)
+    programs = options.parse_programs(commands, routes) if commands else None
+    flags.simulate |= fake_kind or bool(programs)
     manifests = _read(paths, reading) if paths else ()
 
     async def job(server: Server, address: Address) -> int:
-        if kind:
+        if fake_kind:
             from crdkit.testing.envtest.kind import install  # noqa: PLC0415 (it imports the simulation)
 
             await install(server.registry, address.kubeconfig)

@@ -20,6 +20,7 @@ from crdkit.console.watched_files import WatchedFiles
 
 @click.command(
     cls=options.Command,
+    described=options.COMMON,
     epilog=options.examples("ui config/crd config/samples", "ui cluster:", "ui --no-browser --ui-port 8080"),
 )
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
@@ -36,8 +37,6 @@ def ui(
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, - for standard input, or
     cluster:[CONTEXT] for a cluster's CRDs. Objects that cannot be applied are reported, and the console opens anyway.
     Files are applied again when they are saved.
-
-    The network and storage options in `crdkit serve --help` also work here.
     """
     found = _read(paths, reading) if paths else None
     console = serving.create_console(ui_port, found)

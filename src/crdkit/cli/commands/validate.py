@@ -22,12 +22,10 @@ from crdkit.cli import inputs, options, reporting
 @record(kw_only=True)
 class _Options:
     paths: tuple[str, ...]
-    fail_on_unchecked: bool
     reading: ReadOptions
     crds: tuple[str, ...]
     against: tuple[str, ...]
-    skip_kind: tuple[str, ...]
-    strict_kinds: bool
+    ignore_kind: tuple[str, ...]
     method: str
     field_manager: str
     force_conflicts: bool
@@ -61,10 +59,7 @@ class _Options:
     help="Existing objects: a PATH, a git revision or cluster:[CONTEXT]. Matching inputs are validated as updates."
     " Repeatable.",
 )
-@click.option("--skip-kind", multiple=True, metavar="KIND[.GROUP]", help="Do not check this kind. Repeatable.")
-@click.option(
-    "--strict-kinds/--no-strict-kinds", help="Report objects without a CRD as errors instead of skipping them."
-)
+@click.option("--ignore-kind", multiple=True, metavar="KIND[.GROUP]", help="Do not check this kind. Repeatable.")
 @click.option(
     "--method",
     type=click.Choice([method.value for method in Method]),
@@ -83,23 +78,16 @@ class _Options:
     show_default=True,
     help="How to handle unknown fields.",
 )
-@click.option(
-    "--fail-on",
-    type=click.Choice(["error", "warning"]),
-    default="error",
-    show_default=True,
-    help="The lowest severity that fails the run.",
-)
-@click.option(
-    "--fail-on-unchecked/--no-fail-on-unchecked", help="Report what is skipped or checked only in part as errors."
-)
+@options.fail_on("error", "warning", default="error", unchecked="on what is skipped or checked only in part")
 @options.kube_versions
 @options.gates
 @reporting.report_options
 @options.verbose
 @inputs.read_options
 @reporting.input_errors()
-def validate(*, fail_on: str, output: str, verbose: bool, baseline: reporting.BaselineFiles, **values: Any) -> None:
+def validate(
+    *, fail_on: options.FailOn, output: str, verbose: bool, baseline: reporting.BaselineFiles, **values: Any
+) -> None:
     """Validate built-in objects, CRDs and custom resources as the API server would.
 
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, REVISION:PATH, or - for
@@ -109,14 +97,17 @@ def validate(*, fail_on: str, output: str, verbose: bool, baseline: reporting.Ba
     Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if nothing could be checked.
     """
     with reporting.progress() as progress:
-        report, manifests = _run(given := _Options(**values), progress)
-    report.findings += coverage.as_errors(report) if given.fail_on_unchecked else []
+        report, manifests = _run(_Options(**values), progress)
+    if fail_on.unchecked:
+        report.findings += coverage.as_errors(report)
     baseline.apply(report)
     report.hints += coverage.exclusion_hint(report, manifests.inputs)
     hint = "the input contains no objects"
     if report.skipped:
         hint = "everything was skipped; pass missing CRDs with --crds PATH, --crds URL or --crds cluster:"
-    failed, is_brief = report.fails_at(Severity(fail_on)), fail_on == "error" and not verbose
+    severity = Severity(fail_on.severity)
+    failed = report.fails_at(severity)
+    is_brief = severity is Severity.ERROR and not verbose
     reporting.finish(report, output, failed=failed, verbose=verbose, is_brief=is_brief, hint=hint)
 
 
@@ -128,9 +119,8 @@ def _run(given: _Options, progress: reporting.ProgressBar) -> tuple[Report, load
     library = CRDLibrary([*given.crds, *clusters], given.reading)
     settings = validator.Settings(
         validation=FieldValidation[given.field_validation.upper()],
-        strict_kinds=given.strict_kinds,
         deployer=Deployer(Method(given.method), given.field_manager, given.force_conflicts),
-        skip_kinds=given.skip_kind,
+        ignore_kinds=given.ignore_kind,
         jobs=given.reading.jobs,
         keep_objects=False,
     )

@@ -6,14 +6,12 @@ import os
 import re
 import shlex
 import shutil
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping, Sequence
 from ipaddress import IPv4Address
 from pathlib import Path
-from typing import Final, NamedTuple, Self
+from typing import NamedTuple, Self
 
 from crdkit.apimachinery.meta.records import record
-
-_ADDRESS: Final = r"([A-Za-z0-9.-]{1,253}):([0-9]{1,5})"
 
 
 class Route(NamedTuple):
@@ -38,26 +36,55 @@ class Programs:
     """Why this machine cannot isolate pods, or an empty string. It is None until a kubelet has tried."""
 
     @classmethod
-    def parse(cls, commands: Iterable[str], routes: Iterable[str]) -> Self:
-        """Parse values of the forms ``IMAGE=COMMAND`` and ``[NAME:PORT=]HOST:PORT``. Raises `ValueError`."""
+    def create(cls, commands: Mapping[str, str | Sequence[str]], routes: Mapping[str, str]) -> Self:
+        """Look up the program of each command, and check the routes. Raises `ValueError`.
+
+        ``commands`` maps image patterns to a command line or its words. ``routes`` maps the ``NAME:PORT`` that pods
+        connect to onto the ``HOST:PORT`` that they reach.
+        """
         if os.name != "posix":
             raise ValueError("running programs in pods needs Linux or macOS; on Windows, use WSL")
-        return cls(list(map(_parse_command, commands)), list(map(_parse_route, routes)))
+        return cls(
+            [(image, _resolve_command(image, command)) for image, command in commands.items()],
+            [Route(*_split_address(name), *_split_address(target)) for name, target in routes.items()],
+        )
 
 
-def _parse_command(value: str) -> tuple[str, list[str]]:
-    image, _, command = value.partition("=")
-    if not image.strip() or not (words := shlex.split(command)):
-        raise ValueError(f"{value!r} is not of the form IMAGE=COMMAND")
+def parse_commands(values: Iterable[str]) -> dict[str, str]:
+    """Return the commands in values of the form ``IMAGE=COMMAND``, by image pattern. Raises `ValueError`."""
+    commands: dict[str, str] = {}
+    for value in values:
+        image, _, command = value.partition("=")
+        image = image.strip()
+        if not image or not command.strip():
+            raise ValueError(f"{value!r} is not of the form IMAGE=COMMAND")
+        commands.pop(image, None)  # The last pattern that matches wins, so a repeated one moves to the end.
+        commands[image] = command
+    return commands
+
+
+def parse_routes(values: Iterable[str]) -> dict[str, str]:
+    """Return the targets in values of the form ``[NAME:PORT=]HOST:PORT``, by the address that pods connect to."""
+    routes = {}
+    for value in values:
+        name, equals, target = value.partition("=")
+        routes[name] = target if equals else name
+    return routes
+
+
+def _resolve_command(image: str, command: str | Sequence[str]) -> list[str]:
+    words = shlex.split(command) if isinstance(command, str) else list(map(os.fspath, command))
+    if not image or not words:
+        raise ValueError(f"expected an image pattern and a command, got {image!r} and {command!r}")
     if not (program := shutil.which(words[0])):
         raise ValueError(f"{words[0]} is not an executable file")
-    return image.strip(), [str(Path(program).absolute()), *words[1:]]
+    return [str(Path(program).absolute()), *words[1:]]
 
 
-def _parse_route(value: str) -> Route:
-    match = re.fullmatch(f"(?:{_ADDRESS}=)?{_ADDRESS}", value)
-    if not match or not all(0 < int(port) < 2**16 for port in (match[2] or match[4], match[4])):
-        raise ValueError(f"{value!r} is not of the form HOST:PORT or NAME:PORT=HOST:PORT")
-    if re.fullmatch(r"[0-9.]+", match[1] or match[3]):
-        IPv4Address(match[1] or match[3])
-    return Route(match[1] or match[3], int(match[2] or match[4]), match[3], int(match[4]))
+def _split_address(address: str) -> tuple[str, int]:
+    match = re.fullmatch(r"([A-Za-z0-9.-]{1,253}):([0-9]{1,5})", address)
+    if not match or not 0 < int(match[2]) < 2**16:
+        raise ValueError(f"{address!r} is not of the form HOST:PORT")
+    if re.fullmatch(r"[0-9.]+", match[1]):
+        IPv4Address(match[1])
+    return match[1], int(match[2])

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.meta.version import SUPPORTED
-from crdkit.apimachinery.scheme.runtime_config import configure
+from crdkit.apimachinery.scheme.runtime_config import configure, parse_feature_gates, parse_runtime_config
 from crdkit.apiserver.registry.cluster_options import ClusterOptions
 from crdkit.apiserver.resources.admission_plugins.plugins import check_plugin_names
 from crdkit.testing.envtest.go_flags import Flags, split_lists
@@ -69,9 +69,11 @@ def drop_removed(flags: Flags, on_unsupported: Callable[[str], object]) -> None:
     """Remove the feature gates and APIs that the oldest supported release rejects, for a suite that pins an older."""
     for name in ("feature-gates", "runtime-config"):
         for item in split_lists(flags.pop(name, [])):
-            gates, apis = ([item], []) if name == "feature-gates" else ([], [item])
             try:
-                configure(min(SUPPORTED), gates, apis, lambda _: None)
+                if name == "feature-gates":
+                    configure(min(SUPPORTED), parse_feature_gates([item]), {}, lambda _: None)
+                else:
+                    configure(min(SUPPORTED), {}, parse_runtime_config([item]), lambda _: None)
             except ValueError:
                 on_unsupported(f"--{name}={item}")
             else:
