@@ -2,12 +2,7 @@
 
 Start with `load`, which returns a `CRD` that validates objects. Each public name is imported on first use.
 
-The packages form four products, which docs/architecture.md describes:
-
-- The **server**: ``server``, ``controllers``, ``resources``, ``registry`` and all packages that are not named here.
-- The **checkers**: ``offline``, with ``manifests`` for input, ``report`` for output, and ``remote`` for other clusters.
-- The **test kit**: ``testing``, ``envtest`` and ``explore``, with ``simulation`` and ``supervision``.
-- The **front ends**: ``cli`` and ``console``.
+Only this module and `crdkit.testing` are public. All other modules are internal, and can change in any release.
 """
 
 from __future__ import annotations

@@ -1,1 +1,4 @@
-"""Tools that check CRDs and custom resources without a server. `dry_run` gives them its write pipeline."""
+"""Tools that check manifests and CRDs without a running server.
+
+`manifests` reads their input, `dry_run` gives them the server's write pipeline, and `report` formats their findings.
+"""
