@@ -56,6 +56,7 @@ def test_gate_that_is_not_implemented_causes_a_warning() -> None:
         {"feature_gates": {"EnvFiles": "false"}},
         {"runtime_config": "api/beta=true"},
         {"exec": ["shell:*=sh"]},
+        {"exec": {1: "sh"}},
         {"exec": {"shell:*": "sh"}, "exec_allow": ["localhost:80"]},
     ],
 )

@@ -84,6 +84,8 @@ def _parameters(command: click.Command) -> dict[str, click.Parameter]:
         for param in command.params
         if param.expose_value and options.heading_of(param) in _HEADINGS
     }
+    if command.name == "explore":
+        del params["paths"]  # A scenario can run shell commands.
     return {key: param for key, param in params.items() if key not in _COMMAND_LINE_ONLY}
 
 

@@ -65,7 +65,8 @@ def read_options_without_jobs(command: Callable[..., Any]) -> Callable[..., Any]
         given = {field.name: values.pop(field.name) for field in fields(ReadOptions) if field.name in values}
         source = click.get_current_context().get_parameter_source("exclude")
         given["exclude_named"] = source is ParameterSource.COMMANDLINE
-        given["jobs"] = given.get("jobs", 1) or parallel.available_cores()
+        if "jobs" in given and given["jobs"] is None:
+            given["jobs"] = parallel.available_cores()
         kube = getattr(values.get("flags"), "kube_version", None) or values.get("kube_version")
         kube = kube or min(values["kube_versions"])
         return command(reading=ReadOptions(kube=kube, **given), **values)

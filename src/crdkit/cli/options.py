@@ -207,11 +207,12 @@ def programs(command: Callable[..., Any]) -> Callable[..., Any]:
 
 def parse_programs(commands: Sequence[str], routes: Sequence[str]) -> Programs:
     """Return the programs that the values of ``--exec`` and ``--exec-allow`` describe. Raises `click.BadParameter`."""
-    from crdkit.simulation.programs.options import Programs, parse_commands, parse_routes  # noqa: PLC0415 (start-up time)
+    from crdkit.simulation.programs import options as values  # noqa: PLC0415 (start-up time)
 
-    found = parsed("--exec", lambda values: Programs.create(parse_commands(values), {}), commands)
-    found.routes = parsed("--exec-allow", lambda values: Programs.create({}, parse_routes(values)), routes).routes
-    return found
+    return values.Programs(
+        commands=parsed("--exec", lambda given: values.resolve_commands(values.parse_commands(given)), commands),
+        routes=parsed("--exec-allow", lambda given: values.resolve_routes(values.parse_routes(given)), routes),
+    )
 
 
 def gates(command: Callable[..., Any]) -> Callable[..., Any]:
@@ -313,9 +314,13 @@ def fail_on(*severities: str, default: str, unchecked: str = "") -> Callable[[_C
     ``unchecked`` says what, for the help.
     """
 
-    def combine(_ctx: click.Context, _option: click.Parameter, values: tuple[str, ...]) -> FailOn:
-        given = [severity for severity in severities if severity in values]
-        return FailOn(given[-1] if given else default, UNCHECKED in values)
+    def mildest(values: Sequence[str]) -> str | None:
+        return next((severity for severity in reversed(severities) if severity in values), None)
+
+    def combine(ctx: click.Context, _option: click.Parameter, values: tuple[str, ...]) -> FailOn:
+        # Asking for one of the two settings on the command line must not turn off the other in the configuration file.
+        configured = (ctx.default_map or {}).get("fail_on", ())
+        return FailOn(mildest(values) or mildest(configured) or default, UNCHECKED in (*values, *configured))
 
     choices = list(severities)
     description = "Exit with 1 on a finding of this severity or worse."

@@ -16,7 +16,7 @@ from crdkit.apiserver.settings import LOOPBACK
 from crdkit.explore.journal import Journal
 from crdkit.explore.scenario import ExploreError, Release, Scenario
 from crdkit.explore.state import Masks
-from crdkit.simulation.programs.options import Programs, parse_commands, parse_routes
+from crdkit.simulation.programs.options import parse_commands, parse_routes, resolve_routes
 from crdkit.simulation.supervision.environment import isolated_environment
 from crdkit.simulation.supervision.restartable import RestartableCommand
 from crdkit.testing import Rejected, Server
@@ -76,6 +76,6 @@ class Cluster:
             kubeconfig.write(Path(path), url=server.url, token=self._token, ca_bundle=ca_bundle)
         command = RestartableCommand(path, in_cluster=scenario.in_cluster)
         if settings.is_isolated:
-            routes = Programs.create({}, parse_routes(settings.routes)).routes
+            routes = resolve_routes(parse_routes(settings.routes))
             command.isolate([(LOOPBACK, port, LOOPBACK, port), *routes], cleanup)
         return command

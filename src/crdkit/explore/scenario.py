@@ -260,9 +260,12 @@ def _reference(value: object) -> tuple[str, str]:
 
 
 def read(value: Any, directory: Path, reading: ReadOptions) -> list[JsonObject]:
-    """Return the objects in a path, an inline object, or a list of those. Raises `ManifestError`."""
+    """Return the objects in a path, a URL, an inline object, or a list of those. Raises `ManifestError`."""
     entries = value if isinstance(value, list) else [value]
-    sources = [entry if isinstance(entry, dict) else directory / str(entry) for entry in entries]
+    sources: list[manifests.Manifest] = []
+    for entry in entries:
+        is_file = not isinstance(entry, dict) and not str(entry).startswith(("http://", "https://"))
+        sources.append(directory / str(entry) if is_file else entry)
     return [obj.value for obj in manifests.read(sources, lambda: reading, strict=True)]
 
 

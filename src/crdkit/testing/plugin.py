@@ -97,18 +97,18 @@ def _parse_runtime_config(value: str) -> dict[str, bool]:
 
 
 def _parse_commands(lines: list[str]) -> dict[str, str]:
-    from crdkit.simulation.programs.options import Programs, parse_commands
+    from crdkit.simulation.programs.options import parse_commands, resolve_commands
 
     commands = parse_commands(lines)
-    Programs.create(commands, {})  # reports a missing program before any test starts
+    resolve_commands(commands)  # reports a missing program before any test starts
     return commands
 
 
 def _parse_routes(lines: list[str]) -> dict[str, str]:
-    from crdkit.simulation.programs.options import Programs, parse_routes
+    from crdkit.simulation.programs.options import parse_routes, resolve_routes
 
     routes = parse_routes(lines)
-    Programs.create({}, routes)  # reports a malformed address before any test starts
+    resolve_routes(routes)  # reports a malformed address before any test starts
     return routes
 
 

@@ -10,6 +10,7 @@ from collections.abc import Callable, Coroutine, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
 from functools import partial, wraps
+from os import PathLike
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ParamSpec, Self, TypeVar
 
@@ -26,7 +27,7 @@ from crdkit.apiserver.resources.admission_plugins.plugins import check_plugin_na
 from crdkit.apiserver.run import Address
 from crdkit.apiserver.settings import LOOPBACK, Settings
 from crdkit.apiserver.webhooks.services import ServiceResolver
-from crdkit.simulation.programs.options import Programs
+from crdkit.simulation.programs.options import CommandLine, Programs, resolve_commands, resolve_routes
 from crdkit.testing.backend import Backend
 from crdkit.testing.client import DEFAULT_TIMEOUT
 from crdkit.testing.errors import Rejected
@@ -61,7 +62,7 @@ class Server(RecordingClient):
     `ValueError` for an unsupported version or plugin.
 
     ``simulation_rules`` is the path of a YAML file with rules for simulated pods. ``exec`` maps image patterns to the
-    programs that run in place of those containers, each a command line or a list of words, as in
+    programs that run in place of those containers, each a command line, a path or a list of words, as in
     ``{"example.com/operator:*": "bin/manager"}``. Both imply ``simulate``. ``exec_allow`` maps each further address
     that those programs may connect to onto the one that they then reach, as in ``{"db:5432": "localhost:15432"}``.
 
@@ -102,7 +103,7 @@ class Server(RecordingClient):
         controllers: bool = True,
         simulate: bool = False,
         simulation_rules: Path | str | None = None,
-        exec: Mapping[str, str | Sequence[str]] | None = None,  # noqa: A002 (the name of the option)
+        exec: Mapping[str, CommandLine] | None = None,  # noqa: A002 (the name of the option)
         exec_allow: Mapping[str, str] | None = None,
         skip_unresolved_webhooks: bool = False,
         enable_admission_plugins: Sequence[str] = (),
@@ -115,7 +116,7 @@ class Server(RecordingClient):
         check_plugin_names(cluster)
         gates = _checked_mapping("feature_gates", feature_gates, bool)
         apis = _checked_mapping("runtime_config", runtime_config, bool)
-        commands = _checked_mapping("exec", exec, Sequence)
+        commands = _checked_mapping("exec", exec, str, PathLike, Sequence)
         routes = _checked_mapping("exec_allow", exec_allow, str)
         if routes and not commands:
             raise ValueError("exec_allow needs exec")
@@ -125,7 +126,7 @@ class Server(RecordingClient):
         self.aio = AsyncMethods(self)
         self._tls = tls
         self._rules = Path(simulation_rules) if simulation_rules else None
-        self._programs = Programs.create(commands, routes) if commands else None
+        self._programs = Programs(resolve_commands(commands), resolve_routes(routes)) if commands else None
         self._cleanup = ExitStack()
         self._create_settings = partial(
             Settings,
@@ -241,13 +242,16 @@ class Server(RecordingClient):
         return redirect_clients(Address(self.url, token, path), self.certificate_authority)
 
 
-def _checked_mapping(name: str, mapping: Mapping[str, T] | None, value_type: type) -> Mapping[str, T]:
+def _checked_mapping(name: str, mapping: Mapping[str, T] | None, *value_types: type) -> Mapping[str, T]:
     """Return the argument ``name``, or an empty mapping for None. Raises `TypeError` if it has the wrong type."""
     if mapping is None:
         return {}
-    if not isinstance(mapping, Mapping) or not all(isinstance(value, value_type) for value in mapping.values()):
-        raise TypeError(f"{name} must be a mapping from str to {value_type.__name__}, not {mapping!r}")
-    return mapping
+    if isinstance(mapping, Mapping) and all(
+        isinstance(key, str) and isinstance(value, value_types) for key, value in mapping.items()
+    ):
+        return mapping
+    expected = " or ".join(value_type.__name__ for value_type in value_types)
+    raise TypeError(f"{name} must be a mapping from str to {expected}, not {mapping!r}")
 
 
 def _awaitable(method: Callable[P, T]) -> Callable[P, Coroutine[Any, Any, T]]:

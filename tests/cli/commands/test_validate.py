@@ -129,6 +129,24 @@ def test_options_override_the_configuration_file() -> None:
     assert crdkit("validate", "-o", "text").stdout == BAD
 
 
+@pytest.mark.parametrize(("configured", "given"), [("unchecked", "warning"), ("warning", "unchecked")])
+def test_fail_on_keeps_the_other_setting_of_the_configuration_file(configured: str, given: str) -> None:
+    config_map = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n"
+    kite = "apiVersion: other.io/v1\nkind: Kite\nmetadata: {name: a}\n"
+    write({"warning.yaml": f"{config_map}unknown: 1", "unchecked.yaml": f"{config_map}---\n{kite}"})
+    write({"config.yaml": f"validate: {{fail-on: {configured}}}"})
+    arguments = ("validate", f"{configured}.yaml", "--field-validation=warn", f"--fail-on={given}")
+    assert crdkit(*arguments).exit_code == 0
+    assert crdkit(*arguments, "--config=config.yaml").exit_code == 1
+
+
+@pytest.mark.parametrize("key", ["paths", "exec", "against-program", "html"])
+def test_configuration_file_cannot_make_explore_run_code_or_write_files(key: str) -> None:
+    write({"config.yaml": f"explore: {{{key}: a}}"})
+    result = crdkit("explore", "crds", "--config", "config.yaml", "--", "true")
+    assert (result.exit_code, f"unknown option '{key}'" in result.stderr) == (2, True)
+
+
 @pytest.mark.parametrize(
     ("content", "message"),
     [

@@ -31,6 +31,8 @@ class Subject:
     """Distinguishes objects with the same name."""
     name: str = ""
     """Such as ``CronTab default/nightly``."""
+    line: int = field(default=1, compare=False)
+    """The line on which the object's document begins, if that is known."""
 
 
 @record

@@ -35,10 +35,17 @@ def _plain_name(name: str) -> str:
 
 def as_errors(report: Report) -> list[Finding]:
     """Return an error for each object that was skipped or checked only in part, unless that is tolerated."""
-    reasons = report.skip_reasons | report.partial
-    reasons |= {Subject(file, -1): reason for file, reason in report.files.items() if reason == files.OUTSIDE}
-    failing = ((subject, reason) for subject, reason in reasons.items() if not reason.startswith(_TOLERATED))
-    return [Finding(subject, 1, Severity.ERROR, "", f"not checked: {reason}") for subject, reason in failing]
+    outside = {Subject(file, -1): reason for file, reason in report.files.items() if reason == files.OUTSIDE}
+    failing = {
+        subject: reason
+        for reasons in (report.skip_reasons, report.partial, outside)
+        for subject, reason in reasons.items()
+        if not reason.startswith(_TOLERATED)
+    }
+    return [
+        Finding(subject, subject.line, Severity.ERROR, "", f"not checked: {reason}")
+        for subject, reason in failing.items()
+    ]
 
 
 def excuse(report: Report, revisions: tuple[str, ...]) -> None:

@@ -171,7 +171,8 @@ class Plan:
         if document.origin.label:
             name += f" (rendered from {document.origin.label})"
         key = object_key(document.value, namespaced=self._namespaced.get(kind, True))
-        self.steps.append(Step(_STAGES.get(kind, Stage.DRY_RUN), role, key, Subject(file, number, name), document))
+        subject = Subject(file, number, name, document.source.first_line)
+        self.steps.append(Step(_STAGES.get(kind, Stage.DRY_RUN), role, key, subject, document))
 
 
 def in_order(steps: Iterable[Step]) -> list[Step]:

@@ -88,7 +88,8 @@ def diff(
         click.echo(rendered)
     if output in ("github", "sarif"):
         click.echo(report.summary(), err=True)
-    sys.exit(1 if report.verdict in (Verdict.BREAKING, fail_on.severity) else 0)
+    failing = (Verdict.BREAKING, Verdict(fail_on.severity))
+    sys.exit(1 if report.verdict in failing else 0)
 
 
 def _compare(old: Revision, new: Revision, *, checks_objects: bool) -> list[Change]:

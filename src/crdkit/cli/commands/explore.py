@@ -134,6 +134,7 @@ def _context(  # noqa: PLR0913 (one parameter per option)
     kube_version: KubeVersion,
 ) -> Context:
     from crdkit.explore import cluster, run, scenario, state, upgrade
+    from crdkit.simulation.programs.options import parse_commands, resolve_commands
     from crdkit.simulation.supervision.network import isolation_error
 
     if bool(command) == bool(commands):
@@ -144,7 +145,9 @@ def _context(  # noqa: PLR0913 (one parameter per option)
         raise click.UsageError("an upgrade needs --against-program")
     if command and len(against_program) > 1:
         raise click.UsageError("without --exec, --against-program can be given only once")
-    options.parse_programs(commands + against_program if commands else (), routes)
+    options.parse_programs(commands, routes)  # Each cluster parses these again, but a mistake is a usage error.
+    if commands:
+        options.parsed("--against-program", lambda given: resolve_commands(parse_commands(given)), against_program)
     loaded = scenario.load(paths, reading)
     if commands and (loaded.service_account or loaded.in_cluster):
         raise click.UsageError("with --exec, the pods decide what serviceAccount and inCluster would; remove those")

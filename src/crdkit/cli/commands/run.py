@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, cast
 
@@ -78,7 +79,7 @@ def run(  # noqa: PLR0913 (one parameter per option)
     flags.simulate |= fake_kind or bool(programs)
     manifests = _read(paths, reading) if paths else ()
 
-    async def job(server: Server, address: Address) -> int:
+    async def job(simulation: Simulation | None, server: Server, address: Address) -> int:
         if fake_kind:
             from crdkit.testing.envtest.kind import install  # noqa: PLC0415 (it imports the simulation)
 
@@ -95,7 +96,7 @@ def run(  # noqa: PLR0913 (one parameter per option)
     with serving.configured(flags, temporary=True, programs=programs) as settings:
         components = cast("SimulatedComponents | None", settings.components)
         simulation = components.simulation if components else None
-        status = process.run_job(settings, job)
+        status = process.run_job(settings, partial(job, simulation))
     if status is None:
         raise click.Abort
     raise SystemExit(status)

@@ -9,9 +9,12 @@ import shutil
 from collections.abc import Iterable, Mapping, Sequence
 from ipaddress import IPv4Address
 from pathlib import Path
-from typing import NamedTuple, Self
+from typing import NamedTuple, TypeAlias
 
 from crdkit.apimachinery.meta.records import record
+
+CommandLine: TypeAlias = "str | os.PathLike[str] | Sequence[str | os.PathLike[str]]"
+"""A string that is split as a shell would, the path of a program, or a list of words."""
 
 
 class Route(NamedTuple):
@@ -35,19 +38,17 @@ class Programs:
     limitation: str | None = None
     """Why this machine cannot isolate pods, or an empty string. It is None until a kubelet has tried."""
 
-    @classmethod
-    def create(cls, commands: Mapping[str, str | Sequence[str]], routes: Mapping[str, str]) -> Self:
-        """Look up the program of each command, and check the routes. Raises `ValueError`.
 
-        ``commands`` maps image patterns to a command line or its words. ``routes`` maps the ``NAME:PORT`` that pods
-        connect to onto the ``HOST:PORT`` that they reach.
-        """
-        if os.name != "posix":
-            raise ValueError("running programs in pods needs Linux or macOS; on Windows, use WSL")
-        return cls(
-            [(image, _resolve_command(image, command)) for image, command in commands.items()],
-            [Route(*_split_address(name), *_split_address(target)) for name, target in routes.items()],
-        )
+def resolve_commands(commands: Mapping[str, CommandLine]) -> list[tuple[str, list[str]]]:
+    """Return each image pattern with the words of its command, whose program is looked up. Raises `ValueError`."""
+    if commands and os.name != "posix":
+        raise ValueError("running programs in pods needs Linux or macOS; on Windows, use WSL")
+    return [(image, _resolve_command(image, command)) for image, command in commands.items()]
+
+
+def resolve_routes(routes: Mapping[str, str]) -> list[Route]:
+    """Return a route from each ``NAME:PORT`` that pods connect to, to a ``HOST:PORT``. Raises `ValueError`."""
+    return [Route(*_split_address(name), *_split_address(target)) for name, target in routes.items()]
 
 
 def parse_commands(values: Iterable[str]) -> dict[str, str]:
@@ -72,8 +73,13 @@ def parse_routes(values: Iterable[str]) -> dict[str, str]:
     return routes
 
 
-def _resolve_command(image: str, command: str | Sequence[str]) -> list[str]:
-    words = shlex.split(command) if isinstance(command, str) else list(map(os.fspath, command))
+def _resolve_command(image: str, command: CommandLine) -> list[str]:
+    if isinstance(command, str):
+        words = shlex.split(command)
+    elif isinstance(command, os.PathLike):
+        words = [str(Path(command).absolute())]
+    else:
+        words = [os.fspath(word) for word in command]
     if not image or not words:
         raise ValueError(f"expected an image pattern and a command, got {image!r} and {command!r}")
     if not (program := shutil.which(words[0])):

@@ -160,6 +160,14 @@ def test_chart_cannot_use_the_network() -> None:
 
 
 @needs_helm
+def test_value_that_looks_like_a_blocked_download_is_an_error() -> None:
+    chart()
+    schema = {"properties": {"listen": {"pattern": ":[1-9]"}}}
+    write({"chart/values.schema.json": schema, "chart/values.yaml": "listen: 127.0.0.1:0"})
+    assert "listen" in errors(load())["chart/Chart.yaml"]
+
+
+@needs_helm
 def test_schema_that_refers_to_a_missing_file_is_an_error() -> None:
     chart()
     write({"chart/values.schema.json": {"$ref": "missing.json"}})

@@ -63,12 +63,13 @@ def failure_message(code: str) -> str:
         ),
         ('E1226 13:44:39.577384 1 run.go:72] "command failed" err="a \\x00"', 'error: "a \\x00"'),
         ("W1226 13:44:39.577384   25825 loader.go:222] no config\nerror: bad", "no config error: bad"),
+        ("Error: c:\n- b\n  - z\n  - y\n- a\nd:\n- f\n- e", "Error: c: - a - b - y - z d: - e - f"),
         ("2026/12/26 13:44:39 well-defined vars\nError: bad", "well-defined vars Error: bad"),
         ('time=2026-12-26T13:44:39.577+01:00 level=INFO msg="a"', 'level=INFO msg="a"'),
         ('time="2026-12-26T13:44:39Z" level=error msg="a"', 'level=error msg="a"'),
     ],
 )
-def test_message_has_no_time_or_process_id(stderr: str, message: str) -> None:
+def test_message_is_the_same_on_every_run(stderr: str, message: str) -> None:
     assert failure_message(f"sys.exit({stderr!r})") == message
 
 

@@ -145,7 +145,7 @@ class Rendering:
     def _unknown_input(self, error: DocumentError) -> str:
         """Return what is unknown here and may have caused a failure, or an empty string."""
         release, message = self._release, str(error)
-        if programs.CLOSED_PROXY in message and not self._options.allow_remote:
+        if programs.BLOCKED_DOWNLOAD in message and not self._options.allow_remote:
             return "the chart's schema needs --allow-remote"
         markers = variables.Markers(release.unknown)
         scalars = (pair for document in release.values for pair in causes.scalars(document.value))

@@ -16,10 +16,11 @@ from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import Document, DocumentError
 
 _TIMEOUT_SECONDS: Final = 300
-CLOSED_PROXY: Final = "127.0.0.1:0"
-"""The proxy that makes downloads fail. Go names this address in the error."""
+_CLOSED_PROXY: Final = "127.0.0.1:0"
+BLOCKED_DOWNLOAD: Final = f"proxyconnect tcp: dial tcp {_CLOSED_PROXY}:"
+"""The error of Go's HTTP client for a download that `run` has prevented."""
 _OFFLINE: Final = {
-    **dict.fromkeys(("HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"), f"http://{CLOSED_PROXY}"),
+    **dict.fromkeys(("HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"), f"http://{_CLOSED_PROXY}"),
     **dict.fromkeys(("NO_PROXY", "no_proxy"), ""),
     "GIT_ALLOW_PROTOCOL": "none",
 }
@@ -35,7 +36,11 @@ _LOG_HEADER: Final = re.compile(
 _LOGGED_ERROR: Final = re.compile(
     r'^"command failed" err=(?:(?P<quoted>".*")|<\n(?P<lines>(?>\t.*+\n)++) >)$', re.MULTILINE
 )
-"""How Kubernetes' programs log their final error through klog, which some builds of kubectl do too."""
+"""How Kubernetes' programs log their final error through klog, which some builds of kubectl do too.
+
+A text of one line is quoted. A longer one is indented with tabs, between ``err=<`` and `` >``.
+"""
+_LIST: Final = re.compile(r"^(?> *+- .*+\n)++", re.MULTILINE)
 _TEMPORARY_NAME: Final = re.compile(r"(\$TMPDIR[/\\][A-Za-z_.-]*+)[0-9]++")
 """A file that Go's ``os.CreateTemp`` or ``os.MkdirTemp`` has named: a prefix and a random number."""
 
@@ -79,13 +84,26 @@ def run(command: Sequence[str], *, allow_remote: bool, hint: str = "", **variabl
 def _repeatable_message(stderr: str, temporary: str) -> str:
     """Return a program's error output on one line, without the parts that differ from run to run.
 
-    These are times, process IDs, and the random names in its ``temporary`` directory. A baseline could otherwise
-    never accept the message.
+    These are times, process IDs, the random names in its ``temporary`` directory, and the order in which Helm lists
+    the violations of a schema. A baseline could otherwise never accept the message.
     """
     message = _LOG_HEADER.sub("", stderr)
     message = _LOGGED_ERROR.sub(_plain_error, message)
+    message = _LIST.sub(_sorted_list, f"{message}\n")
     message = _TEMPORARY_NAME.sub(r"\1", message.replace(temporary, "$TMPDIR"))
     return " ".join(message.split())
+
+
+def _sorted_list(match: re.Match[str]) -> str:
+    """Return the lines of a nested list with the items of each level sorted."""
+    paths: list[list[str]] = []
+    ancestors: list[str] = []
+    for line in match[0].removesuffix("\n").split("\n"):
+        while ancestors and ancestors[-1].index("-") >= line.index("-"):
+            ancestors.pop()
+        ancestors.append(line)
+        paths.append(ancestors.copy())
+    return "".join(f"{path[-1]}\n" for path in sorted(paths))
 
 
 def _plain_error(match: re.Match[str]) -> str:
