@@ -23,7 +23,8 @@ run: $(VENV)/.served ## Install crdkit and start a server on SQLite
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "%-14s %s\n", $$1, $$2}' Makefile
 
-test: lint types ## Lint, check types and run the tests that are not slow, with the programs that this machine has
+test: $(STAMP) ## Lint, check types and run the tests that are not slow, with the programs that this machine has
+	$(MAKE) --no-print-directory --jobs=2 types lint $(VENV)/.cached
 	$(BIN)/$(PYTEST) -m 'not slow' --write-passed=$(PASSED)
 
 test-all: test ## Do the same, then install the programs that the tests use and run the rest; needs micromamba
@@ -127,6 +128,12 @@ $(BIN)/python:
 
 $(VENV)/.served: $(BIN)/python pyproject.toml
 	$(PIP) --editable .
+	touch $@
+
+# Fill the caches of bytecode and of Hypothesis while mypy runs. Each of pytest's workers would otherwise do that work.
+$(VENV)/.cached: $(STAMP)
+	-$(BIN)/pytest --collect-only -qq >/dev/null
+	$(BIN)/python -c 'from hypothesis import strategies; strategies.text().validate()'
 	touch $@
 
 $(VENV)/.docs: $(BIN)/python pyproject.toml $(LOCK)

@@ -181,6 +181,7 @@ def test_faults_without_a_restart(fault: str, bug: str, difference: str) -> None
 
 
 @pytest.mark.usefixtures("kites")
+@pytest.mark.slow
 def test_copies_of_a_command_can_use_the_same_port() -> None:
     require_user_namespaces()
     result = run_explore("scenario.yaml", "--only=reference", "--", *KITE_OPERATOR, "port")
@@ -237,6 +238,7 @@ def test_an_operator_that_does_nothing_is_not_a_pass(scenario: Path) -> None:
     assert result.stderr.startswith("crdkit: the operator changed nothing in response to the steps")
 
 
+@pytest.mark.slow
 def test_the_service_account_limits_the_operator(scenario: Path) -> None:
     setup = "setup: [{apiVersion: v1, kind: ServiceAccount, metadata: {name: weak}}]\nserviceAccount: weak\n"
     scenario.write_text(setup + SCENARIO)

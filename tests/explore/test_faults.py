@@ -102,7 +102,7 @@ def learned(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Context]:
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans")
-@pytest.mark.parametrize(("verb", "name"), [("create", "a"), ("delete", "old")])
+@pytest.mark.parametrize(("verb", "name"), [pytest.param("create", "a", marks=pytest.mark.slow), ("delete", "old")])
 def test_harm_long_after_a_lost_response_is_found(
     learned: Context, monkeypatch: pytest.MonkeyPatch, verb: str, name: str
 ) -> None:

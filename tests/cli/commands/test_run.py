@@ -96,6 +96,7 @@ def test_gaps_of_the_simulation_are_printed() -> None:
     assert re.search("crdkit run: warning: Pod .*web", result.stderr)
 
 
+@pytest.mark.slow
 def test_in_cluster_configuration_of_python_reaches_the_server(monkeypatch: pytest.MonkeyPatch) -> None:
     pytest.importorskip("kubernetes")
     Path("sitecustomize.py").write_text("print('own', end=' ')")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 from typing import Final
 
@@ -73,13 +74,14 @@ def exclusion_hint(report: Report, inputs: Iterable[Input]) -> list[str]:
     errors = [it for it in report.findings if it.severity is Severity.ERROR and "not checked:" not in it.message]
     with_objects = {it.file for it in errors if it.subject.name and "(rendered from" not in it.subject.name}
     patterns, invalid = set(), {it.file for it in errors}
+    is_template = cache(lambda file: _NOT_FOR_A_CLUSTER.search(documents.read_bytes(file)) is not None)
     for file, item in inputs:
         is_invalid = file in (invalid if isinstance(item, DocumentSyntaxError) else with_objects)
         if is_invalid and files.is_file(Path(file)):
             is_unlisted = isinstance(item, Document) and item.origin.overlay.is_left_out
             if directory := exclusions.test_directory(file):
                 patterns.add(directory)
-            elif is_unlisted or _NOT_FOR_A_CLUSTER.search(documents.read_bytes(file)):
+            elif is_unlisted or is_template(file):
                 patterns.add(files.relative_path(file))
     listed, more = ", ".join(sorted(patterns)[:_MAX_PATTERNS]), " and others" * (len(patterns) > _MAX_PATTERNS)
     return [f"If some files are not meant to be applied, add to .crdkit.yaml: exclude: [{listed}]{more}"] * bool(listed)
