@@ -4,7 +4,8 @@ BIN    := $(VENV)/bin
 STAMP  := $(VENV)/.installed
 LOCK   := requirements-dev.lock
 PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check
-# Four workers even on two cores, because many tests wait for other processes.
+# Four workers even on two cores, because many tests wait for other processes. The tests of `make test` wait
+# less, and are fastest with three.
 PYTEST := pytest -n 4 --dist worksteal
 PASSED := build/passed-tests.txt
 EXTRAS := cluster,etcd,upgrade
@@ -25,7 +26,7 @@ help: ## List the targets
 
 test: $(STAMP) ## Lint, check types and run the tests that are not slow, with the programs that this machine has
 	$(MAKE) --no-print-directory --jobs=2 types lint $(VENV)/.cached
-	$(BIN)/$(PYTEST) -m 'not slow' --write-passed=$(PASSED)
+	$(BIN)/$(PYTEST) -n 3 -m 'not slow' --write-passed=$(PASSED)
 
 test-all: test ## Do the same, then install the programs that the tests use and run the rest; needs micromamba
 	$(MAKE) --no-print-directory test-remaining
