@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import re
 import signal
 import subprocess
 import sys
 from pathlib import Path
 
+import click
 import pytest
 from click.testing import CliRunner, Result
 
@@ -53,7 +53,8 @@ def test_an_older_version_is_served_as_the_oldest_with_one_warning(pinned: str, 
     assert "--kube-version=1.33 --no-controllers --" in script.read_text()
 
 
-FILE_OPTIONS = re.findall(r"^  (--\S+) (?:FILE|DIRECTORY|PATH)\b", envtest("--help").output, re.MULTILINE)
+PARAMETERS = main.get_command(click.Context(main), "envtest").params
+FILE_OPTIONS = [param.opts[0] for param in PARAMETERS if isinstance(param.type, click.Path)]
 
 
 @pytest.mark.parametrize("separator", [" ", "="])
