@@ -65,7 +65,7 @@ def test_help_names_every_option_and_refers_only_to_commands_that_describe_it(na
     output = CliRunner().invoke(main, [*name.split(), "--help"]).output
     assert set(re.findall(r"--[a-z0-9-]+", output)) >= options_of(name)
     for other, names in re.findall(r"`crdkit (\w+) --help` describes:\n(.*?)\n\n", output, re.DOTALL):
-        assert set(names.replace(",", " ").split()) <= options_of(other)
+        assert {name.partition("/")[0] for name in names.replace(",", " ").split()} <= options_of(other)
 
 
 @pytest.mark.parametrize("value", ["600", "0", "-1s", "soon"])

@@ -40,7 +40,9 @@ _OPTIONS: Final = (
     ),
     _repeatable("--kustomize-option", "FLAG", "Pass a flag to kustomize build."),
     _repeatable("--helm-option", "FLAG", "Pass a flag to helm template."),
-    _repeatable("--helm-values", "PATTERN", "Render each chart once with each matching value file."),
+    _repeatable(
+        "--helm-values", "PATTERN", "Render each chart once with each matching value file; A,B combines two files."
+    ),
     _repeatable("--substitute", "NAME=VALUE", "Replace ${NAME} as Flux does.", callback=_check_variables),
     config.option,
 )

@@ -26,6 +26,7 @@ _Parsed = TypeVar("_Parsed")
 INPUT_FILE: Final = click.Path(exists=True, dir_okay=False, path_type=Path)
 FILE: Final = click.Path(dir_okay=False, path_type=Path)
 """The type of a file name that need not exist yet."""
+DIRECTORY: Final = click.Path(file_okay=False, path_type=Path)
 GENERAL: Final = "Options"
 READING: Final = "Reading manifests"
 CLUSTER: Final = "Cluster"
@@ -84,7 +85,8 @@ class Command(click.Command):
             if self._described is None or heading == GENERAL or name in self._described:
                 sections.setdefault(heading, []).append(record)
             else:
-                described_by.setdefault("validate" if heading == READING else "serve", []).append(name)
+                command = "validate" if heading == READING else "serve"
+                described_by.setdefault(command, []).append("/".join([name, *param.secondary_opts]))
         for heading, records in sections.items():
             with formatter.section(heading):
                 formatter.write_dl(records)
@@ -263,9 +265,7 @@ class _DataDirOption(click.Option):
         return super().get_help_record(ctx)
 
 
-data_dir: Final = click.option(
-    "--data-dir", cls=_DataDirOption, help=_DATA_DIR_HELP, type=click.Path(file_okay=False, path_type=Path)
-)
+data_dir: Final = click.option("--data-dir", cls=_DataDirOption, help=_DATA_DIR_HELP, type=DIRECTORY)
 """Adds ``--data-dir`` to a command."""
 services: Final = click.option(
     "--service-resolver",
@@ -324,6 +324,8 @@ def fail_on(*severities: str, default: str, unchecked: str = "") -> Callable[[_C
 
     choices = list(severities)
     description = "Exit with 1 on a finding of this severity or worse."
+    if len(severities) == 1:
+        description = f"With {default}, exit with 1 on any finding."
     if unchecked:
         choices.append(UNCHECKED)
         description += f" With {UNCHECKED}, also {unchecked}. Repeatable."

@@ -272,9 +272,10 @@ def server_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
 def temporary_server_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add the `server_options` that make sense for a server on loopback that ends with the command."""
-    return _with_sections(
-        command, *_SECTIONS, options.section(NETWORK, _PORT), options.section(STORAGE, options.data_dir)
+    data_dir = click.option(
+        "--data-dir", type=options.DIRECTORY, help="Keep the objects in this directory.  [default: only in memory]"
     )
+    return _with_sections(command, *_SECTIONS, options.section(NETWORK, _PORT), options.section(STORAGE, data_dir))
 
 
 def _with_sections(command: Callable[..., Any], *sections: Callable[..., Any]) -> Callable[..., Any]:

@@ -17,6 +17,7 @@ from crdkit.testing.errors import (
     SimulationWarning,
     UnusedFaultWarning,
     WaitTimeout,
+    WrongCluster,
 )
 
 if TYPE_CHECKING:
@@ -37,6 +38,7 @@ __all__ = [
     "UnusedFaultWarning",
     "User",
     "WaitTimeout",
+    "WrongCluster",
 ]
 
 _MODULES: Final = {

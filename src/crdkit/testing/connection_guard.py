@@ -16,13 +16,10 @@ from unittest.mock import patch
 from urllib.parse import urlsplit
 
 from crdkit.apimachinery.gocompat import yaml
+from crdkit.testing.errors import WrongCluster
 
 DEFAULT_KUBECONFIG: Final = "~/.kube/config"
 _MALFORMED: Final = (AttributeError, LookupError, TypeError, ValueError)
-
-
-class WrongCluster(RuntimeError):
-    """Raised when a test tries to connect to a real cluster. It is not an `OSError`, which clients would retry."""
 
 
 def address_of(url: str) -> tuple[str, str]:

@@ -74,7 +74,8 @@ def diff(
     for the other argument's path in that revision, or for an old branch in its merge base with HEAD.
     Kustomizations and Helm charts are rendered.
 
-    Exits with 0 if no change is breaking, 1 if one is, and 2 if the input could not be read or has an invalid CRD.
+    Exits with 1 if a change is breaking or harms an object in --against, with 2 if the input could not be read or has
+    an invalid CRD, and otherwise with 0.
     """
     revisions = Revision(old, new, reading, is_old=True), Revision(new, old, reading)
     changes = _compare(*revisions, checks_objects=old in objects)

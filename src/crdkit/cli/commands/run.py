@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
 @click.command(
     cls=options.WrapperCommand,
-    described=options.COMMON,
+    described={*options.COMMON, "--data-dir"},
     epilog=options.examples(
         "run config/crd -- pytest",
         "run --simulate -- helm install web ./chart --wait",

@@ -20,7 +20,7 @@ from crdkit.console.watched_files import WatchedFiles
 
 @click.command(
     cls=options.Command,
-    described=options.COMMON,
+    described={*options.COMMON, "--data-dir"},
     epilog=options.examples("ui config/crd config/samples", "ui cluster:", "ui --no-browser --ui-port 8080"),
 )
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")

@@ -57,6 +57,10 @@ def _reason(error: OSError) -> str:
     reason = (getattr(error, "reason", None) or str(error)).lower().replace("_", " ")
     if "alert" in reason and ("certificate" in reason or "unknown ca" in reason):
         return f"it requires a client certificate from a CA that it trusts ({reason})"
-    if isinstance(error, ssl.SSLEOFError | ConnectionResetError) or "wrong version number" in reason:
+    # Some builds, such as Debian's Python 3.11.2, report an unexpected end of the connection as SSLZeroReturnError.
+    if (
+        isinstance(error, ssl.SSLEOFError | ssl.SSLZeroReturnError | ConnectionResetError)
+        or "wrong version number" in reason
+    ):
         return f"it may not be serving TLS ({reason})"
     return reason
