@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import subprocess
+import sys
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -235,3 +237,13 @@ def test_progress_bar_appears_on_a_terminal_after_a_delay(monkeypatch: pytest.Mo
             for _ in range(3):
                 progress.advance()
         assert ("Checking" in terminal.text) is shows
+
+
+def test_upgrade_without_its_extra_says_how_to_install_it(crds: Path) -> None:
+    code = "import sys; sys.modules['ruamel'] = None; from crdkit.cli.main import main; main()"
+    command = [sys.executable, "-c", code, "versions", "upgrade-v1beta1", crds]
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert result.returncode == 2
+    assert (
+        result.stderr == "crdkit: this command needs ruamel.yaml: run pip install '.[upgrade]' in a clone of crdkit\n"
+    )
