@@ -5,7 +5,7 @@ STAMP  := $(VENV)/.installed
 LOCK   := requirements-dev.lock
 PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check
 # Four workers even on two cores, because many tests wait for other processes. The tests of `make test` wait
-# less, and are fastest with three.
+# less, so three workers keep both cores busy.
 PYTEST := pytest -n 4 --dist worksteal
 PASSED := build/passed-tests.txt
 EXTRAS := cluster,etcd,upgrade

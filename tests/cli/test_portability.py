@@ -45,6 +45,7 @@ main()
 """
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(os.name != "posix", reason="simulates Windows with Unix calls")
 def test_serve_backup_and_restore_need_no_unix_calls_or_default_encoding(tmp_path: Path) -> None:
     command = [sys.executable, "-Xwarn_default_encoding", "-c", AS_ON_WINDOWS]

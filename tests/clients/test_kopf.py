@@ -75,6 +75,7 @@ def test_operator_handles_create_update_and_delete(server: Server, operator: Non
     assert read(CONFIG_MAP) == {}
 
 
+@pytest.mark.slow
 def test_operator_handles_existing_objects(server: Server, request: pytest.FixtureRequest) -> None:
     server.apply(widget("a", size=5))
     request.getfixturevalue("operator")

@@ -61,6 +61,7 @@ def test_browser_gets_its_own_link_and_exit_cleans_up(tmp_path) -> None:
         assert not ui.kubeconfig.parent.exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["SIGINT", "SIGHUP"])
 def test_signal_interrupts_applying_and_cleans_up(tmp_path, name) -> None:
     items = [{"metadata": {"name": f"item-{number}"}} for number in range(5000)]

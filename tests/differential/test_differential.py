@@ -2,6 +2,8 @@
 
 from random import Random
 
+import pytest
+
 from crdkit.apimachinery.meta.version import DEFAULT
 from tests.differential import builtin, custom
 from tests.differential.comparison import play, shrink
@@ -9,6 +11,7 @@ from tests.differential.histories import NAME, Request
 from tests.differential.servers import crdkit_server
 
 
+@pytest.mark.slow
 def test_only_differences_between_the_servers_are_reported():
     claim = Request("POST", "/api/v1/namespaces/default/persistentvolumeclaims", {"metadata": {"name": NAME}})
     claim.body["spec"] = builtin.DATA["objects"]["v1 PersistentVolumeClaim"]["spec"]

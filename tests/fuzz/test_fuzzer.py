@@ -2,10 +2,13 @@
 
 import math
 
+import pytest
+
 from tests.fuzz.fuzzer import Fuzzer, load_conversations
 from tests.fuzz.target import running_target
 
 
+@pytest.mark.slow
 def test_mutated_requests_reach_validation_and_cause_no_traceback():
     conversations = load_conversations("rules/transition.yaml")
     with running_target(max_stall=math.inf) as target:

@@ -109,6 +109,7 @@ with Server() as server:
 """
 
 
+@pytest.mark.slow
 def test_the_deepest_schema_fits_the_stack_size_of_windows() -> None:
     output = subprocess.check_output([sys.executable, "-c", ON_A_SMALL_STACK], cwd=Path(__file__).parents[2], text=True)
     assert output.split() == ["422", "200"]

@@ -95,6 +95,7 @@ def test_failure_report_shows_the_test_and_the_requests(tmp_path: Path) -> None:
     assert 'Last 1 of 1 rejections:\n  404 delete /api/v1/nodes/a by the test: nodes "a" not found' in output
 
 
+@pytest.mark.slow
 def test_what_is_not_simulated_appears_in_the_report(tmp_path: Path) -> None:
     (tmp_path / "pytest.ini").write_text("[pytest]\ncrdkit_simulate = true\n")
     (tmp_path / "test_ingress.py").write_text(
@@ -108,6 +109,7 @@ def test_what_is_not_simulated_appears_in_the_report(tmp_path: Path) -> None:
     assert "1 passed, 1 warning" in output
 
 
+@pytest.mark.slow
 def test_a_fault_that_no_request_met_appears_in_the_report(tmp_path: Path) -> None:
     (tmp_path / "test_fault.py").write_text("def test_fault(apiserver):\n    apiserver.faults.fail(500, kind='Pod')\n")
     output = run_pytest(tmp_path).stdout

@@ -5,6 +5,7 @@ from __future__ import annotations
 import copy
 from typing import Any
 
+import pytest
 from hypothesis import assume, given, settings
 
 from crdkit.apiextensions.schema.checks import check_schema
@@ -52,6 +53,7 @@ def test_pruning(case: Case) -> None:
     assert compiled(schema).prune(obj) == []
 
 
+@pytest.mark.slow
 @MANY
 @given(cases())
 def test_defaulting(case: Case) -> None:
@@ -76,6 +78,7 @@ def test_validation(case: Case) -> None:
     assert (compiled(schema).validate(obj) == []) == reference.is_valid(schema, obj)
 
 
+@pytest.mark.slow
 @MANY
 @given(cases())
 def test_coerce_prunes_and_drops_nulls_in_one_pass(case: Case) -> None:
@@ -87,6 +90,7 @@ def test_coerce_prunes_and_drops_nulls_in_one_pass(case: Case) -> None:
     assert fingerprint(obj) == fingerprint(expected)
 
 
+@pytest.mark.slow
 @MANY
 @given(cases())
 def test_an_admitted_object_is_admitted_again_unchanged(case: Case) -> None:
@@ -104,6 +108,7 @@ def test_an_admitted_object_is_admitted_again_unchanged(case: Case) -> None:
     assert subject.validate(again) == []
 
 
+@pytest.mark.slow
 @MANY
 @given(cases())
 def test_an_unchanged_object_is_always_valid(case: Case) -> None:

@@ -43,6 +43,7 @@ def test_version_comparisons_are_detected(code: str) -> None:
     assert any(map(depends_on_a_release, ast.walk(ast.parse(code))))
 
 
+@pytest.mark.slow
 def test_no_other_module_compares_versions() -> None:
     nodes = ((name, node) for name, source in SOURCES.items() for node in ast.walk(ast.parse(source)))
     assert [f"{name}:{node.lineno}" for name, node in nodes if depends_on_a_release(node)] == []

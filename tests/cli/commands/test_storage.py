@@ -57,6 +57,7 @@ def test_invalid_event_ttl(tmp_path, ttl):
     assert "expected a duration" in result.stderr
 
 
+@pytest.mark.slow
 def test_recovery_from_a_corrupt_crd_keeps_its_custom_resources(tmp_path):
     with server_process(tmp_path, "--http") as server:
         call(server, CRDS, kite_crd())

@@ -92,6 +92,7 @@ def test_a_real_etcd_is_used_for_storage(etcd: Etcd, plane: ControlPlane) -> Non
     assert_objects_survive_a_restart(plane)
 
 
+@pytest.mark.slow
 def test_pending_requests_do_not_fail_the_stop(plane: ControlPlane) -> None:
     plane.start_etcd()
     apiserver = plane.start_apiserver()
