@@ -14,7 +14,7 @@ TOOLS  ?= $(CURDIR)/.tools
 export PATH := $(TOOLS)/bin:$(PATH)
 
 # Tests that start server processes or third-party clients.
-INTEGRATION := tests/clients tests/compat tests/console tests/docs tests/e2e tests/soak tests/test_benchmarks.py
+INTEGRATION := tests/clients tests/compat tests/console tests/docs tests/e2e tests/explore tests/soak tests/test_benchmarks.py
 
 .PHONY: help run test test-all test-remaining lint types docs quick-starts console console-check coverage test-lowest test-newest fuzz soak compat compat-tables compat-sync bench bench-parts lock clean
 

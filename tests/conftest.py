@@ -37,6 +37,13 @@ settings.register_profile("ci", parent=settings.get_profile("default"), derandom
 settings.load_profile("ci" if os.environ.get("CI") else "default")
 
 
+def pytest_make_parametrize_id(val: object, argname: str) -> str | None:
+    """Keep long values, such as generated keys, out of test IDs, which must be the same in every process."""
+    if isinstance(val, str | bytes) and len(val) > 100:
+        return argname
+    return None
+
+
 def pytest_collection_finish() -> None:
     """Exempt the modules and the thousands of collected tests from garbage collection."""
     gc.freeze()
