@@ -131,8 +131,9 @@ class Report:
         verdict = counted(len(self.findings), "finding") if self.results else "Only the undisturbed runs were made"
         verdict += f", and {len(self.unconfirmed)} that did not recur" if self.unconfirmed else ""
         if lacking:
-            advice = ": raise --time-limit" if any(each.inconclusive == NOT_RUN for each in self.results) else ""
-            verdict += f", but less than half of the {' and '.join(lacking)} could be tried{advice}"
+            verdict += f", but less than half of the {' and '.join(lacking)} could be tried"
+            if any(result.inconclusive == NOT_RUN for result in self.results):
+                verdict += ": raise --time-limit"
         return "\n".join(formats.printable(line) for text in [*lines, verdict] for line in text.splitlines())
 
     def why_unchecked(self) -> str:

@@ -126,7 +126,9 @@ class Backend:
         self.webhook_routes.update(self._checkpoint.webhook_routes)
         self.last_applied = dict(self._checkpoint.last_applied)
         self.recorder.clear()
-        for line in await self.simulation.wait_for_webhooks() if self.simulation else ():
+        if self.simulation is None:
+            return
+        for line in await self.simulation.wait_for_webhooks():
             if line not in self._absent_webhooks:
                 logger.warning("%s", line)
 

@@ -82,7 +82,9 @@ def diff(
     for revision in revisions:
         reporting.warn_about(revision.manifests)
     affected = check_objects(objects, *revisions) if objects else None
-    relevant = [it for it in changes if not findings.is_ignored(it, values["ignore_field"], values["ignore_version"])]
+    ignored_fields = values["ignore_field"]
+    ignored_versions = values["ignore_version"]
+    relevant = [change for change in changes if not findings.is_ignored(change, ignored_fields, ignored_versions)]
     remaining, located = _apply_baseline(values["baseline"], relevant, affected, *revisions)
     report = DiffReport(len(compared_names(*revisions)), remaining, affected, len(changes) - len(remaining))
     if rendered := report.render(Output(output), located):
