@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from crdkit.simulation.kubelet.checks import container_faults
+from crdkit.simulation.kubelet.checks import image_fault
 from crdkit.testing import Server
 from tests.simulation.conftest import conditions, start, status
 
@@ -32,7 +32,7 @@ def features(cluster: Server) -> list[str]:
 def test_image_names() -> None:
     valid = ["a", "a__b/c--d.e:V_1.0", "Host.io:5000/a/b", "[::1]:5000/a", f"a:1@sha256:{'0' * 64}"]
     invalid = ["a:", ":1", "/a", "a/", "a//b", "App", "a:1:2", "a:1+b", "a@sha256:0", "https://a.io/b", "${IMAGE}"]
-    assert [name for name in valid + invalid if any(container_faults({"containers": [{"image": name}]}))] == invalid
+    assert [name for name in valid + invalid if image_fault(name)] == invalid
 
 
 @pytest.mark.parametrize(
@@ -55,6 +55,16 @@ def test_pod_that_cannot_start(cluster: Server, pod: dict[str, Any], reason: str
     create(cluster, "v1", "PersistentVolumeClaim", "data", spec=CLAIM | {"volumeMode": "Block"})
     start(cluster, "Pod/web", pod)
     assert status(cluster, "Pod/web")["containerStatuses"][0]["state"]["waiting"]["reason"] == reason
+
+
+def test_variables_are_resolved_when_their_container_starts(cluster: Server) -> None:
+    variable = {"name": "A", "valueFrom": {"secretKeyRef": {"name": "later", "key": "a"}}}
+    start(cluster, "Pod/web", {"container": {"env": [variable]}, "initContainers": [{"name": "init", "image": "a"}]})
+    found = status(cluster, "Pod/web")
+    assert found["initContainerStatuses"][0]["state"]["terminated"]["exitCode"] == 0
+    assert found["containerStatuses"][0]["state"]["waiting"]["reason"] == "CreateContainerConfigError"
+    create(cluster, "v1", "Secret", "later", stringData={"a": "b"})
+    assert status(cluster, "Pod/web")["phase"] == "Running"
 
 
 @pytest.mark.parametrize(("port", "ready"), [("http", "True/"), (81, "True/"), ("htp", "False/ContainersNotReady")])

@@ -27,14 +27,19 @@ def _containers(spec: JsonObject) -> list[JsonObject]:
     return [*spec.get("initContainers", ()), *spec["containers"]]
 
 
-def container_faults(spec: JsonObject) -> Iterator[tuple[str, str]]:
-    """Yield a waiting reason and a message for each container in a pod's spec that cannot be created."""
-    for container in _containers(spec):
-        context = spec.get("securityContext", {}) | container.get("securityContext", {})
-        if not _IMAGE.fullmatch(image := container["image"]):
-            yield "InvalidImageName", f"couldn't parse image name {fmt.quote(image)}: invalid reference format"
-        elif context.get("runAsNonRoot") and context.get("runAsUser") == 0:
-            yield "CreateContainerConfigError", "container's runAsUser breaks non-root policy"
+def image_fault(image: str) -> tuple[str, str] | None:
+    """Return a waiting reason and a message if the name of an image is malformed."""
+    if _IMAGE.fullmatch(image):
+        return None
+    return "InvalidImageName", f"couldn't parse image name {fmt.quote(image)}: invalid reference format"
+
+
+def user_fault(spec: JsonObject, container: JsonObject) -> tuple[str, str] | None:
+    """Return a waiting reason and a message if a container in a pod's spec must not run as its user."""
+    context = spec.get("securityContext", {}) | container.get("securityContext", {})
+    if context.get("runAsNonRoot") and context.get("runAsUser") == 0:
+        return "CreateContainerConfigError", "container's runAsUser breaks non-root policy"
+    return None
 
 
 def mount_fault(spec: JsonObject, volume: str, claim: JsonObject) -> str:

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cache
 from ipaddress import IPv4Network
 from itertools import count
-from typing import Final
+from typing import Final, TypeAlias
 
 from typing_extensions import override
 
@@ -22,7 +22,7 @@ from crdkit.apiserver.storage.types import Event
 from crdkit.simulation import gaps
 from crdkit.simulation.kubelet import checks, pod_status
 from crdkit.simulation.kubelet.behavior import ANNOTATION, Behavior, parse_behavior
-from crdkit.simulation.kubelet.pod_status import Container, Obstacle, State, containers_of, deadline, references
+from crdkit.simulation.kubelet.pod_status import Container, Obstacle, Reference, State, containers_of, deadline
 from crdkit.simulation.kubelet.script import LogEntry, Script
 from crdkit.simulation.objects import (
     CLAIM,
@@ -58,6 +58,7 @@ _HEALTHY: Final = {
     "DiskPressure": "KubeletHasNoDiskPressure",
     "PIDPressure": "KubeletHasSufficientPID",
 }
+_Decode: TypeAlias = Callable[[bytes], JsonObject]
 
 
 class Machine(Reconciler):
@@ -195,8 +196,8 @@ class PodKubelet(Machine):
     def setup(self) -> None:
         self._started: dict[str, dict[str, float]] = {}
         """For each running pod's key: more precise start times than its status has, by container name."""
-        self._waiting: dict[str, str] = {}
-        """For each waiting pod's key: the storage key of the object that it needs."""
+        self._waiting: dict[str, set[str]] = {}
+        """For each waiting pod's key: the storage keys of the objects that it needs."""
         self._addresses = (str(_POD_NETWORK[number % (_POD_NETWORK.num_addresses - 2) + 1]) for number in count())
         self.watch(NODE, lambda node: self.objects.indexed("node", name_of(node)))
         for kind in (CONFIG_MAP, SECRET, CLAIM):
@@ -209,7 +210,7 @@ class PodKubelet(Machine):
 
     def on_dependency_event(self, event: Event) -> None:
         """Reconcile the pods that need a ConfigMap, Secret or claim which has changed."""
-        self.queue.add(*(key for key, needed in self._waiting.items() if needed == event.key))
+        self.queue.add(*(key for key, needed in self._waiting.items() if event.key in needed))
 
     @override
     def is_relevant(self, obj: JsonObject) -> bool:
@@ -233,14 +234,23 @@ class PodKubelet(Machine):
             return
         for gap in checks.node_gaps(obj, self.informers):
             gap.report(self, obj)
+        self._waiting.pop(self.key_of(obj), None)
+        decode = cache(json.decode)  # A pod can refer to one large object many times.
         obstacle = None
         if not any(container.state.has_run for container in containers):
-            obstacle = self._obstacle(obj) or _held_back([behaviors[it["name"]] for it in obj["spec"]["containers"]])
+            regular = [behaviors[container["name"]] for container in obj["spec"]["containers"]]
+            obstacle = self._volume_obstacle(obj, decode) or _held_back(regular)
+
+        def run(container: Container) -> State:
+            if not container.state.has_run and (cause := self._container_obstacle(obj, container.spec, decode)):
+                return container.state.waiting(*cause)
+            return self.run_container(obj, container, behaviors[container.name])
+
         phase, states = pod_status.next_states(
             obj,
             obstacle or await self.prepare(obj),
             now,
-            run=lambda container: self.run_container(obj, container, behaviors[container.name]),
+            run=run,
             stop=lambda container: self.stop_container(obj, container, behaviors[container.name]),
         )
         end = float("inf") if is_deleted(obj) or deadline(obj, now) <= now else deadline(obj, now)
@@ -301,19 +311,33 @@ class PodKubelet(Machine):
         hosts = self._host_addresses(pod) if pod["spec"].get("hostNetwork") else []
         return pod["status"].get("podIP") or next(iter(hosts), "") or next(free)
 
-    def _obstacle(self, pod: JsonObject) -> Obstacle | None:
-        """Return why a pod cannot start, and note which claim, ConfigMap or Secret it needs."""
-        key, namespace = self.key_of(pod), namespace_of(pod)
-        self._waiting.pop(key, None)
+    def _volume_obstacle(self, pod: JsonObject, decode: _Decode) -> Obstacle | None:
+        """Return why the volumes of a pod cannot be mounted, and note which object the pod needs."""
+        namespace = namespace_of(pod)
         for name, volume in claims_of(pod).items():
-            claim, message = self.informers[CLAIM].get(namespace, name), f"PVC {namespace}/{name} is not bound"
+            claim = self.informers[CLAIM].get(namespace, name)
+            message = f"PVC {namespace}/{name} is not bound"
             if claim and claim["status"].get("phase") == "Bound":
                 message = checks.mount_fault(pod["spec"], volume["name"], claim)
             if message:
-                self._waiting[key] = f"{CLAIM.prefix}{namespace}/{name}"
+                self._waiting[self.key_of(pod)] = {f"{CLAIM.prefix}{namespace}/{name}"}
                 return "ContainerCreating", message
-        decode = cache(json.decode)  # A pod can refer to one large object many times.
-        for kind, name, keys, reason in references(pod["spec"]):
+        return self._missing_reference(pod, pod_status.volume_references(pod["spec"]), decode)
+
+    def _container_obstacle(self, pod: JsonObject, container: JsonObject, decode: _Decode) -> Obstacle | None:
+        """Return why a container cannot be created now. An earlier container may still create what it needs."""
+        image = container["image"]
+        # The tool ko replaces such a name with that of the image which it builds, and a program stands in for that.
+        is_built = image.startswith("ko://") and self.script.programs.newest_first(pod, container)
+        if not is_built and (fault := checks.image_fault(image)):
+            return fault
+        missing = self._missing_reference(pod, pod_status.variable_references(container), decode)
+        return missing or checks.user_fault(pod["spec"], container)
+
+    def _missing_reference(self, pod: JsonObject, references: Iterable[Reference], decode: _Decode) -> Obstacle | None:
+        """Return an obstacle for the first ConfigMap, Secret or key that is missing, and note that the pod needs it."""
+        namespace = namespace_of(pod)
+        for kind, name, keys, reason in references:
             if name == "kube-root-ca.crt" and keys == ["ca.crt"]:  # Every pod mounts it, even if it is not published.
                 continue
             needed = f"{(SECRET if kind == SECRET.kind else CONFIG_MAP).prefix}{namespace}/{name}"
@@ -324,9 +348,9 @@ class PodKubelet(Machine):
                 missing = set(keys).difference(source.get("data", ()), binary)
                 message = f"couldn't find key {min(missing)} in {kind} {namespace}/{name}" if missing else ""
             if message:
-                self._waiting[key] = needed
+                self._waiting.setdefault(self.key_of(pod), set()).add(needed)
                 return reason, message
-        return next(checks.container_faults(pod["spec"]), None)
+        return None
 
     def _host_addresses(self, pod: JsonObject) -> list[str]:
         node = self.informers[NODE].get("", pod["spec"]["nodeName"]) or {"status": {}}

@@ -99,7 +99,7 @@ class Container(NamedTuple):
 
 Transition: TypeAlias = Callable[[Container], State]
 Obstacle: TypeAlias = tuple[str, str]
-"""The reason and the message with which the containers of a pod wait, for example because a Secret is missing."""
+"""The reason and the message with which a container waits, for example because a Secret is missing."""
 
 
 def containers_of(pod: JsonObject) -> Iterator[Container]:
@@ -116,22 +116,26 @@ def containers_of(pod: JsonObject) -> Iterator[Container]:
             yield Container(spec, own, policies.get(own, "Always"), state, status.get("image", spec["image"]))
 
 
-def references(spec: JsonObject) -> Iterator[Reference]:
-    """Yield the ConfigMaps and Secrets that the volumes and the environment in a pod's spec require."""
-    sources = []
+def volume_references(spec: JsonObject) -> Iterator[Reference]:
+    """Yield the ConfigMaps and Secrets that the volumes in a pod's spec require."""
     for volume in spec.get("volumes", ()):
-        sources += [
-            (each, "ContainerCreating") for each in (volume, *(volume.get("projected", {}).get("sources") or ()))
-        ]
-    for container in (*spec.get("initContainers", ()), *spec["containers"]):
-        variables = (variable.get("valueFrom", {}) for variable in container.get("env", ()))
-        sources += [(each, "CreateContainerConfigError") for each in (*container.get("envFrom", ()), *variables)]
-    for source, reason in sources:
-        for field, link in source.items():
-            if field.startswith(("configMap", "secret")) and not link.get("optional"):
-                keys = [each["key"] for each in (link, *link.get("items", ())) if "key" in each]
-                kind = "Secret" if field.startswith("secret") else "ConfigMap"
-                yield Reference(kind, link.get("name") or link.get("secretName", ""), keys, reason)
+        for source in (volume, *(volume.get("projected", {}).get("sources") or ())):
+            yield from _references(source, "ContainerCreating")
+
+
+def variable_references(container: JsonObject) -> Iterator[Reference]:
+    """Yield the ConfigMaps and Secrets that the environment variables of a container require."""
+    sources = [variable.get("valueFrom", {}) for variable in container.get("env", ())]
+    for source in (*container.get("envFrom", ()), *sources):
+        yield from _references(source, "CreateContainerConfigError")
+
+
+def _references(source: JsonObject, reason: str) -> Iterator[Reference]:
+    for field, link in source.items():
+        if field.startswith(("configMap", "secret")) and not link.get("optional"):
+            keys = [item["key"] for item in (link, *link.get("items", ())) if "key" in item]
+            kind = "Secret" if field.startswith("secret") else "ConfigMap"
+            yield Reference(kind, link.get("name") or link.get("secretName", ""), keys, reason)
 
 
 def deadline(pod: JsonObject, now: float) -> float:
