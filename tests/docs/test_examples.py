@@ -15,6 +15,7 @@ import pytest
 
 from tests.docs.pages import PAGES, ROOT, Block, code_blocks
 from tests.docs.terminal import Terminal, open_terminal
+from tests.support.programs import require_user_namespaces
 from tests.support.requirements import Requirement
 
 pytestmark = pytest.mark.skipif(os.name != "posix" or not shutil.which("bash"), reason="needs bash")
@@ -66,6 +67,8 @@ def test_page(page: str, terminal: Terminal) -> None:
     for program in re.findall(r"\b(go|kubectl|helm) ", commands):
         if terminal.run(f"command -v {program}")[0]:
             PROGRAMS[program].skip()
+    if "this page need Linux with [user namespaces]" in (ROOT / page).read_text(encoding="utf-8"):
+        require_user_namespaces()
     if "go test" in commands:
         status, _ = terminal.run("(cd && go list -m sigs.k8s.io/controller-runtime@latest)")
         if status:

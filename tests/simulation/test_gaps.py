@@ -49,5 +49,6 @@ def test_objects_stop_at_the_size_limit_and_with_their_owner(cluster: Server, mo
     assert len(cluster.list("PersistentVolumeClaim")) < 64
     assert len(cluster.list("Pod")) < 64
     assert conditions(cluster, "ReplicaSet/web")["ReplicaFailure"] == "True/NotSimulated"
-    assert sum("more than 2,000 pods" in gap for gap in cluster.simulation.gaps()) == 2
+    (too_many,) = (gap for gap in cluster.simulation.gaps() if "more than 2,000 pods" in gap)
+    assert too_many.startswith("StatefulSet db, ReplicaSet web: ")
     assert any("creates no more persistentvolumeclaims" in gap for gap in cluster.simulation.gaps())

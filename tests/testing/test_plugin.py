@@ -126,3 +126,15 @@ def test_programs_and_rules(tmp_path: Path) -> None:
     assert "pod default/a container a exited with 3\n    bye" in output
     assert "no pod matched the behavior rule for image=typo" in output
     assert "--exec rule" not in output
+
+
+@pytest.mark.slow
+def test_programs_that_cannot_become_ready_fail_only_the_tests_that_need_them(tmp_path: Path) -> None:
+    (tmp_path / "pytest.ini").write_text("[pytest]\ncrdkit_exec = app:*#main=false\ncrdkit_crds = pod.yaml")
+    pod = "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: main, image: 'app:1'}]}}"
+    (tmp_path / "pod.yaml").write_text(pod)
+    tests = "def test_a(apiserver): pass\ndef test_b(apiserver): pass\ndef test_c(): pass\n"
+    (tmp_path / "test_it.py").write_text(tests)
+    output = run_pytest(tmp_path).stdout
+    assert "cannot become ready:\npod default/a container main keeps restarting" in output
+    assert "1 passed, 2 errors" in output

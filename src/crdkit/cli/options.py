@@ -196,14 +196,15 @@ def programs(command: Callable[..., Any]) -> Callable[..., Any]:
         "routes",
         multiple=True,
         metavar="[NAME:PORT=]HOST:PORT",
-        help="Let those programs connect to an address other than the API server's, optionally under another name.",
+        help="Let those programs connect to an address outside the cluster, optionally under another name.",
     )(command)
     return click.option(
         "--exec",
         "commands",
         multiple=True,
-        metavar="IMAGE=COMMAND",
-        help="Simulate a cluster, and run a program in place of each container whose image matches. Repeatable.",
+        metavar="IMAGE[#CONTAINER]=COMMAND",
+        help="Simulate a cluster, and run a program in place of each container whose image matches. Repeatable. "
+        "The manifests can then run any command as you, so trust them like code.",
     )(command)
 
 

@@ -13,6 +13,7 @@ from typing import Any, Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.simulation.objects import LEADER_ANNOTATION, annotations_of
 
 Path = tuple[str, ...]
 Fields = dict[Path, str]
@@ -22,7 +23,6 @@ _KOPF_PROGRESS: Final = r"\"success\":false,\"failure\":false"
 _WORKLOAD_GROUPS: Final = ("apps/", "batch/")
 _CONTROLLED_KINDS: Final = ("Node", "CustomResourceDefinition", "PodDisruptionBudget")
 _DERIVED_MARKERS: Final = ("endpoints.kubernetes.io/managed-by", "pv.kubernetes.io/provisioned-by")
-_LEADER: Final = "control-plane.alpha.kubernetes.io/leader"
 _BOOKKEEPING: Final = {
     *(("metadata", name) for name in ("managedFields", "resourceVersion", "generation", "creationTimestamp", "uid")),
     ("metadata", "annotations", "deployment.kubernetes.io/revision"),
@@ -62,7 +62,7 @@ def label(obj: JsonObject, name: str = "") -> str:
 def is_event_or_lock(obj: JsonObject) -> bool:
     """Return whether an object is an Event, a Lease, or the ConfigMap or Endpoints of an older leader election."""
     is_built_in = "." not in obj["apiVersion"] or ".k8s.io/" in obj["apiVersion"]
-    return (is_built_in and obj["kind"] in ("Event", "Lease")) or _LEADER in obj["metadata"].get("annotations", ())
+    return (is_built_in and obj["kind"] in ("Event", "Lease")) or LEADER_ANNOTATION in annotations_of(obj)
 
 
 def is_derived(obj: JsonObject) -> bool:

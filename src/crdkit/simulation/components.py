@@ -12,6 +12,7 @@ from typing_extensions import override
 from crdkit.apiserver.auth.authorization import Authorizer
 from crdkit.apiserver.cluster_components import ClusterComponents, Routes
 from crdkit.apiserver.controllers.manager import ControllerSet
+from crdkit.apiserver.endpoints.messages import Filter, Handler, HttpRequest, HttpResponse
 from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.webhooks.caller import Caller
 from crdkit.apiserver.webhooks.client_config import Service
@@ -51,7 +52,7 @@ class SimulatedComponents(ClusterComponents):
         cluster = self.simulation.running
         if cluster is None or cluster.programs is None:
             return None
-        return await cluster.programs.services.resolve(service)
+        return await cluster.programs.resolve(service)
 
     @override
     def wrap_caller(self, caller: Caller, services: ServiceResolver) -> Caller:
@@ -64,11 +65,20 @@ class SimulatedComponents(ClusterComponents):
     @override
     def routes(self, registry: Registry, authorizer: Authorizer) -> Routes:
         streams = PodStreams(self.simulation, authorizer)
+        filters: list[Filter] = [streams, partial(replace_simulated_crds, registry)]
+        if self.simulation.programs:
+            filters.append(self._observe_programs)
         return Routes(
             handlers=[SimulationHandler(self.simulation)],
-            filters=[streams, partial(replace_simulated_crds, registry)],
+            filters=filters,
             end_streams=streams.stop,
         )
+
+    async def _observe_programs(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
+        cluster = self.simulation.running
+        if cluster is None or cluster.programs is None:
+            return await call_next(request)
+        return await cluster.programs.observe(call_next, request)
 
     @override
     def checkpoint(self) -> Callable[[], None]:

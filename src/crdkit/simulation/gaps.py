@@ -22,7 +22,6 @@ from crdkit.simulation.objects import (
     SERVICE,
     STATEFUL_SET,
     VOLUME,
-    WORKLOADS,
     annotations_of,
     condition_of,
     controller_of,
@@ -44,13 +43,13 @@ class Gap(NamedTuple):
 
     feature: str
     consequence: str
-    kinds: tuple[BuiltinKind, ...]
-    applies: Callable[[JsonObject], object]
+    kinds: tuple[BuiltinKind, ...] = ()
+    applies: Callable[[JsonObject], object] = bool
 
     def report(self, reporter: Reconciler, obj: JsonObject) -> None:
         """Create the Event for an object that relies on the feature. For a pod, the Event is about its workload."""
-        for _ in range(2 if reporter.kind is POD else 0):
-            obj = reporter.informers.controller(obj, WORKLOADS) or obj
+        if reporter.kind is POD:
+            obj = reporter.informers.workload(obj)
         reporter.warn(obj, NOT_SIMULATED, f"{self.feature} is not simulated: {self.consequence}")
 
 
@@ -113,23 +112,42 @@ def _is_for_cluster_signer(request: JsonObject) -> bool:
 
 # The kubelet reports these, which depend on more than one object.
 COMPLETION: Final = Gap(
-    "The command of a container", "the pod succeeds after 0.2 seconds, unless a rule or --exec says otherwise", (), bool
+    "The command of a container", "the pod succeeds after 0.2 seconds, unless a rule or --exec says otherwise"
 )
 KUBELET_REJECTION: Final = Gap(
-    "Rejection by the kubelet", "the pod starts or is resized although its Node does not suit it", (), bool
+    "Rejection by the kubelet", "the pod starts or is resized although its Node does not suit it"
 )
-ATTACHMENT: Final = Gap("Attaching a volume", "pods on several Nodes share a ReadWriteOnce volume", (), bool)
-MANY_PROGRAMS: Final = Gap(f"Running more than {MAX_PROGRAMS} programs", "the pod waits for one to exit", (), bool)
-SECOND_COPY: Final = Gap("A second copy of a program without namespaces", "only the newest pod runs it", (), bool)
-PROGRAM_VOLUME: Final = Gap("A program's hostPath, CSI or network volume", "it is an empty directory", (), bool)
-PROGRAM_HOOKS: Final = Gap(
-    "A program's exec probe, gRPC probe or lifecycle hook",
-    "nothing runs, and a gRPC probe only connects",
-    (),
-    lambda it: "lifecycle" in it or any(it[name].keys() & {"exec", "grpc"} for name in it if name.endswith("Probe")),
-)
+ATTACHMENT: Final = Gap("Attaching a volume", "pods on several Nodes share a ReadWriteOnce volume")
+MANY_PROGRAMS: Final = Gap(f"Running more than {MAX_PROGRAMS} programs", "the pod waits for one to exit")
+PROGRAM_SECURITY: Final = Gap("A program's user, capabilities or security profile", "it runs as you, without them")
+PROGRAM_LIMITS: Final = Gap("A limit on a program's resources or emptyDir", "it is not enforced")
+PROGRAM_VOLUME: Final = Gap("A program's hostPath, CSI, network or block volume", "it is an empty directory, or absent")
+PROGRAM_DIRECTORY: Final = Gap("A working directory in a program's image", "it starts in that of crdkit")
+PROGRAM_NAMESPACES: Final = Gap("A program's host port or shared namespace", "it has its own network and processes")
+PROGRAM_HOSTNAME: Final = Gap("A program's setHostnameAsFQDN or hostnameOverride", "it has the usual host name")
+PROGRAM_TERMINAL: Final = Gap("A program's standard input or terminal", "it reads an empty input")
+PROGRAM_GRPC_PROBE: Final = Gap("A program's gRPC probe", "it passes if the port accepts a connection")
+NETWORK_POLICY: Final = Gap("A NetworkPolicy for a program", "all traffic between pods is allowed")
+DATAGRAM_SERVICE: Final = Gap("A UDP or SCTP port of a Service", "programs reach it only at the address of a pod")
+SECOND_COPY: Final = Gap("A second copy of a program without namespaces", "only the newest pod runs it")
+SHARED_COMMAND: Final = Gap("An exec probe or hook without namespaces", "it succeeds without running")
+SHARED_READ_ONLY_ROOT: Final = Gap("A read-only root without namespaces", "the program can write to this machine")
 GAPS: Final = (
-    *(COMPLETION, MANY_PROGRAMS, SECOND_COPY, PROGRAM_VOLUME, PROGRAM_HOOKS),
+    COMPLETION,
+    MANY_PROGRAMS,
+    PROGRAM_SECURITY,
+    PROGRAM_LIMITS,
+    PROGRAM_VOLUME,
+    PROGRAM_DIRECTORY,
+    PROGRAM_NAMESPACES,
+    PROGRAM_HOSTNAME,
+    PROGRAM_TERMINAL,
+    PROGRAM_GRPC_PROBE,
+    NETWORK_POLICY,
+    DATAGRAM_SERVICE,
+    SECOND_COPY,
+    SHARED_COMMAND,
+    SHARED_READ_ONLY_ROOT,
     Gap("Autoscaling", "the target is never scaled", (find_kind("autoscaling/v2", "HorizontalPodAutoscaler"),), bool),
     Gap("A hard topology spread constraint", "the scheduler ignores it", (POD,), _has_hard_spread),
     Gap("Preemption", "the pod waits instead of displacing others", (POD,), _could_preempt),

@@ -126,6 +126,12 @@ class Informers:
                 return owner if uid_of(owner) == link["uid"] else None
         return None
 
+    def workload(self, obj: JsonObject) -> JsonObject:
+        """Return the workload that a pod or ReplicaSet belongs to, such as a Deployment, or else the object itself."""
+        for _ in range(2):
+            obj = self.controller(obj, WORKLOADS) or obj
+        return obj
+
     def stop(self) -> None:
         """Stop following changes."""
         for informer in self._by_kind.values():

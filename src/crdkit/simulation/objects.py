@@ -41,6 +41,8 @@ MAX_PODS: Final = 2000
 """The most pods that one workload gets."""
 MAX_PROGRAMS: Final = 32
 """The most programs that run in place of containers at a time, and the most pods with a network for them."""
+LEADER_ANNOTATION: Final = "control-plane.alpha.kubernetes.io/leader"
+"""Marks the ConfigMap or Endpoints that an older leader election uses as its lock."""
 _HASH_ALPHABET: Final = "bcdfghjklmnpqrstvwxz2456789"
 
 

@@ -28,6 +28,7 @@ MAX_EVENTS_PER_OBJECT: Final = 25
 MAX_EVENTS: Final = 20_000
 """Normal Events are dropped while the server has this many Events, and Warnings while it has twice as many."""
 _MAX_GAPS: Final = 100
+_MAX_NAMES: Final = 3
 _MAX_MESSAGE_LENGTH: Final = 1024
 
 
@@ -42,8 +43,17 @@ class Recorder(Controller):
         self._pending: dict[str, tuple[JsonObject, User]] = {}
         self._counts: LRUCache[str, int] = LRUCache(MAX_EVENTS)
         self._stored = 0
-        self.gaps: dict[str, None] = {}
-        """The objects and messages of the Events that say what was not simulated."""
+        self._gaps: dict[str, dict[str, None]] = {}
+        """The messages of the Events that say what was not simulated, each with the objects that it is about."""
+
+    def gaps(self) -> list[str]:
+        """Return one line for each thing that was not simulated, with the objects that have relied on it."""
+        lines = []
+        for message, subjects in self._gaps.items():
+            names = list(subjects)
+            others = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
+            lines.append(f"{', '.join(names[:_MAX_NAMES])}{others}: {message}")
+        return lines
 
     def record(self, obj: JsonObject, kind: str, reason: str, message: str, source: tuple[str, User]) -> None:
         """Report an Event of the type ``kind``, Normal or Warning. ``source`` is a component's name and its user."""
@@ -57,8 +67,8 @@ class Recorder(Controller):
         if count < MAX_EVENTS_PER_OBJECT and not is_full and self.cache.missing([key]):
             self._counts.put(subject, count + 1, 1)
             self._pending[key] = event, source[1]
-            if reason in (NOT_SIMULATED, INVALID_ANNOTATION) and len(self.gaps) < _MAX_GAPS:
-                self.gaps[f"{obj['kind']} {name_of(obj)}: {event['message']}"] = None
+            if reason in (NOT_SIMULATED, INVALID_ANNOTATION) and len(self._gaps) < _MAX_GAPS:
+                self._gaps.setdefault(event["message"], {})[f"{obj['kind']} {name_of(obj)}"] = None
             self.queue.add(key)
 
     @override

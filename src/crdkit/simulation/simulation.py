@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.controllers.controller import Controller
 from crdkit.apiserver.controllers.manager import ControllerSet
 from crdkit.apiserver.resources.registry import Registry
@@ -32,15 +34,16 @@ from crdkit.simulation.kubelet.behavior import parse_behavior
 from crdkit.simulation.kubelet.kubelet import NODE_NAME, NodeKubelet, PodKubelet
 from crdkit.simulation.kubelet.script import ExecHandler, LogEntry, PodMatcher, Script
 from crdkit.simulation.objects import NODE
+from crdkit.simulation.programs.options import Programs, split_pattern
 from crdkit.simulation.reconciler import Environment
 from crdkit.simulation.recorder import Recorder
 from crdkit.simulation.scheduler.scheduler import Scheduler
 
 if TYPE_CHECKING:
-    from crdkit.simulation.programs.kubelet import ProgramKubelet
-    from crdkit.simulation.programs.options import Programs
+    from crdkit.simulation.programs.programs import RunningPrograms
 
 SETTLE_SECONDS: Final = 30
+_MAX_PROBLEMS: Final = 10
 _CONTROL_PLANE: Final = (
     deployments.DeploymentController,
     replica_sets.ReplicaSetController,
@@ -68,6 +71,10 @@ class StillBusy(ValueError):
     """The controllers have not run out of work in time."""
 
 
+class NotReady(Exception):
+    """Programs in pods cannot become ready. The message has the cause and the remedy for each."""
+
+
 class Checkpoint(NamedTuple):
     """The state of a simulation apart from the stored objects: how far its clock is ahead, and its rules."""
 
@@ -80,8 +87,11 @@ class Simulation:
 
     def __init__(self, programs: Programs | None = None) -> None:
         self.clock, self.script, self.programs = Clock(), Script(), programs
-        for image, command in programs.commands if programs else ():
-            self.script.programs.add(PodMatcher(image=image), command)
+        for pattern, command in programs.commands if programs else ():
+            image, container = split_pattern(pattern)
+            self.script.programs.add(PodMatcher(image=image, container=container), command)
+        self.setup_warnings: dict[str, None] = {}
+        """The lines that hold for all tests: the gaps in a checkpoint, and the problems of programs at their start."""
         self.running: SimulatedCluster | None = None
         self._advancing = asyncio.Lock()
 
@@ -91,13 +101,31 @@ class Simulation:
             raise ValueError("the simulation runs on the server that is the elected leader, not on this one")
         return self.running
 
+    async def wait_until_ready(self, *, skip_delays: bool = False) -> None:
+        """Wait until programs pass their probes, serve their webhooks and have ended their start-up work.
+
+        With ``skip_delays``, probes do not wait for their initial delay. Raises `NotReady`.
+        """
+        programs = self.cluster().programs
+        problems = await programs.wait_until_ready(skip_delays=skip_delays) if programs else []
+        if any(problem.is_fatal for problem in problems):
+            raise NotReady("\n".join(problem.description for problem in problems[:_MAX_PROBLEMS]))
+        self.setup_warnings |= dict.fromkeys(problem.description for problem in problems[:_MAX_PROBLEMS])
+
+    def starts_programs(self, objects: Sequence[JsonObject]) -> bool:
+        """Return whether some stored objects include a webhook configuration, or a pod or workload with a program."""
+        programs = self.cluster().programs
+        return programs is not None and any("webhooks" in obj or programs.kubelet.has_program(obj) for obj in objects)
+
     async def wait_for_webhooks(self) -> list[str]:
-        """Wait while programs that serve webhooks are starting. Return a line for each Service that did not start."""
-        return await it.wait_for_webhooks(self.cluster().drain) if (it := self.cluster().programs) else []
+        """Wait only while programs that serve webhooks are starting. Describe each webhook that does not work."""
+        programs = self.cluster().programs
+        return [problem.description for problem in await programs.wait_for_webhooks()] if programs else []
 
     def last_output(self, *, running: bool) -> list[str]:
         """Return the last lines of each program that has crashed, and with ``running`` of those that still run."""
-        return it.last_output(running=running) if (it := self.cluster().programs) else []
+        programs = self.cluster().programs
+        return programs.last_output(running=running) if programs else []
 
     async def advance(self, seconds: float) -> None:
         """Move the clock forward, and wait until everything that falls due has happened. Raises `ValueError`."""
@@ -128,11 +156,17 @@ class Simulation:
         if not (0 < port < 2**16 and 0 < local_port < 2**16):
             raise ValueError("a port must be between 1 and 65535")
         self.script.ports.add(matcher, (port, local_port))
+        self._sync_services()
 
     def clear_rules(self) -> None:
         """Remove all behaviors, logs, exec handlers and forwarded ports."""
         self.script.copy_from(Script())
         self._sync_pods()
+        self._sync_services()
+
+    def _sync_services(self) -> None:
+        if self.running and self.running.programs:
+            self.running.programs.service_proxy.queue_all()
 
     def _sync_pods(self) -> None:
         if self.running:
@@ -149,6 +183,8 @@ class Simulation:
 
     def checkpoint(self) -> Checkpoint:
         """Return the state that `roll_back` restores."""
+        if self.running and self.programs:  # A reset restores these Events, so they are not reported again.
+            self.setup_warnings |= dict.fromkeys(self.running.environment.recorder.gaps())
         script = Script()
         script.copy_from(self.script)
         for _, rule in self.script.rules():
@@ -171,12 +207,12 @@ class SimulatedCluster(ControllerSet):
     def __init__(self, simulation: Simulation, registry: Registry, built_in: Sequence[Controller]) -> None:
         self._simulation, self._cache, script = simulation, registry.cache, simulation.script
         self.environment = Environment(registry, Informers(registry.cache), Recorder(registry), simulation.clock)
-        self.programs: ProgramKubelet | None = None
+        self.programs: RunningPrograms | None = None
         if simulation.programs:
-            from crdkit.simulation.programs import kubelet  # noqa: PLC0415 (start-up time)
+            from crdkit.simulation.programs import programs  # noqa: PLC0415 (start-up time)
 
-            self.programs = kubelet.ProgramKubelet(self.environment, script, simulation.programs)
-        self.kubelet = self.programs or PodKubelet(self.environment, script)
+            self.programs = programs.RunningPrograms(self.environment, script, simulation.programs, self._settle)
+        self.kubelet: PodKubelet = self.programs.kubelet if self.programs else PodKubelet(self.environment, script)
         node_kubelet = NodeKubelet(self.environment, script)
         node_kubelet.heartbeats = not built_in
         super().__init__(
@@ -188,6 +224,8 @@ class SimulatedCluster(ControllerSet):
             provisioners.VolumeReclaimer(self.environment),
             provisioners.LoadBalancerProvisioner(self.environment, script),
         )
+        if self.programs:
+            self.controllers.append(self.programs.service_proxy)
         if built_in:
             self.controllers += [controller(self.environment) for controller in _CONTROL_PLANE]
             self.controllers += [*gap_reporters(self.environment), *cert_manager(self.environment)]
@@ -214,12 +252,16 @@ class SimulatedCluster(ControllerSet):
         except TimeoutError as error:
             raise StillBusy(f"the simulation was still busy after {SETTLE_SECONDS} seconds") from error
 
+    async def _settle(self) -> None:
+        with suppress(StillBusy):  # An operator may keep the controllers busy.
+            await self.drain()
+
     async def gaps(self) -> list[str]:
         """Return a line for each object that has relied on something which is not simulated, and each unused rule."""
         for controller in self.controllers:
             if isinstance(controller, GapReporter):
                 await controller.sync()
-        return [*self.environment.recorder.gaps, *self._simulation.unmatched_rules(shared=False)]
+        return [*self.environment.recorder.gaps(), *self._simulation.unmatched_rules(shared=False)]
 
     @override
     async def stop(self) -> None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import logging
 import threading
 from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
@@ -19,12 +18,11 @@ from crdkit.apiserver.process import new_event_loop
 from crdkit.apiserver.registry.chunked_body import ChunkedBody
 from crdkit.apiserver.run import Address, Server, Snapshot
 from crdkit.apiserver.settings import Settings
+from crdkit.testing.errors import NotReady
 from crdkit.testing.webhook_router import Route, WebhookRouter
 
 if TYPE_CHECKING:
     from crdkit.simulation.simulation import Simulation
-
-logger = logging.getLogger(__name__)
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -60,6 +58,8 @@ class Backend:
         self.webhook_routes: dict[str, Route] = {}
         self.last_applied: dict[str, JsonObject] = {}
         """The last applied configuration by UID. kubectl uses an annotation, which is too small for large CRDs."""
+        self.has_new_programs = False
+        """Whether workloads or webhooks have been applied since the programs were last waited for."""
         self.in_flight: set[asyncio.Timeout] = set()
         self.server = Server(settings, filters=[self._track], wrap_caller=partial(WebhookRouter, self.webhook_routes))
         assert self.server.hooks is not None
@@ -74,12 +74,12 @@ class Backend:
         self._loop.call_soon_threadsafe(self._stop.set)
         self._thread.join(TIMEOUT_SECONDS)
 
-    def run(self, coroutine: Coroutine[Any, Any, T]) -> T:
-        """Run a coroutine in the server's thread and return its result."""
+    def run(self, coroutine: Coroutine[Any, Any, T], timeout: float | None = TIMEOUT_SECONDS) -> T:
+        """Run a coroutine in the server's thread and return its result, or raise `TimeoutError` after some seconds."""
         if not self._thread.is_alive():
             coroutine.close()
             raise RuntimeError("the server has stopped")
-        return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result(TIMEOUT_SECONDS)
+        return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result(timeout)
 
     def call(self, function: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
         """Call a function in the server's thread, where it may use the server's state, and return its result."""
@@ -106,9 +106,27 @@ class Backend:
         raise ValueError(f"{path} is a watch: use a Kubernetes client to open it")
 
     async def checkpoint(self) -> None:
-        """Make the current state the one that `reset` returns to, after programs have set up their webhooks."""
-        self._absent_webhooks = await self.simulation.wait_for_webhooks() if self.simulation else []
-        self._checkpoint = _Checkpoint(await self.server.snapshot(), dict(self.webhook_routes), dict(self.last_applied))
+        """Make the current state the one that `reset` returns to, once programs are ready. Raises `NotReady`."""
+        await self.wait_for_programs()
+        await self._save_checkpoint()
+
+    async def _save_checkpoint(self) -> None:
+        snapshot = await self.server.snapshot()
+        if self.simulation and (programs := self.simulation.cluster().programs):
+            snapshot = snapshot._replace(entries=programs.locks.released(snapshot.entries))
+        self._checkpoint = _Checkpoint(snapshot, dict(self.webhook_routes), dict(self.last_applied))
+
+    async def wait_for_programs(self, *, skip_delays: bool = False) -> None:
+        """Wait until the programs in pods are ready, if there are any. Raises `NotReady`."""
+        self.has_new_programs = False
+        if self.simulation is None:
+            return
+        from crdkit.simulation import simulation  # noqa: PLC0415 (off by default)
+
+        try:
+            await self.simulation.wait_until_ready(skip_delays=skip_delays)
+        except simulation.NotReady as error:
+            raise NotReady(str(error)) from None
 
     async def reset(self) -> None:
         """Restore the test server to the state saved by `checkpoint`, so that the next test starts clean.
@@ -126,11 +144,8 @@ class Backend:
         self.webhook_routes.update(self._checkpoint.webhook_routes)
         self.last_applied = dict(self._checkpoint.last_applied)
         self.recorder.clear()
-        if self.simulation is None:
-            return
-        for line in await self.simulation.wait_for_webhooks():
-            if line not in self._absent_webhooks:
-                logger.warning("%s", line)
+        # What the programs write at their first start is in the checkpoint, so no delay has to cover that.
+        await self.wait_for_programs(skip_delays=True)
 
     async def _track(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
         """Handle a request in such a way that a reset of the server cancels it with a 503.
@@ -160,7 +175,7 @@ class Backend:
         except Exception as error:  # noqa: BLE001 (re-raised by the constructor)
             started.set_exception(error)
             return
-        await self.checkpoint()
+        await self._save_checkpoint()
         started.set_result(address)
         await self._stop.wait()
         await self.server.stop(seconds=SHUTDOWN_SECONDS)

@@ -79,7 +79,8 @@ class Client:
         ``manifest`` is a dictionary, YAML or JSON text, the path of a file or directory tree, a glob pattern, or an
         iterable of these. CRDs are applied first and are established on return; namespaces come next. An update
         keeps the fields that others have set. ``namespace`` is for objects without one, and ``strict`` rejects
-        unknown and duplicate fields. With ``exec``, custom resources come last, once the operator serves its webhooks.
+        unknown and duplicate fields. With ``exec``, custom resources come last. They wait until the programs of this
+        and earlier calls are ready, and raise `NotReady` if those cannot be.
 
         Kustomizations and Helm charts are rendered, with the top-level options of ``.crdkit.yaml``. ``options``
         overrides those, as in ``{"helm-values": ["test.yaml"]}``.
@@ -91,10 +92,13 @@ class Client:
         objects = manifests.read(manifest, lambda: manifests.read_options(kube, options or {}), strict=strict)
         if not (simulation and simulation.programs):
             return self._apply_all(objects, namespace, strict=strict)
-        first, later = ([it for it in objects if needs_operator(it.value, kube) == late] for late in (False, True))
+        first = [obj for obj in objects if not needs_operator(obj.value, kube)]
+        later = [obj for obj in objects if needs_operator(obj.value, kube)]
         applied = self._apply_all(first, namespace, strict=strict)
-        if first and later:
-            self._backend.run(simulation.wait_for_webhooks())
+        if self._backend.call(simulation.starts_programs, applied):
+            self._backend.has_new_programs = True
+        if later and self._backend.has_new_programs:
+            self._backend.run(self._backend.wait_for_programs(), timeout=None)
         return applied + self._apply_all(later, namespace, strict=strict)
 
     def _apply_all(

@@ -50,6 +50,10 @@ class Denied(Exception):
     """Raise this in an admission webhook function to deny the request. The client gets the message in a 403."""
 
 
+class NotReady(AssertionError):
+    """Raised when the programs of ``exec`` cannot become ready. The message has the cause and the remedy for each."""
+
+
 class SimulationWarning(UserWarning):
     """A test has relied on something that a real cluster does and the simulation does not."""
 

@@ -73,7 +73,7 @@ class Monitor:
         return self._backend.call(self._backend.injector.add, fault)
 
     def wait_for_webhooks(self) -> list[str]:
-        """Wait while programs that serve webhooks are starting. Return a line for each Service that did not start."""
+        """Wait while programs that serve webhooks are starting. Describe each webhook that does not work."""
         return self._backend.run(self._simulation.wait_for_webhooks())
 
     def supervise(self) -> Restartable:
@@ -81,30 +81,32 @@ class Monitor:
 
         The server must have ``exec``. Its kubelet leaves their restarts to the caller.
         """
-        kubelet = self._simulation.cluster().programs
-        assert kubelet is not None
-        return _PodPrograms(self._backend, kubelet)
+        programs = self._simulation.cluster().programs
+        assert programs is not None
+        return _PodPrograms(self._backend, programs.kubelet)
 
 
 class _PodPrograms(Restartable):
     def __init__(self, backend: Backend, kubelet: ProgramKubelet) -> None:
-        self._call, self._kubelet = backend.call, kubelet
-        self._processes_seen = kubelet.supervised = []
+        self._call = backend.call
+        self._queue = kubelet.queue
+        self._restarts = kubelet.restarts
+        self._processes_seen = kubelet.restarts.supervised = []
 
     @override
     def restart(self) -> None:
-        self._call(self._kubelet.restart)
+        self._call(lambda: self._queue.add(*self._restarts.release()))
 
     @override
     def exit_status(self) -> int | None:
-        return self._call(lambda: max((process.exit_code or 0 for process in self._kubelet.exited), default=None))
+        return self._call(lambda: max((process.exit_code or 0 for process in self._restarts.held), default=None))
 
     @override
     def output(self) -> str:
-        logs = self._call(lambda: [next(process.follow_log()) for process in self._processes_seen])
+        logs = self._call(lambda: [next(process.output.follow()) for process in self._processes_seen])
         text = RESTARTED.join(b"".join(entry.text for entry in log) for log in logs)
         return text[-MAX_OUTPUT_BYTES:].decode(errors="replace")
 
     @override
     def process_ids(self) -> list[int]:
-        return [process.pid for process in self._processes_seen if process.exit_code is None]
+        return [pid for process in self._processes_seen for pid in process.pids]

@@ -12,13 +12,16 @@ from typing import TYPE_CHECKING, Any, Final
 import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from crdkit.testing.errors import SimulationWarning, UnusedFaultWarning
+from crdkit.testing.errors import NotReady, SimulationWarning, UnusedFaultWarning
 
 if TYPE_CHECKING:
+    from pathlib import Path
+
     from crdkit.testing.server import Server
 
 _OPTIONS: Final = pytest.StashKey[dict[str, Any]]()
 _SERVER: Final = pytest.StashKey["Server"]()
+_START_FAILURE: Final = pytest.StashKey[str]()
 _REDIRECTION: Final = pytest.StashKey[ExitStack]()
 
 
@@ -34,7 +37,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("crdkit_simulate", "whether workloads in `apiserver` get pods and become ready", type="bool")
     parser.addini("crdkit_simulation_rules", "YAML file with rules for the pods in `apiserver`")
     parser.addini("crdkit_exec", "programs that run in place of containers, as IMAGE=COMMAND", type="linelist")
-    parser.addini("crdkit_exec_allow", "addresses that those programs may reach, as HOST:PORT", type="linelist")
+    parser.addini("crdkit_exec_allow", "outside addresses that programs may reach, as HOST:PORT", type="linelist")
     parser.addini("crdkit_skip_unresolved_webhooks", "whether to skip webhooks that have no server", type="bool")
     parser.addini("crdkit_enable_admission_plugins", "admission plugins to add to the defaults", type="args")
     parser.addini("crdkit_timeout", "seconds that the wait methods of `apiserver` wait by default")
@@ -44,8 +47,12 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
     """With ``crdkit_autostart``, redirect clients before any ``conftest.py`` or test module creates one on import."""
     if early_config.known_args_namespace.crdkit_autostart or early_config.getini("crdkit_autostart"):
         _read_options(early_config)
+        try:
+            server = _session_server(early_config)
+        except pytest.fail.Exception as error:
+            raise pytest.UsageError(error.msg) from None
         redirection = ExitStack()
-        redirection.enter_context(_session_server(early_config).redirect_clients())
+        redirection.enter_context(server.redirect_clients())
         early_config.add_cleanup(redirection.close)
 
 
@@ -212,14 +219,27 @@ def _redirect(item: pytest.Item, server: Server) -> None:
 
 def _session_server(config: pytest.Config) -> Server:
     """Return the server of this pytest process, starting it on first use."""
+    if _START_FAILURE in config.stash:  # Another attempt for each test would take as long, and fail too.
+        pytest.fail(config.stash[_START_FAILURE], pytrace=False)
     if _SERVER not in config.stash:
         from crdkit.testing.server import Server
 
         with ExitStack() as cleanup:
             server = cleanup.enter_context(Server(**config.stash[_OPTIONS]))
-            if paths := config.getini("crdkit_crds"):
-                server.apply(paths)
-                server.checkpoint()
+            if failure := _install(server, config.getini("crdkit_crds")):
+                config.stash[_START_FAILURE] = failure
+                pytest.fail(failure, pytrace=False)
             config.stash[_SERVER] = server
             config.add_cleanup(cleanup.pop_all().close)
     return config.stash[_SERVER]
+
+
+def _install(server: Server, paths: list[Path]) -> str:
+    """Apply the manifests that every test starts with. Return a message if their programs cannot become ready."""
+    if paths:
+        try:
+            server.apply(paths)
+            server.checkpoint()
+        except NotReady as error:
+            return f"the programs in crdkit_crds cannot become ready:\n{error}"
+    return ""

@@ -21,7 +21,7 @@ from crdkit.apiserver import kubeconfig
 from crdkit.apiserver.auth.user import User
 from crdkit.apiserver.directories import CERTIFICATES
 from crdkit.apiserver.http import certificates
-from crdkit.apiserver.http.tls import GeneratedCertificate
+from crdkit.apiserver.http.tls import SERVICE_ADDRESS, GeneratedCertificate
 from crdkit.apiserver.registry.cluster_options import ClusterOptions
 from crdkit.apiserver.resources.admission_plugins.plugins import check_plugin_names
 from crdkit.apiserver.run import Address
@@ -63,8 +63,9 @@ class Server(RecordingClient):
 
     ``simulation_rules`` is the path of a YAML file with rules for simulated pods. ``exec`` maps image patterns to the
     programs that run in place of those containers, each a command line, a path or a list of words, as in
-    ``{"example.com/operator:*": "bin/manager"}``. Both imply ``simulate``. ``exec_allow`` maps each further address
-    that those programs may connect to onto the one that they then reach, as in ``{"db:5432": "localhost:15432"}``.
+    ``{"example.com/operator:*": "bin/manager"}``. Both imply ``simulate``. With ``exec``, manifests can run any command
+    on this machine. ``exec_allow`` maps each address outside the cluster that those programs may connect to onto the
+    one that they then reach, as in ``{"db:5432": "localhost:15432"}``.
 
     ``feature_gates`` and ``runtime_config`` turn features and optional APIs on or off, as kube-apiserver's flags do:
     ``{"EnvFiles": True}`` and ``{"api/beta": True}``. One that crdkit does not implement causes a warning.
@@ -150,7 +151,7 @@ class Server(RecordingClient):
             directory = Path(tempfile.mkdtemp(prefix="crdkit-"))
             cleanup.callback(shutil.rmtree, directory, ignore_errors=True)
             # Each server has its own certificate, so that parallel test runs share no files.
-            certificates.generate(directory / CERTIFICATES, ["localhost", LOOPBACK, "::1"])
+            certificates.generate(directory / CERTIFICATES, ["localhost", LOOPBACK, "::1", SERVICE_ADDRESS])
             certificate = GeneratedCertificate(directory / CERTIFICATES, LOOPBACK)
             backend = self._start_backend(directory, certificate)
             cleanup.callback(backend.stop)
@@ -200,16 +201,19 @@ class Server(RecordingClient):
         self.stop()
 
     def checkpoint(self) -> None:
-        """Save the current objects and webhooks as the state that `reset` returns to, so that tests can share setup."""
-        self._backend.run(self._backend.checkpoint())
+        """Save the current objects and webhooks as the state that `reset` returns to, so that tests can share setup.
+
+        With ``exec``, this first waits until the programs are ready, and raises `NotReady` if they cannot be.
+        """
+        self._backend.run(self._backend.checkpoint(), timeout=None)
 
     def reset(self) -> None:
         """Undo all changes since the last `checkpoint` or the start, regardless of finalizers and webhooks.
 
         Watches end, and faults and recorded requests are cleared. The URL and token stay valid. Programs in pods are
-        restarted, and this waits for their webhooks.
+        restarted without their leader election locks. This waits until they are ready, or raises `NotReady`.
         """
-        self._backend.run(self._backend.reset())
+        self._backend.run(self._backend.reset(), timeout=None)
 
     def kubeconfig_for(self, service_account: str, *, namespace: str = "default") -> str:
         """Write a kubeconfig that authenticates as a ServiceAccount, and return its path.

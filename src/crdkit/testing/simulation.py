@@ -128,9 +128,21 @@ class Simulation:
         return self._backend.run(self._simulation.cluster().gaps())
 
     def setup_warnings(self) -> list[str]:
-        """Return a line for each rule of the checkpoint that has matched no pod, and one if pods are not isolated."""
-        programs, lines = self._simulation.programs, self._backend.call(self._simulation.unmatched_rules, shared=True)
+        """Return the warnings that hold for all tests, which the ``apiserver`` fixture issues once at the end.
+
+        They name the rules of the checkpoint that have matched no pod, and what its programs do not get.
+        """
+        lines = self._backend.call(self._simulation.unmatched_rules, shared=True)
+        lines += self._backend.call(list, self._simulation.setup_warnings)
+        programs = self._simulation.programs
         return [programs.limitation, *lines] if programs and programs.limitation else lines
+
+    def wait_until_ready(self) -> None:
+        """Wait until programs pass their probes, serve their webhooks and have ended their start-up work.
+
+        Call this after installing an operator in a test. Raises `NotReady` if a program cannot become ready.
+        """
+        self._backend.run(self._backend.wait_for_programs(), timeout=None)
 
     def last_output(self, *, running: bool = True) -> list[str]:
         """Return the last lines of each program that has crashed since the reset or, with ``running``, is running."""

@@ -78,9 +78,46 @@ def test_summary_shows_crashes_and_unused_programs() -> None:
     ]
 
 
-def test_summary_says_why_a_program_has_not_started() -> None:
-    result = run(f"--exec=webhook:*={WEBHOOK}", write("in.yaml", *operator()[2:]), script="true")
+def test_command_does_not_run_if_a_program_cannot_start() -> None:
+    result = run(f"--exec=webhook:*={WEBHOOK}", write("in.yaml", *operator()[2:]), script="echo ran")
+    assert (result.returncode, result.stdout) == (2, "")
+    assert 'has not started: secret "hook" not found\n    Add what is missing' in result.stderr
+
+
+def test_summary_says_why_a_later_program_has_not_started() -> None:
+    file = write("in.yaml", *operator()[2:4])
+    result = run(f"--exec=webhook:*={WEBHOOK}", script=f"kubectl apply -f {file}; kubectl get pods")
     assert 'has not started: secret "hook" not found' in result.stderr
+
+
+def test_exec_and_cp() -> None:
+    variables = [{"name": "COLOR", "value": "red"}]
+    file = write("in.yaml", pod(shell(FOREVER, env=variables)))
+    Path("data").write_bytes(os.urandom(3_000_000))
+    script = """kubectl cp data app:/tmp/copy && kubectl cp app:/tmp/copy back > /dev/null && cmp data back && test ! -e /tmp/copy
+        echo input | kubectl exec -i app -- sh -c 'cat; echo $COLOR; hostname; echo error >&2; exit 3'; echo $?
+        kubectl exec app -- sh -c 'sleep 600 & echo background'
+        kubectl exec app -- no-such-program"""
+    result = run(SHELL, file, script=script)
+    assert result.stdout == "input\nred\napp\n3\nbackground\n"
+    assert "error\n" in result.stderr
+    assert "cannot run 'no-such-program' from this machine" in result.stderr
+
+
+def test_commands_and_the_proxy_fail_clearly_without_user_namespaces() -> None:
+    fields = {"readinessProbe": {"exec": {"command": ["false"]}}, "securityContext": {"readOnlyRootFilesystem": True}}
+    script = "kubectl exec app -- touch ran; kubectl get --raw /api/v1/namespaces/default/pods/app/proxy/"
+    result = run(SHELL, write("in.yaml", pod(shell(FOREVER, **fields))), script=script, prefix=WITHOUT_NAMESPACES)
+    assert not Path("ran").exists()
+    assert result.stderr.count("only with Linux user namespaces") >= 2
+    assert "An exec probe or hook without namespaces is not simulated" in result.stderr
+    assert "A read-only root without namespaces is not simulated" in result.stderr
+
+
+def test_renamed_route_is_an_error_without_user_namespaces() -> None:
+    result = run(SHELL, "--exec-allow=db:1=localhost:2", script="echo ran", prefix=WITHOUT_NAMESPACES)
+    assert (result.returncode, result.stdout) == (2, "")
+    assert "--exec-allow db:1 cannot lead to another address" in result.stderr
 
 
 def test_one_copy_runs_without_user_namespaces() -> None:
@@ -105,14 +142,27 @@ def test_program_finds_its_files_without_user_namespaces() -> None:
     assert result.stdout == "appappsystem:serviceaccount:default:default"
 
 
-def test_no_process_outlives_a_killed_crdkit() -> None:
-    file = write("in.yaml", pod(shell(f"setsid sleep 600 & touch started; {FOREVER}")))
-    with subprocess.Popen([*CRDKIT, "run", SHELL, file, "--", "sh", "-c", "touch ran; sleep 600"]) as process:
-        wait_until(lambda: Path("started").exists() and Path("ran").exists())
+@pytest.mark.parametrize("prefix", [(), WITHOUT_NAMESPACES], ids=["isolated", "shared"])
+def test_no_process_outlives_a_killed_crdkit(prefix: tuple[str, ...]) -> None:
+    file = write("in.yaml", pod(shell(f"setsid sleep 600 & echo started; {FOREVER}")))
+    script = "until kubectl logs app | grep -q started; do sleep 0.1; done; touch ran; sleep 600"
+    with subprocess.Popen([*prefix, *CRDKIT, "run", SHELL, file, "--", "sh", "-c", script]) as process:
+        wait_until(Path("ran").exists)
         descendants = psutil.Process(process.pid).children(recursive=True)
         process.kill()
     wait_until(lambda: not any(each.is_running() and each.status() != "zombie" for each in descendants))
     assert os.listdir("tmp") == []  # noqa: PTH208
+
+
+def test_nothing_of_a_pod_runs_without_exec(tmp_path: Path) -> None:
+    action = {"exec": {"command": ["touch", str(tmp_path / "ran")]}}
+    fields = {"readinessProbe": action, "lifecycle": {"postStart": action}}
+    file = write("in.yaml", pod(shell("", **action["exec"], **fields), restartPolicy="Always"))
+    script = f"kubectl wait pod app --for condition=Ready && ! kubectl exec app -- touch {tmp_path}/ran"
+    assert run("--simulate", file, script=script).returncode == 0
+    assert run("--exec=other:*=sh", file, script=script).returncode == 0
+    assert subprocess.run([*CRDKIT, "validate", file], capture_output=True, check=False).returncode == 0
+    assert not Path("ran").exists()
 
 
 def test_only_the_command_line_names_programs() -> None:

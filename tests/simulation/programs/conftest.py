@@ -17,8 +17,23 @@ from tests.support.waiting import TIMEOUT, wait_until
 
 Object = dict[str, Any]
 WEBHOOK = shlex.join([sys.executable, str(Path(__file__).with_name("webhook.py"))])
-PROGRAMS = {"shell:*": "sh -c", "python:*": [sys.executable, "-c"], "webhook:*": WEBHOOK}
+PROGRAMS = {
+    "shell:*": "sh -c",
+    "python:*": [sys.executable, "-c"],
+    "webhook:*": WEBHOOK,
+    "ko://example.com/*": "sh -c",
+    "shared:*#chosen": "sh -c",
+}
 FOREVER = "while sleep 0.05; do :; done"
+SERVE_HOSTNAME = """
+import socket
+listener = socket.create_server(("", 8080))
+while True:
+    with listener.accept()[0] as connection:
+        connection.send(socket.gethostname().encode())
+"""
+LISTENS = {"readinessProbe": {"tcpSocket": {"port": 8080}}}
+SCRATCH = {"name": "scratch", "emptyDir": {}}
 
 
 @pytest.fixture(scope="package")
@@ -34,7 +49,7 @@ def running_server(outside: socket.socket) -> Iterator[Server]:
     require_user_namespaces()
     routes = {
         "db.example.com:5432": f"127.0.0.1:{outside.getsockname()[1]}",
-        "hook.default.svc:8443": "hook.default.svc:8443",
+        "192.0.2.9:5432": f"127.0.0.1:{outside.getsockname()[1]}",
         "127.0.0.1:1": "127.0.0.1:1",
     }
     with Server(exec=PROGRAMS, exec_allow=routes, timeout=TIMEOUT) as server:
@@ -54,6 +69,27 @@ def resource(kind: str, name: str, api_version: str = "v1", **fields: Any) -> Ob
 def shell(script: str, name: str = "main", **fields: Any) -> Object:
     """Return a container that runs a shell script."""
     return {"name": name, "image": "shell:1", "args": [script]} | fields
+
+
+def python(script: str, *arguments: str, **fields: Any) -> Object:
+    """Return a container that runs a Python script."""
+    return shell("", image="python:3", args=[script, *arguments]) | fields
+
+
+def workload(name: str, container: Object, kind: str = "Deployment", replicas: int = 1, **spec: Any) -> Object:
+    """Return a workload whose pods have the label ``app: NAME``."""
+    labels = {"app": name}
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [container]} | spec}
+    fields = {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template}
+    if kind == "StatefulSet":
+        fields["serviceName"] = name
+    return resource(kind, name, "apps/v1", spec=fields)
+
+
+def service(name: str, port: int = 80, target_port: int = 8080, **spec: Any) -> Object:
+    """Return a Service for the pods with the label ``app: NAME``."""
+    ports = [{"name": "http", "port": port, "targetPort": target_port}]
+    return resource("Service", name, spec={"selector": {"app": name}, "ports": ports} | spec)
 
 
 def pod(container: Object, name: str = "app", **spec: Any) -> Object:

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
+import os
+from contextlib import suppress
+
 import psutil
 import pytest
 
-from crdkit.testing import Rejected, Server
+from crdkit.testing import Server
 from tests.simulation.programs.conftest import (
     FOREVER,
-    WEBHOOK,
     container_status,
     log,
-    operator_with_sample,
     output,
     pod,
     resource,
@@ -43,7 +44,7 @@ def test_program_replaces_the_first_word_of_the_command(cluster: Server) -> None
 
 
 def test_crash_loop_backs_off_on_the_clock(cluster: Server) -> None:
-    cluster.apply(pod(shell("echo $$$$; exit 1"), restartPolicy="Always"))
+    cluster.apply(pod(shell("cat /proc/sys/kernel/random/uuid; exit 1"), restartPolicy="Always"))
     for restarts in (1, 2):
         found = container_status(cluster, lambda it, n=restarts: "waiting" in it["state"] and it["restartCount"] == n)
         assert (found["state"]["waiting"]["reason"], found["ready"]) == ("CrashLoopBackOff", False)
@@ -78,15 +79,6 @@ def test_many_short_programs(cluster: Server) -> None:
     cluster.wait_for("Job", "many", "Complete")
 
 
-def test_waiting_for_webhooks_outlasts_exits_on_purpose(cluster: Server) -> None:
-    manifests = operator_with_sample()
-    spec = manifests[4]["spec"]["template"]["spec"]
-    script = f"echo >> $HOME/runs; [ $(wc -l < $HOME/runs) -lt 3 ] || exec {WEBHOOK} --certificates=/certs --port=9443"
-    spec["containers"][0] |= {"image": "shell:1", "command": ["sh"], "args": [script]}
-    with pytest.raises(Rejected, match="rejected with"):
-        cluster.apply(manifests)
-
-
 @pytest.mark.parametrize(("trap", "grace", "exit_code"), [("echo bye; exit 0", 600, 0), ("echo bye", 2, 137)])
 def test_graceful_termination(cluster: Server, trap: str, grace: int, exit_code: int) -> None:
     obj = pod(shell(f"trap '{trap}' TERM; echo up; {FOREVER}"), terminationGracePeriodSeconds=grace)
@@ -101,7 +93,7 @@ def test_graceful_termination(cluster: Server, trap: str, grace: int, exit_code:
 
 
 def test_new_image_restarts_the_program(cluster: Server) -> None:
-    cluster.apply(pod(shell(f"echo $$$$; {FOREVER}"), restartPolicy="Always"))
+    cluster.apply(pod(shell(f"cat /proc/sys/kernel/random/uuid; {FOREVER}"), restartPolicy="Always"))
     first = wait_until(lambda: log(cluster))
     cluster.patch("Pod", "app", [{"op": "replace", "path": "/spec/containers/0/image", "value": "shell:2"}])
     container_status(cluster, lambda status: status["restartCount"] == 1 and status["ready"])
@@ -119,19 +111,99 @@ def test_probes(cluster: Server, sort: str) -> None:
     cluster.apply(resource("ConfigMap", "a", data={"code": "500"}))
     container_status(cluster, lambda status: status["restartCount"] if sort == "liveness" else not status["ready"])
     message = f"{sort.title()} probe failed: HTTP probe failed with statuscode: 500"
-    wait_until(lambda: message in [event["message"] for event in cluster.list("Event")])
+    wait_until(lambda: message in event_messages(cluster))
 
 
-def test_exec_probe_runs_nothing(cluster: Server, tmp_path) -> None:
-    action = {"exec": {"command": ["touch", str(tmp_path / "ran")]}}
-    cluster.apply(pod(shell(FOREVER, readinessProbe=action, lifecycle={"postStart": action})))
-    cluster.wait_for("Pod", "app", "Ready")
-    assert "exec probe" in cluster.simulation.gaps()[0]
-    assert not (tmp_path / "ran").exists()
+def test_exec_probe_runs_in_the_container(cluster: Server) -> None:
+    probe = {"exec": {"command": ["/image/bin/sh", "-c", "test -e /tmp/$FILE"]}, "periodSeconds": 1}
+    hook = {"postStart": {"exec": {"command": ["sh", "-c", "sleep 0.3; touch /tmp/hooked"]}}}
+    variables = [{"name": "FILE", "value": "hooked"}]
+    cluster.apply(pod(shell(FOREVER, readinessProbe=probe, lifecycle=hook, env=variables), "good"))
+    cluster.apply(pod(shell(FOREVER, readinessProbe=probe, env=variables), "bad"))
+    cluster.wait_for("Pod", "good", "Ready")
+    wait_until(lambda: "Readiness probe failed: the command exited with 1" in event_messages(cluster))
+    cluster.wait_for("Pod", "bad", "Ready=False")
+    assert cluster.simulation.gaps() == []
+
+
+def test_rule_takes_precedence_over_the_command_of_a_probe(cluster: Server) -> None:
+    cluster.simulation.exec(lambda _: 0, command=["pg_isready"])
+    cluster.apply(pod(shell(FOREVER, readinessProbe={"exec": {"command": ["pg_isready", "--no-such-option"]}})))
+    assert cluster.wait_for("Pod", "app", "Ready")["status"]["phase"] == "Running"
+
+
+def test_failed_post_start_hook_stops_the_program(cluster: Server) -> None:
+    cluster.apply(pod(shell(FOREVER, lifecycle={"postStart": {"exec": {"command": ["false"]}}})))
+    found = container_status(cluster, lambda status: status["state"]["terminated"])
+    assert found["state"]["terminated"]["exitCode"] == 143
+    wait_until(lambda: "The postStart hook failed: the command exited with 1" in event_messages(cluster))
+
+
+def test_pre_stop_hook_runs_before_the_signal(cluster: Server) -> None:
+    hook = {"preStop": {"exec": {"command": ["sh", "-c", "sleep 0.2; echo hook > /tmp/file"]}}}
+    obj = pod(shell(f"trap 'cat /tmp/file; exit' TERM; echo up; {FOREVER}", lifecycle=hook))
+    obj["metadata"]["finalizers"] = ["example.com/keep"]
+    cluster.apply(obj)
+    wait_for_log(cluster, "up")
+    cluster.delete("Pod", "app")
+    wait_for_log(cluster, "up\nhook\n")
+
+
+@pytest.mark.parametrize(
+    ("script", "policy", "message"),
+    [
+        ("echo why > /dev/termination-log; echo log", "FallbackToLogsOnError", "why\n"),
+        ("echo log; exit 1", "FallbackToLogsOnError", "log\n"),
+        ("echo log; exit 1", "File", None),
+    ],
+)
+def test_termination_message(cluster: Server, script: str, policy: str, message: str | None) -> None:
+    output(cluster, pod(shell(script, terminationMessagePolicy=policy)))
+    assert container_status(cluster, bool)["state"]["terminated"].get("message") == message
+
+
+def test_init_container_runs_before_a_later_one_needs_its_secret(cluster: Server) -> None:
+    variable = {"name": "A", "valueFrom": {"secretKeyRef": {"name": "later", "key": "a"}}}
+    cluster.apply(pod(shell("echo $A", env=[variable]), initContainers=[shell("echo first", "first")]))
+    wait_until(lambda: log(cluster, query="container=first") == "first\n")
+    cluster.apply(resource("Secret", "later", stringData={"a": "value"}))
+    wait_until(lambda: log(cluster, query="container=main") == "value\n")
+
+
+@pytest.mark.parametrize(
+    ("image", "reason"),
+    [
+        ("ko://example.com/cmd/Main", None),
+        ("ko://example.org/cmd/other", "InvalidImageName"),
+        ("shell:", "InvalidImageName"),
+    ],
+)
+def test_only_a_ko_image_with_a_program_may_be_malformed(cluster: Server, image: str, reason: str | None) -> None:
+    cluster.apply(pod(shell(FOREVER, image=image)))
+    cluster.simulation.advance(0)
+    assert container_status(cluster, bool)["state"].get("waiting", {}).get("reason") == reason
+
+
+def test_pattern_can_select_a_container(cluster: Server) -> None:
+    container = shell("echo ran", "chosen", image="shared:1")
+    first = container | {"name": "first", "args": ["exit 1"]}
+    cluster.apply(pod(container, initContainers=[first]))
+    wait_until(lambda: log(cluster, query="container=chosen") == "ran\n")
+
+
+def test_only_a_rule_that_names_a_container_replaces_its_program(cluster: Server) -> None:
+    cluster.simulation.behave("succeed", container="first")
+    cluster.simulation.behave("succeed", image="shell:*")
+    cluster.apply(pod(shell("echo ran"), initContainers=[shell("exit 1", "first")]))
+    wait_until(lambda: log(cluster, query="container=main") == "ran\n")
+
+
+def event_messages(cluster: Server) -> list[str]:
+    return [event["message"] for event in cluster.list("Event")]
 
 
 def test_log_is_bounded(cluster: Server, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("crdkit.simulation.programs.process.MAX_LOG_BYTES", 200_000)
+    monkeypatch.setattr("crdkit.simulation.programs.containers.output.MAX_LOG_BYTES", 200_000)
     found = output(cluster, pod(shell("seq 200000")))
     assert len(found) < 200_000
     assert found.endswith("\n200000\n")
@@ -157,11 +229,21 @@ def test_number_of_programs_is_bounded(cluster: Server, monkeypatch: pytest.Monk
     wait_until(lambda: running() == 2)
 
 
+def is_daemon(process: psutil.Process) -> bool:
+    with suppress(psutil.NoSuchProcess):
+        return process.cmdline() == ["sleep", "601"]
+    return False
+
+
+def test_program_cannot_signal_other_processes(cluster: Server) -> None:
+    assert "No such process" in output(cluster, pod(shell(f"kill -0 {os.getpid()}")))
+
+
 def test_reset_stops_every_process(cluster: Server) -> None:
-    cluster.apply(pod(shell(f"trap '' TERM; (trap - TERM; setsid sleep 600 & echo $!); {FOREVER}")))
-    daemon = int(wait_until(lambda: log(cluster)))
+    cluster.apply(pod(shell(f"trap '' TERM; (trap - TERM; setsid sleep 601 &); {FOREVER}")))
+    (daemon,) = wait_until(lambda: [child for child in psutil.Process().children(recursive=True) if is_daemon(child)])
     cluster.reset()
-    assert not psutil.pid_exists(daemon)
+    assert not daemon.is_running()
     assert not [child for child in psutil.Process().children() if "supervision" in " ".join(child.cmdline())]
 
 

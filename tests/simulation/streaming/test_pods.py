@@ -60,7 +60,9 @@ def test_long_log_is_sent_in_pieces(cluster: Server) -> None:
 def test_proxy_is_reported(cluster: Server, name: str) -> None:
     start(cluster, "Pod/web")
     assert cluster.request("GET", f"/api/v1/namespaces/default/pods/{name}/proxy/").code == 501
-    assert cluster.simulation.gaps() == ["Pod web: pods/proxy is not simulated: the request fails with 501"]
+    port = 443 if name.startswith("https") else 80
+    message = f"pods/proxy is not simulated: no local port is registered for the port {port}"
+    assert cluster.simulation.gaps() == [f"Pod web: {message}"]
 
 
 def test_log_needs_a_container_that_has_run(cluster: Server) -> None:

@@ -18,6 +18,8 @@ from crdkit.apiserver.directories import CA_FILE, CERTIFICATE_FILE, HOSTS_FILE
 GENERATION_TIMEOUT: Final = 30.0
 WILDCARD_HOSTS: Final = {"": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104 (only compared)
 """The addresses that mean "all interfaces", each with a loopback address that clients can use."""
+SERVICE_ADDRESS: Final = "10.0.0.1"
+"""The default address of the Service ``kubernetes``, at which pods reach the server."""
 _PEM_CERTIFICATE: Final = re.compile(rb"-----BEGIN CERTIFICATE-----[^-]++-----END CERTIFICATE-----")
 
 
@@ -46,7 +48,7 @@ class ProvidedCertificate:
 
 
 class GeneratedCertificate:
-    """A generated serving certificate for ``host`` and localhost, and the CA that signed it.
+    """A generated serving certificate for ``host``, localhost and pods, and the CA that signed it.
 
     Both are cached in a directory that servers may share. They are generated in a subprocess if possible, because
     importing the ``cryptography`` package would permanently add 13 MiB to the server's memory.
@@ -55,7 +57,7 @@ class GeneratedCertificate:
     def __init__(self, directory: Path, host: str) -> None:
         self.ca_file = directory / CA_FILE
         self._directory = directory
-        self._hosts = sorted({"localhost", "127.0.0.1", "::1", host} - WILDCARD_HOSTS.keys())
+        self._hosts = sorted({"localhost", "127.0.0.1", "::1", SERVICE_ADDRESS, host} - WILDCARD_HOSTS.keys())
         self._generator: subprocess.Popen[bytes] | None = None
         self._loading: Future[ssl.SSLContext | None] | None = None
 

@@ -1,4 +1,4 @@
-"""Explains why a webhook's TLS certificate was rejected, in Go's words: ``x509: certificate signed by ...``."""
+"""Verifies a webhook's TLS certificate, and explains a rejection in Go's words: ``x509: certificate signed by ...``."""
 
 from __future__ import annotations
 
@@ -16,8 +16,52 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from cryptography.hazmat.primitives.serialization import Encoding
 from cryptography.x509.oid import NameOID
 
+from crdkit.apimachinery.gocompat import pem
+
 _UNKNOWN_AUTHORITY: Final = "x509: certificate signed by unknown authority"
 _TIMEOUT_SECONDS: Final = 5.0
+
+
+def create_tls_context(ca_bundle: bytes) -> ssl.SSLContext:
+    """Create a client TLS context that trusts the PEM ``ca_bundle``, or the system's CAs if the bundle is empty."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.minimum_version = ssl.TLSVersion.TLSv1_2
+    context.hostname_checks_common_name = False
+    # Go accepts any certificate as a trust anchor; envtest passes the webhook's own leaf certificate.
+    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+    if not ca_bundle:
+        context.load_default_certs()
+    for block in pem.blocks(ca_bundle):
+        if block.type == "CERTIFICATE" and block.body:
+            with suppress(ssl.SSLError):  # Go skips certificates that it cannot parse
+                context.load_verify_locations(cadata=block.body)
+    return context
+
+
+async def handshake_error(host: str, port: int, name: str, ca_bundle: bytes) -> str:
+    """Return why a call of the webhook ``name`` at ``host:port`` would fail in its handshake, or an empty string."""
+    try:
+        try:
+            await _shake_hands(host, port, name, ca_bundle)
+        except ssl.SSLCertVerificationError:
+            if not (certificate := await namesake_of_ca(host, port, name, ca_bundle)):
+                raise
+            await _shake_hands(host, port, name, certificate)
+    except ssl.SSLCertVerificationError:
+        return f"tls: failed to verify certificate: {await explain_certificate_error(host, port, name, ca_bundle)}"
+    except OSError as error:
+        return f"the TLS handshake failed: {str(error) or type(error).__name__}"
+    return ""
+
+
+async def _shake_hands(host: str, port: int, name: str, ca_bundle: bytes) -> None:
+    context = await asyncio.to_thread(create_tls_context, ca_bundle)
+    async with asyncio.timeout(_TIMEOUT_SECONDS):
+        _, writer = await asyncio.open_connection(host, port, ssl=context, server_hostname=name)
+    writer.close()
+    with suppress(OSError):  # The handshake has succeeded.
+        await asyncio.wait_for(writer.wait_closed(), 0.1)
+    writer.transport.abort()
 
 
 async def explain_certificate_error(host: str, port: int, name: str, ca_bundle: bytes) -> str:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import ssl
-from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from io import BytesIO
@@ -16,10 +15,10 @@ from aiohttp.client_proto import ResponseHandler
 from aiohttp.http import HttpProcessingError
 from typing_extensions import override
 
-from crdkit.apimachinery.gocompat import fmt, pem
+from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.gocompat.lru import LRUCache
 from crdkit.apiserver.webhooks.caller import JSON, CallFailed, WebhookResponse
-from crdkit.apiserver.webhooks.certificates import explain_certificate_error, namesake_of_ca
+from crdkit.apiserver.webhooks.certificates import create_tls_context, explain_certificate_error, namesake_of_ca
 from crdkit.apiserver.webhooks.client_config import ClientConfig
 from crdkit.apiserver.webhooks.network_errors import describe_connect_error, describe_read_error, post_failed
 from crdkit.apiserver.webhooks.services import ServiceResolver
@@ -135,25 +134,9 @@ class Transport:
         if context := self._tls_contexts.get(key):
             return context
         async with self._tls_lock:
-            context = self._tls_contexts.get(key) or await asyncio.to_thread(_create_tls_context, ca_bundle)
+            context = self._tls_contexts.get(key) or await asyncio.to_thread(create_tls_context, ca_bundle)
             self._tls_contexts.put(key, context, 32_000 + 5 * len(ca_bundle) if ca_bundle else 1_000_000)
             return context
-
-
-def _create_tls_context(ca_bundle: bytes) -> ssl.SSLContext:
-    """Create a client TLS context that trusts the PEM ``ca_bundle``, or the system's CAs if the bundle is empty."""
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.minimum_version = ssl.TLSVersion.TLSv1_2
-    context.hostname_checks_common_name = False
-    # Go accepts any certificate as a trust anchor; envtest passes the webhook's own leaf certificate.
-    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
-    if not ca_bundle:
-        context.load_default_certs()
-    for block in pem.blocks(ca_bundle):
-        if block.type == "CERTIFICATE" and block.body:
-            with suppress(ssl.SSLError):  # Go skips certificates that it cannot parse
-                context.load_verify_locations(cadata=block.body)
-    return context
 
 
 async def _read_response(response: aiohttp.ClientResponse, url: str) -> WebhookResponse:

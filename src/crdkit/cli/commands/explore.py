@@ -135,7 +135,7 @@ def _context(  # noqa: PLR0913 (one parameter per option)
 ) -> Context:
     from crdkit.explore import cluster, run, scenario, state, upgrade
     from crdkit.simulation.programs.options import parse_commands, resolve_commands
-    from crdkit.simulation.supervision.network import isolation_error
+    from crdkit.simulation.supervision.runtime import isolation_error
 
     if bool(command) == bool(commands):
         raise click.UsageError("give either --exec, or the command that starts the operator after --")

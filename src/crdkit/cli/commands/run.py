@@ -66,8 +66,8 @@ def run(  # noqa: PLR0913 (one parameter per option)
 ) -> None:
     """Start a temporary API server, apply the manifests in each PATH, and run COMMAND with KUBECONFIG set.
 
-    The exit status is that of COMMAND, or 2 if a manifest cannot be applied. When COMMAND ends, the server and every
-    process that COMMAND started are stopped.
+    The exit status is that of COMMAND, or 2 if a manifest cannot be applied or a program cannot become ready. When
+    COMMAND ends, the server and every process that COMMAND started are stopped.
     """
     if os.name != "posix":
         raise click.ClickException("crdkit run needs Linux or macOS; on Windows, use WSL")
@@ -84,8 +84,8 @@ def run(  # noqa: PLR0913 (one parameter per option)
             from crdkit.testing.envtest.kind import install  # noqa: PLC0415 (it imports the simulation)
 
             await install(server.registry, address.kubeconfig)
-        if manifests and not await _install(server, simulation, manifests):
-            return await _summarize(simulation, reporting.EXIT_CANNOT_RUN)
+        if failure := await _prepare(server, simulation, manifests):
+            return failure
         with _start(command, address.kubeconfig, in_cluster, is_temporary=not flags.data_dir) as child:
             # The server keeps running after a signal, so that the command can clean up.
             for number in forwarded_signals():
@@ -118,28 +118,57 @@ async def _summarize(simulation: Simulation | None, status: int) -> int:
     if simulation and simulation.running:
         for output in simulation.last_output(running=status not in (0, 126, 127)):
             reporting.warn(f"crdkit run: {output}")
-        for gap in await simulation.running.gaps():
-            reporting.warn(f"crdkit run: warning: {gap}")
+        await _report_gaps(simulation)
     return status
 
 
-async def _install(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> bool:
+async def _report_gaps(simulation: Simulation) -> None:
+    for line in (*simulation.setup_warnings, *await simulation.cluster().gaps()):
+        reporting.warn(f"crdkit run: warning: {line}")
+
+
+async def _prepare(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> int:
+    """Install the manifests. Return 0, or an exit status after reporting why the command cannot run."""
+    if not (simulation and simulation.programs):
+        is_applied = not manifests or await _apply(_applier(server), manifests)
+    else:
+        from crdkit.simulation.simulation import NotReady  # noqa: PLC0415 (start-up time)
+
+        try:
+            is_applied = await _install_with_programs(server, simulation, manifests)
+        except NotReady as error:
+            reporting.warn(f"crdkit run: the programs cannot become ready, so the command was not run:\n{error}")
+            await _report_gaps(simulation)
+            return reporting.EXIT_CANNOT_RUN
+    return 0 if is_applied else await _summarize(simulation, reporting.EXIT_CANNOT_RUN)
+
+
+def _applier(server: Server) -> Applier:
+    return Applier(server.registry, FieldValidation.STRICT, webhooks=True)
+
+
+async def _install_with_programs(server: Server, simulation: Simulation, manifests: Sequence[Input]) -> bool:
     """Apply the manifests, and return whether every object was stored.
 
-    An operator's custom resources wait until it serves its webhooks, which would otherwise never see them.
+    An operator's custom resources wait until it is ready, since its webhooks would otherwise never see them. Raises
+    `NotReady`.
     """
-    applier = Applier(server.registry, FieldValidation.STRICT, webhooks=True)
-    if not (simulation and simulation.programs):
-        return await _apply(applier, manifests)
+    applier = _applier(server)
     kube = server.registry.kube
     first = [
-        it for it in manifests if not (isinstance(it.document, Document) and needs_operator(it.document.value, kube))
+        manifest
+        for manifest in manifests
+        if not (isinstance(manifest.document, Document) and needs_operator(manifest.document.value, kube))
     ]
     if not await _apply(applier, first):
         return False
-    for failure in await simulation.wait_for_webhooks():
-        reporting.warn(f"crdkit run: warning: {failure}")
-    return len(first) == len(manifests) or await _apply(applier, manifests)
+    await simulation.wait_until_ready()
+    if len(first) == len(manifests):
+        return True
+    if not await _apply(applier, manifests):
+        return False
+    await simulation.wait_until_ready()  # The operator may have started more programs.
+    return True
 
 
 async def _apply(applier: Applier, manifests: Sequence[Input]) -> bool:

@@ -34,6 +34,7 @@ from crdkit.simulation.objects import (
     with_metadata,
 )
 from crdkit.simulation.reconciler import Reconciler, compact
+from crdkit.simulation.services import SERVICE_NAME_LABEL
 
 _MANAGED_BY: Final = "endpointslice.kubernetes.io/managed-by"
 _SLICE_SIZE: Final = 100
@@ -147,7 +148,7 @@ class _SliceController(Reconciler):
         """Create, update and delete the EndpointSlices of a Service or Endpoints so that they are ``slices``."""
         owned = self.informers[ENDPOINT_SLICE].controlled_by(owner)
         existing = {name_of(each): each for each in owned if labels_of(each).get(_MANAGED_BY) == self.manager}
-        labels = labels | {"kubernetes.io/service-name": name_of(owner), _MANAGED_BY: self.manager}
+        labels = labels | {SERVICE_NAME_LABEL: name_of(owner), _MANAGED_BY: self.manager}
         prefix = f"{name_of(owner)}-"
         for number, content in enumerate(slices):
             name = prefix[:58] + digest([uid_of(owner), content["addressType"], number])[:5]

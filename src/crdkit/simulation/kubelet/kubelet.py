@@ -23,7 +23,7 @@ from crdkit.simulation import gaps
 from crdkit.simulation.kubelet import checks, pod_status
 from crdkit.simulation.kubelet.behavior import ANNOTATION, Behavior, parse_behavior
 from crdkit.simulation.kubelet.pod_status import Container, Obstacle, Reference, State, containers_of, deadline
-from crdkit.simulation.kubelet.script import LogEntry, Script
+from crdkit.simulation.kubelet.script import ExecHandler, LogEntry, Script
 from crdkit.simulation.objects import (
     CLAIM,
     DEPLOYMENT,
@@ -261,6 +261,12 @@ class PodKubelet(Machine):
         for container in containers:
             self._report(obj, container, states[container.name])
 
+    def is_held(self, pod: JsonObject) -> bool:
+        """Return whether a rule or an annotation keeps a pod from starting, or leaves its status to the test."""
+        regular = [container for container in containers_of(pod) if container.role == "regular"]
+        behaviors = [self._behavior_of(pod, container) for container in regular]
+        return any(behavior.outcome == "manual" for behavior in behaviors) or _held_back(behaviors) is not None
+
     def _behavior_of(self, pod: JsonObject, container: Container) -> Behavior:
         """Return how a container behaves. An init container follows only the rules that single it out."""
         if container.role == "regular":
@@ -297,12 +303,32 @@ class PodKubelet(Machine):
             rules = (rule for rule in added if rule.matcher.matches(pod, container.spec))
             yield [rule.value for rule in rules if rule.value.previous == previous]
 
-    async def connect(self, pod: JsonObject, port: str) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-        """Connect to a port of a pod, as port-forward does. Raises `LookupError` or `OSError`."""
+    def exec_handler(self, pod: JsonObject, container: Container, command: Sequence[str]) -> ExecHandler | None:
+        """Return the function that runs a command in a container, or None if there is none."""
+        for words, handler in self.script.commands.newest_first(pod, container.spec):
+            if list(command[: len(words)]) == list(words):
+                return handler
+        return None
+
+    def limitation(self, pod: JsonObject) -> str:
+        """Return why commands and the proxy cannot reach the programs of a pod, or an empty string."""
+        return ""
+
+    def can_connect(self, pod: JsonObject, port: int) -> bool:
+        """Return whether anything stands behind a port at the address of a pod."""
+        return port in dict(self.script.ports.newest_first(pod))
+
+    async def connect(
+        self, pod: JsonObject, port: int, *, from_inside: bool = False
+    ) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+        """Connect to a port of a pod: at its address, or ``from_inside`` on its loopback as port-forward does.
+
+        Raises `LookupError` or `OSError`.
+        """
         for pod_port, local_port in self.script.ports.newest_first(pod):
-            if str(pod_port) == port:
+            if pod_port == port:
                 return await asyncio.open_connection("127.0.0.1", local_port)
-        self.warn(pod, NOT_SIMULATED, message := f"no local port is registered for the port {port[:10]}")
+        self.warn(pod, NOT_SIMULATED, message := f"no local port is registered for the port {port}")
         raise LookupError(message)
 
     def address_for(self, pod: JsonObject) -> str:

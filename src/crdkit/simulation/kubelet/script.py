@@ -76,6 +76,7 @@ class ExecSession(NamedTuple):
     stdin: Stream | None
     stdout: Stream | None
     stderr: Stream | None
+    has_terminal: bool = False
 
 
 ExecHandler: TypeAlias = Callable[[ExecSession], Awaitable[int]]

@@ -3,377 +3,325 @@
 from __future__ import annotations
 
 import asyncio
-import logging
-import tempfile
-import time
-from collections.abc import Awaitable, Callable, Iterator, Sequence
-from contextlib import suppress
+from collections.abc import Iterator, Sequence
 from functools import partial
-from pathlib import Path
 from typing import Final
 
 from typing_extensions import override
 
-from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.status import StatusError, failure
+from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.scheme.kinds import SERVICE_ACCOUNT
+from crdkit.apimachinery.scheme.kinds import SERVICE_ACCOUNT, find_kind
 from crdkit.apiserver.resources.core.pod.conditions import is_finished
 from crdkit.apiserver.storage.types import Event
 from crdkit.simulation import gaps
 from crdkit.simulation.kubelet.behavior import Behavior
 from crdkit.simulation.kubelet.kubelet import PodKubelet
-from crdkit.simulation.kubelet.pod_status import Container, Obstacle, State, back_off, containers_of, grace_period
-from crdkit.simulation.kubelet.script import LogEntry, Script
+from crdkit.simulation.kubelet.pod_status import Container, Obstacle, State, containers_of, grace_period
+from crdkit.simulation.kubelet.script import ExecHandler, ExecSession, LogEntry, Script, Stream
 from crdkit.simulation.objects import (
     CLAIM,
     MAX_PROGRAMS,
     NODE,
-    WORKLOADS,
+    POD,
+    SERVICE,
     claims_of,
-    condition_of,
-    integer,
+    is_active,
     is_deleted,
     name_of,
     namespace_of,
     uid_of,
 )
-from crdkit.simulation.programs import volumes
-from crdkit.simulation.programs.options import Programs
-from crdkit.simulation.programs.process import Context, Process
-from crdkit.simulation.programs.sandbox import Sandbox
-from crdkit.simulation.programs.services import Services
-from crdkit.simulation.programs.variables import Sources
+from crdkit.simulation.programs import omissions
+from crdkit.simulation.programs.containers.actions import Target
+from crdkit.simulation.programs.containers.container import ProgramContainer
+from crdkit.simulation.programs.containers.output import FinishedOutputs
+from crdkit.simulation.programs.containers.process import Context, Process
+from crdkit.simulation.programs.containers.restarts import Restarts
+from crdkit.simulation.programs.crashes import Crashes
+from crdkit.simulation.programs.sandboxes.pool import SandboxPool
+from crdkit.simulation.programs.sandboxes.sandbox import Sandbox
+from crdkit.simulation.programs.sandboxes.variables import Sources
 from crdkit.simulation.reconciler import Environment
-from crdkit.simulation.recorder import NOT_SIMULATED
-from crdkit.simulation.supervision.network import LOOPBACK, Streams, isolation_error
+from crdkit.simulation.supervision.network import Streams
 
-logger = logging.getLogger(__name__)
-
-_START_SECONDS: Final = 60
+_NETWORK_POLICY: Final = find_kind("networking.k8s.io/v1", "NetworkPolicy")
+_RETRY_SECONDS: Final = 1
 _RESYNC_SECONDS: Final = 60
-_HURRIED_RESTARTS: Final = 4
-_MAX_CRASHES: Final = 10
-_LIMITATION: Final = (
-    "pods get no network and mounts of their own, because user namespaces are unavailable. Each workload runs one "
-    "copy on this machine's network, with KUBECONFIG, with mount paths rewritten and without --leader-elect. To get "
-    "them in Docker, pass --security-opt seccomp=unconfined --security-opt apparmor=unconfined; on Ubuntu, "
-    "run sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0"
-)
+"""How often the volumes of a pod are updated, so that its tokens are renewed."""
+_CONTAINER_STATUSES: Final = ("initContainerStatuses", "containerStatuses")
 
 
 class ProgramKubelet(PodKubelet):
-    """Runs ``programs`` in place of the containers that they match, and simulates the others."""
+    """Runs the programs in a script in place of the containers that they match, and simulates the others."""
 
-    def __init__(self, environment: Environment, script: Script, programs: Programs) -> None:
+    def __init__(self, environment: Environment, script: Script, sandboxes: SandboxPool) -> None:
+        self.sandboxes = sandboxes
+        self.restarts = Restarts()
+        self.crashes = Crashes()
+        self.skip_delays = asyncio.Event()
+        """Set while readiness and startup probes need not wait for their initial delay."""
+        self._finished_outputs = FinishedOutputs()
         super().__init__(environment, script)
-        self._temporary = tempfile.TemporaryDirectory(
-            prefix="pods-", dir=programs.directory, ignore_cleanup_errors=True
-        )
-        self._directory = Path(self._temporary.name).resolve()
-        self._programs, self._hurry = programs, asyncio.Event()
-        self._sandboxes: dict[str, Sandbox] = {}
-        self._crowded: set[str] = set()
-        """The keys of the pods that wait for another program to exit."""
-        self._crashes: dict[str, Process] = {}
-        self.supervised: list[Process] | None = None
-        """If it is a list, it collects the processes of containers that always restart. Those wait for `restart`."""
-        self.exited: dict[Process, str] = {}
-        """The processes that wait, with the key of their pod."""
-        self._restarting: set[Process] = set()
-        self.services = Services(self.informers, self._sandboxes, self._has_program)
+
+    @override
+    def setup(self) -> None:
+        super().setup()
+        self.watch(_NETWORK_POLICY, lambda policy: self._pods_with_sandbox(namespace_of(policy)))
 
     @override
     async def start(self) -> None:
-        if self._programs.limitation is None:
-            self._programs.limitation = ""
-            if error := await isolation_error():
-                self._programs.limitation = f"{_LIMITATION} (the error was: {error})"
-                logger.warning("crdkit: %s", self._programs.limitation)
+        await self.sandboxes.start()
         await super().start()
 
     @override
     async def stop(self) -> None:
         await super().stop()
-        await asyncio.gather(*(sandbox.close() for sandbox in self._sandboxes.values()))
-        self._temporary.cleanup()
+        await self.sandboxes.stop()
+
+    def program_for(self, pod: JsonObject, container: JsonObject) -> Sequence[str] | None:
+        """Return the command that runs in place of a container, unless a behavior rule names that container."""
+        program = next(iter(self.script.programs.newest_first(pod, container)), None)
+        for rule in self.script.behaviors.items if program else ():
+            if rule.matcher.container is not None and rule.matcher.matches(pod, container):
+                return None
+        return program
+
+    def program_containers(self, pod: JsonObject) -> list[JsonObject]:
+        """Return the containers in a pod's spec for which a program runs."""
+        return [container.spec for container in containers_of(pod) if self.program_for(pod, container.spec)]
+
+    def has_program(self, obj: JsonObject) -> bool:
+        """Return whether a built-in object is a pod with a program, or a workload whose pods have one."""
+        if obj["kind"] == POD.kind:
+            return bool(self.program_containers(obj))
+        if "template" not in obj.get("spec", ()):
+            return False
+        template = obj["spec"]["template"]
+        metadata = template["metadata"] | {"name": name_of(obj), "namespace": namespace_of(obj)}
+        return bool(self.program_containers({"metadata": metadata, "spec": template["spec"], "status": {}}))
 
     # Pods
 
     @override
     def on_dependency_event(self, event: Event) -> None:
         super().on_dependency_event(event)
-        self.queue.add(*(key for key in self._sandboxes if key.split("/")[-2] == event.key.split("/")[-2]))
+        namespace = event.key.split("/")[-2]
+        self.queue.add(*map(self.key_of, self._pods_with_sandbox(namespace)))
+
+    def _pods_with_sandbox(self, namespace: str) -> list[JsonObject]:
+        pods = map(self.objects.at, self.sandboxes.open)
+        return [pod for pod in pods if pod and namespace_of(pod) == namespace]
 
     @override
     async def sync_object(self, obj: JsonObject) -> None:
         key = self.key_of(obj)
-        if key in self._sandboxes and self._sandboxes[key].uid != uid_of(obj):
-            await self._release(key, keep_logs=False)
+        sandbox = self.sandboxes.get(key)
+        if sandbox and sandbox.uid != uid_of(obj):
+            await self._release(key, keep_output=False)
+        if self.sandboxes.get(key) is None and self._has_lost_sandbox(obj):
+            # As on a kubelet, the init containers run again, since the files that they wrote are gone.
+            status = {name: value for name, value in obj["status"].items() if name not in _CONTAINER_STATUSES}
+            obj = await self.update_status(POD, obj, status)
         await super().sync_object(obj)
         if is_finished(self.objects.at(key) or obj):
-            await self._release(key, keep_logs=True)
+            await self._release(key, keep_output=True)
+
+    def _has_lost_sandbox(self, pod: JsonObject) -> bool:
+        """Return whether the status of a pod without a sandbox is that of its programs before a reset."""
+        if not is_active(pod) or pod["spec"]["restartPolicy"] != "Always" or self.is_held(pod):
+            return False
+        started = [container for container in containers_of(pod) if container.state.has_run]
+        return bool(started and self.program_containers(pod))
 
     @override
     async def sync_absent(self, key: str) -> None:
         await super().sync_absent(key)
         if self.objects.at(key) is None:
-            await self._release(key, keep_logs=False)
+            await self._release(key, keep_output=False)
 
-    async def _release(self, key: str, *, keep_logs: bool) -> None:
-        self._crowded.discard(key)
-        self.exited = {process: pod for process, pod in self.exited.items() if pod != key}
-        if sandbox := self._sandboxes.get(key):
-            await sandbox.close()
-            if not keep_logs:
-                del self._sandboxes[key]
-            self.queue.add(*(self._copies(sandbox).keys() - {key}), *self._crowded)
-
-    def _copies(self, sandbox: Sandbox) -> dict[str, Sandbox]:
-        """Return the pods that would compete with one for the machine's ports. Only the last runs its programs."""
-        shared = self._sandboxes.items() if self._programs.limitation else ()
-        return {key: each for key, each in shared if each.workload == sandbox.workload}
+    async def _release(self, key: str, *, keep_output: bool) -> None:
+        self.restarts.forget(key)
+        self.queue.add(*await self.sandboxes.release(key, keep_output=keep_output))
 
     @override
     async def prepare(self, pod: JsonObject) -> Obstacle | None:
         key = self.key_of(pod)
-        if key not in self._sandboxes:
-            if is_deleted(pod) or not self._has_program(pod):
+        if key not in self.sandboxes.open:
+            if is_deleted(pod) or not self.program_containers(pod):
                 return None
-            if sum(bool(sandbox.network.holder) for sandbox in self._sandboxes.values()) >= MAX_PROGRAMS:
+            if len(self.sandboxes.open) >= MAX_PROGRAMS:
                 return self._wait_for_room(pod)
-            await self._create_sandbox(pod)
-        sandbox = self._sandboxes[key]
+            self.queue.add(*self.sandboxes.create(key, pod, self.address_for(pod)))
+        sandbox = self.sandboxes.open[key]
+        policies = self.informers[_NETWORK_POLICY].in_namespace(namespace_of(pod))
+        for gap in omissions.gaps_of(pod, self.program_containers(pod), policies, is_isolated=sandbox.is_isolated):
+            gap.report(self, pod)
         try:
+            await sandbox.open(pod)
             await self._update_volumes(pod, sandbox)
-            sandbox.fault = ""
         except (OSError, ValueError, StatusError) as error:
             sandbox.fault = getattr(error, "strerror", None) or str(error)  # A temporary name would change the status.
-        self.queue.add_after(key, 1 if sandbox.fault else _RESYNC_SECONDS)
-        return ("ContainerCreating", sandbox.fault) if sandbox.fault else None
+            self.queue.add_after(key, _RETRY_SECONDS)
+            return "ContainerCreating", sandbox.fault
+        sandbox.fault = ""
+        self.queue.add_after(key, _RESYNC_SECONDS)
+        return None
 
     def _wait_for_room(self, pod: JsonObject) -> Obstacle:
-        self._crowded.add(self.key_of(pod))
+        self.sandboxes.waiting[self.key_of(pod)] = None
         gaps.MANY_PROGRAMS.report(self, pod)
         return "ContainerCreating", ""
 
-    async def _create_sandbox(self, pod: JsonObject) -> None:
-        key, workload = self.key_of(pod), pod
-        for _ in range(2 if pod["spec"]["restartPolicy"] == "Always" else 0):
-            workload = self.informers.controller(workload, WORKLOADS) or workload
-        sandbox = Sandbox(pod, uid_of(workload), self.address_for(pod), self._programs.api, self._directory)
-        self.queue.add(*list(self._copies(sandbox))[-1:])
-        self._sandboxes[key] = sandbox
-        routes = {route[:2]: partial(self.services.dial, route) for route in self._programs.routes}
-        try:
-            if not self._programs.limitation:
-                await sandbox.isolate(routes, self.services.ports_of(pod))
-        except OSError as error:
-            await self._release(key, keep_logs=False)
-            raise StatusError(failure(500, "InternalError", f"cannot create the pod's network: {error}")) from error
-
     async def _update_volumes(self, pod: JsonObject, sandbox: Sandbox) -> None:
-        containers = [container for container in containers_of(pod) if self._program(pod, container)]
-        used = {mount["name"] for container in containers for mount in container.spec.get("volumeMounts", ())}
-        claims = {it["name"]: self.informers[CLAIM].get(namespace_of(pod), name) for name, it in claims_of(pod).items()}
+        containers = self.program_containers(pod)
+        used = {mount["name"] for container in containers for mount in container.get("volumeMounts", ())}
+        volumes = [volume for volume in pod["spec"].get("volumes", ()) if volume["name"] in used]
+        claim_directories = {}
+        for name, volume in claims_of(pod).items():
+            if claim := self.informers[CLAIM].get(namespace_of(pod), name):
+                claim_directories[volume["name"]] = self.sandboxes.directory / uid_of(claim)
         sources = self._sources(pod, sandbox)
-        for volume in (volume for volume in pod["spec"].get("volumes", ()) if volume["name"] in used):
-            name = volume["name"]
-            if volume.keys() & volumes.PROJECTED:
-                token = partial(self._token, pod, sandbox)
-                sandbox.update_volume(name, await volumes.files_of(volume, sources, token))
-            else:
-                sandbox.update_volume(name, None, self._directory / uid_of(it) if (it := claims.get(name)) else None)
-                if name not in claims and "emptyDir" not in volume:
-                    gaps.PROGRAM_VOLUME.report(self, pod)
+        await sandbox.volumes.update(volumes, claim_directories, sources, partial(self._request_token, pod))
 
-    async def _token(self, pod: JsonObject, sandbox: Sandbox, projection: JsonObject) -> str:
-        name, seconds = json.encode(projection), projection["expirationSeconds"]
-        if sandbox.tokens.get(name, (0, ""))[0] <= time.time():
-            seconds = 365 * 86400 if seconds == 3607 else seconds  # kube-apiserver extends the default token too.
-            spec = {
-                "audiences": [projection["audience"]] if "audience" in projection else [],
-                "expirationSeconds": seconds,
-                "boundObjectRef": {"apiVersion": "v1", "kind": "Pod", "name": name_of(pod), "uid": uid_of(pod)},
-            }
-            metadata = {"name": pod["spec"].get("serviceAccountName", "default"), "namespace": namespace_of(pod)}
-            request = {"metadata": metadata, "spec": spec}
-            issued = await self.client.write("create", SERVICE_ACCOUNT, request, self.user(pod), "token")
-            sandbox.tokens[name] = time.time() + 0.8 * seconds, issued["status"]["token"]
-        return sandbox.tokens[name][1]
+    async def _request_token(self, pod: JsonObject, audiences: list[str], seconds: int) -> str:
+        bound_object = {"apiVersion": "v1", "kind": "Pod", "name": name_of(pod), "uid": uid_of(pod)}
+        request = {
+            "metadata": {"name": pod["spec"].get("serviceAccountName", "default"), "namespace": namespace_of(pod)},
+            "spec": {"audiences": audiences, "expirationSeconds": seconds, "boundObjectRef": bound_object},
+        }
+        issued = await self.client.write("create", SERVICE_ACCOUNT, request, self.user(pod), "token")
+        return str(issued["status"]["token"])
 
     def _sources(self, pod: JsonObject, sandbox: Sandbox) -> Sources:
-        address = LOOPBACK if self._programs.limitation else sandbox.address
+        address = sandbox.own_address()
         status = pod["status"] | self.addresses_of(pod, is_up=False) | {"podIP": address, "podIPs": [{"ip": address}]}
         node = self.informers[NODE].get("", pod["spec"]["nodeName"]) or {"status": {}}
-        return Sources(self.cache, pod | {"status": status}, node["status"].get("allocatable", {}))
+        services = list(filter(None, [self.informers[SERVICE].get("default", "kubernetes")]))
+        if pod["spec"].get("enableServiceLinks", True):
+            services += self.informers[SERVICE].in_namespace(namespace_of(pod))
+        return Sources(self.cache, pod | {"status": status}, node["status"].get("allocatable", {}), services)
 
     @override
     def address_for(self, pod: JsonObject) -> str:
-        sandbox = self._sandboxes.get(self.key_of(pod))
-        return sandbox.address if sandbox else super().address_for(pod)
+        if sandbox := self.sandboxes.get(self.key_of(pod)):
+            return sandbox.address
+        if self.program_containers(pod):  # Programs cannot share the Node's network.
+            pod = pod | {"spec": pod["spec"] | {"hostNetwork": False}}
+        return super().address_for(pod)
 
     # Containers
 
-    def _program(self, pod: JsonObject, container: Container) -> Sequence[str] | None:
-        return next(iter(self.script.programs.newest_first(pod, container.spec)), None)
-
-    def _has_program(self, pod: JsonObject) -> bool:
-        return any(self._program(pod, container) for container in containers_of(pod))
-
-    def _runs(self, pod: JsonObject, container: Container) -> list[Process]:
-        sandbox = self._sandboxes.get(self.key_of(pod))
-        return sandbox.processes.get(container.name, []) if sandbox else []
+    def program_container(self, pod: JsonObject, name: str) -> ProgramContainer | None:
+        """Return the runs of the program in a pod's container, or None if there have been none."""
+        sandbox = self.sandboxes.get(self.key_of(pod))
+        runs = sandbox.containers.get(name) if sandbox and sandbox.uid == uid_of(pod) else None
+        return runs if runs and runs.current else None
 
     @override
     def run_container(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
-        key, program, runs = self.key_of(pod), self._program(pod, container), self._runs(pod, container)
-        if (sandbox := self._sandboxes.get(key)) is None:
-            waiting = container.state.waiting("ContainerCreating")
-            return waiting if program else super().run_container(pod, container, behavior)
-        if program and list(self._copies(sandbox))[-1:] not in ([], [key]):
+        key = self.key_of(pod)
+        program = self.program_for(pod, container.spec)
+        sandbox = self.sandboxes.open.get(key)
+        if program and sandbox is None:
+            return container.state.waiting("ContainerCreating")
+        if program and sandbox and sandbox.is_superseded():
             gaps.SECOND_COPY.report(self, pod)
             program = None
-        is_same = bool(program and runs and runs[-1].container["image"] == container.spec["image"])
-        if runs and runs[-1].exit_code is None:
-            if not is_same:
-                runs[-1].stop(grace_period(pod))
-        elif program is None:
-            sandbox.states.pop(container.name, None)
-            return super().run_container(pod, container, behavior)
-        state = self._observe(pod, container, sandbox)
-        if is_same and state.details.get("exitCode") and len(self._crashes) < _MAX_CRASHES:
-            self._crashes[f"{namespace_of(pod)}/{name_of(pod)} container {container.name}"] = runs[-1]
-        if state.name == "terminated" and container.restarts_after(state.details["exitCode"] or runs[-1].is_stopping):
-            state = state.backing_off()
-        if state.name == "waiting" and program:
-            if is_same and (due := self._restart_time(key, runs[-1], state)) > self.clock.now():
-                state = state._replace(until=due)
-            else:
-                state = self._launch(pod, container, program, state)
-        sandbox.states[container.name] = state._replace(until=float("inf"))
-        return state
+        if sandbox is None or program is None:
+            return self._simulate(pod, container, behavior)
+        if container.name not in sandbox.containers:
+            restart_time = partial(self.restarts.restart_time, key)
+            sandbox.containers[container.name] = ProgramContainer(restart_time, container.state.restarts)
+        launch = partial(self._launch, pod, container, program, sandbox)
+        return sandbox.containers[container.name].run(container, grace_period(pod), self.clock.now(), launch)
 
-    def _restart_time(self, key: str, process: Process, state: State) -> float:
-        if process in self._restarting:
-            return 0
-        if process in (self.supervised or ()):
-            self.exited[process] = key
-            return float("inf")
-        # Some operators exit on purpose while they set up their certificates.
-        is_hurried = self._hurry.is_set() and not process.exit_code and state.restarts < _HURRIED_RESTARTS
-        return 0 if is_hurried else process.exit_time + back_off(state.restarts)
-
-    def restart(self) -> None:
-        """Restart the supervised containers that have exited, without a back-off."""
-        self._restarting.update(self.exited)
-        self.queue.add(*self.exited.values())
-        self.exited = {}
+    def _simulate(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
+        """Return the state of a container without a program, after stopping one that it has had."""
+        runs = self.program_container(pod, container.name)
+        if runs and runs.running:
+            return runs.stop(grace_period(pod), self.clock.now())
+        if sandbox := self.sandboxes.get(self.key_of(pod)):
+            sandbox.containers.pop(container.name, None)
+        return super().run_container(pod, container, behavior)
 
     @override
     def stop_container(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
-        if not (runs := self._runs(pod, container)):
-            return super().stop_container(pod, container, behavior)
-        runs[-1].stop(grace_period(pod))
-        state = self._observe(pod, container, self._sandboxes[self.key_of(pod)])
-        return state if state.name != "waiting" else state.terminated(runs[-1].exit_code or 0, runs[-1].exit_time)
+        if runs := self.program_container(pod, container.name):
+            return runs.stop(grace_period(pod), self.clock.now())
+        return super().stop_container(pod, container, behavior)
 
-    def _observe(self, pod: JsonObject, container: Container, sandbox: Sandbox) -> State:
-        """Return the state of a container's last process. It is waiting if it has yet to be started."""
-        if (state := sandbox.states.get(container.name)) is None:  # The status may be that of a run before a reset.
-            return State("waiting", {}, container.state.restarts)
-        if state.name != "running":
-            return state
-        if (process := self._runs(pod, container)[-1]).exit_code is None:
-            return state.running(self.clock.now(), is_started=process.is_started, is_ready=process.is_ready)
-        return state.terminated(process.exit_code, process.exit_time)
-
-    def _launch(self, pod: JsonObject, container: Container, program: Sequence[str], state: State) -> State:
-        key = self.key_of(pod)
-        sandbox = self._sandboxes[key]
-        if sandbox.fault or any(each.running() for each in self._copies(sandbox).values() if each is not sandbox):
-            self._crowded.add(key)
-            return state.waiting("ContainerCreating", sandbox.fault)
-        if sum(len(each.running()) for each in self._sandboxes.values()) >= MAX_PROGRAMS:
-            return state.waiting(*self._wait_for_room(pod))
-        self._crowded.discard(key)
-        changed = partial(self._on_change, pod)
-        context = Context(self._directory, sandbox.network, sandbox.address, self.clock, self._hurry, changed)
+    def _launch(
+        self, pod: JsonObject, container: Container, program: Sequence[str], sandbox: Sandbox
+    ) -> Process | Obstacle:
+        if sandbox.fault or sandbox.must_wait():
+            return "ContainerCreating", sandbox.fault
+        if len(self.sandboxes.running()) >= MAX_PROGRAMS:
+            return self._wait_for_room(pod)
+        self.sandboxes.waiting.pop(self.key_of(pod), None)
         try:
-            command, ignored = sandbox.command(program, container.spec, self._sources(pod, sandbox))
-            process = Process(command, container.spec, grace_period(pod), context)
+            launch = sandbox.launch(program, container.spec, self._sources(pod, sandbox))
         except (OSError, ValueError) as error:
-            return state.waiting("CreateContainerConfigError", str(error))
-        if ignored:
-            self.warn(pod, NOT_SIMULATED, f"{', '.join(ignored)} could load code, so the program does not get that")
-        if gaps.PROGRAM_HOOKS.applies(container.spec):
-            gaps.PROGRAM_HOOKS.report(self, pod)
-        if self.supervised is not None and container.restarts_after(0):
-            self.supervised.append(process)
-        sandbox.listening.clear()
-        sandbox.processes[container.name] = [*self._runs(pod, container)[-1:], process]
-        state = state._replace(restarts=state.restarts + (state.last is not None))
-        return state.running(self.clock.now(), is_started=process.is_started, is_ready=process.is_ready)
+            return "CreateContainerConfigError", str(error)
+        target = Target(container.spec, sandbox.address, sandbox.connect, partial(self._run_action, pod, container))
+        on_change = partial(self._on_change, pod, container)
+        context = Context(target, grace_period(pod), self.clock, self.skip_delays, on_change, partial(self.warn, pod))
+        process = Process(launch, context)
+        if self.restarts.supervised is not None and container.restarts_after(0):
+            self.restarts.supervised.append(process)
+        return process
 
-    def _on_change(self, pod: JsonObject, message: str) -> None:
-        if message:
-            self.warn(pod, "Unhealthy", message)
-        else:
-            self.queue.add(self.key_of(pod), *self._crowded)
+    def _on_change(self, pod: JsonObject, container: Container, process: Process) -> None:
+        self.queue.add(self.key_of(pod))
+        if process.exit_code is None:
+            return
+        self._finished_outputs.add(process.output)
+        self.queue.add(*self.sandboxes.affected_by_exit())
+        if process.stop_reason or (process.exit_code and not process.is_stopping):
+            self.crashes.add(pod, process)
+
+    async def _run_action(self, pod: JsonObject, container: Container, command: Sequence[str], output: Stream) -> int:
+        """Run the command of a probe or hook. Without namespaces, one that has no rule succeeds without running."""
+        handler = self.exec_handler(self.objects.at(self.key_of(pod)) or pod, container, command)
+        if handler is None:
+            gaps.SHARED_COMMAND.report(self, pod)
+            return 0
+        return await handler(ExecSession(pod, container.name, command, None, output, output))
+
+    # Logs and connections
 
     @override
     def follow_log(self, pod: JsonObject, container: Container, *, previous: bool) -> Iterator[list[LogEntry]]:
-        if not (runs := self._runs(pod, container)):
+        runs = self.program_container(pod, container.name)
+        if runs is None or runs.current is None:
             return super().follow_log(pod, container, previous=previous)
-        return runs[0 if previous and container.state.name != "waiting" else -1].follow_log()
-
-    def last_output(self, *, running: bool) -> list[str]:
-        """Return the last lines of each program that has crashed, and with ``running`` of those that still run.
-
-        A program that cannot start gets a line with the reason.
-        """
-        processes = {f"{name} exited with {it.exit_code}": it for name, it in self._crashes.items()}
-        for key, sandbox in self._sandboxes.items() if running else ():
-            pod = key.removeprefix(self.prefix)
-            processes |= {f"{pod} container {it.container['name']} is running": it for it in sandbox.running()}
-        texts = {title: b"".join(entry.text for entry in next(it.follow_log())) for title, it in processes.items()}
-        tails = {title: text[-4000:].decode(errors="replace").splitlines()[-15:] for title, text in texts.items()}
-        tails |= {line: [] for each in self.objects.all() for line in self._obstacles(each)}
-        return ["\n    ".join([f"pod {title}", *lines]) for title, lines in tails.items()]
-
-    def _obstacles(self, pod: JsonObject) -> Iterator[str]:
-        for container in containers_of(pod):
-            reason = (container.state.details or condition_of(pod["status"], "PodScheduled")).get("message")
-            if reason and self._program(pod, container) and not container.state.has_run:
-                yield f"{namespace_of(pod)}/{name_of(pod)} has not started: {reason}"
-
-    # Connections
+        if previous and container.state.name != "waiting" and runs.previous:
+            return runs.previous.output.follow()
+        return runs.current.output.follow()
 
     @override
-    async def connect(self, pod: JsonObject, port: str) -> Streams:
-        sandbox = self._sandboxes.get(self.key_of(pod))
-        # Without isolation, the machine's other ports are not the pod's.
-        ports = range(2**16) if sandbox and sandbox.network.holder else self.services.ports_of(pod)
-        if sandbox and sandbox.running() and integer(port, -1) in ports:
-            return await sandbox.network.connect(LOOPBACK, int(port))
-        return await super().connect(pod, port)
+    def exec_handler(self, pod: JsonObject, container: Container, command: Sequence[str]) -> ExecHandler | None:
+        if handler := super().exec_handler(pod, container, command):
+            return handler
+        runs = self.program_container(pod, container.name)
+        return runs.current.execute if runs and runs.current and self.sandboxes.is_isolated else None
 
-    async def wait_for_webhooks(self, settle: Callable[[], Awaitable[None]]) -> list[str]:
-        """Wait until the programs behind the Services of webhooks accept connections, or no program is running.
+    @override
+    def limitation(self, pod: JsonObject) -> str:
+        if self.sandboxes.is_isolated or not self.program_containers(pod):
+            return ""
+        return "a program can be reached like this only with Linux user namespaces"
 
-        ``settle`` waits for the controllers. Returns a line for each Service that cannot be reached.
-        """
-        end = time.monotonic() + _START_SECONDS
-        self._hurry.set()
-        self.queue.add(*self._sandboxes)
-        try:
-            while True:
-                with suppress(ValueError):  # An operator may keep the controllers busy.
-                    await settle()
-                failures = await self.services.unreachable_webhooks()
-                is_starting = any(sandbox.running() for sandbox in self._sandboxes.values()) or self.queue.is_busy
-                if not (failures and is_starting) or time.monotonic() > end:
-                    return failures
-                await asyncio.sleep(0.02)
-        finally:
-            self._hurry.clear()
+    @override
+    def can_connect(self, pod: JsonObject, port: int) -> bool:
+        has_network = self.sandboxes.is_isolated and self.key_of(pod) in self.sandboxes.open
+        return has_network or super().can_connect(pod, port)
+
+    @override
+    async def connect(self, pod: JsonObject, port: int, *, from_inside: bool = False) -> Streams:
+        sandbox = self.sandboxes.open.get(self.key_of(pod))
+        if sandbox is None or super().can_connect(pod, port) or not sandbox.exposes(pod, port):
+            return await super().connect(pod, port)
+        if from_inside:
+            return await sandbox.connect_inside(port)
+        return await sandbox.connect(sandbox.address, port)

@@ -6,6 +6,7 @@ import os
 import re
 import shlex
 import shutil
+import socket
 from collections.abc import Iterable, Mapping, Sequence
 from ipaddress import IPv4Address
 from pathlib import Path
@@ -28,7 +29,10 @@ class Route(NamedTuple):
 
 @record(frozen=False)
 class Programs:
-    """The ``commands`` that run in place of containers, by image pattern, and the ``routes`` out of their pods."""
+    """The ``commands`` that run in place of containers, and the ``routes`` out of their pods.
+
+    Each command comes with a pattern of the form ``IMAGE`` or ``IMAGE#CONTAINER``.
+    """
 
     commands: list[tuple[str, list[str]]]
     routes: list[Route]
@@ -48,7 +52,16 @@ def resolve_commands(commands: Mapping[str, CommandLine]) -> list[tuple[str, lis
 
 def resolve_routes(routes: Mapping[str, str]) -> list[Route]:
     """Return a route from each ``NAME:PORT`` that pods connect to, to a ``HOST:PORT``. Raises `ValueError`."""
-    return [Route(*_split_address(name), *_split_address(target)) for name, target in routes.items()]
+    resolved = [Route(*_split_address(name), *_split_address(target)) for name, target in routes.items()]
+    for route in resolved:
+        _check_route(route)
+    return resolved
+
+
+def split_pattern(pattern: str) -> tuple[str, str | None]:
+    """Return the image pattern in ``IMAGE`` or ``IMAGE#CONTAINER``, and the name of the container if it has one."""
+    image, separator, container = pattern.partition("#")
+    return image, container if separator else None
 
 
 def parse_commands(values: Iterable[str]) -> dict[str, str]:
@@ -80,11 +93,26 @@ def _resolve_command(image: str, command: CommandLine) -> list[str]:
         words = [str(Path(command).absolute())]
     else:
         words = [os.fspath(word) for word in command]
-    if not image or not words:
+    if "" in split_pattern(image) or not words:
         raise ValueError(f"expected an image pattern and a command, got {image!r} and {command!r}")
     if not (program := shutil.which(words[0])):
         raise ValueError(f"{words[0]} is not an executable file")
     return [str(Path(program).absolute()), *words[1:]]
+
+
+def _check_route(route: Route) -> None:
+    """Raise `ValueError` if no connection could ever take a route."""
+    if re.fullmatch(r"[0-9.]+", route.name):
+        address = IPv4Address(route.name)
+        if address.is_unspecified or address.is_multicast or address.is_reserved:
+            raise ValueError(f"pods cannot reach anything outside the cluster at the address {route.name}")
+    if route.host.removesuffix(".cluster.local").endswith(".svc"):
+        raise ValueError(f"{route.host} is a Service, which programs reach without this option")
+    try:
+        socket.getaddrinfo(route.host, route.host_port, type=socket.SOCK_STREAM)
+    except (OSError, UnicodeError) as error:
+        advice = "If it is a Service, leave it out: programs reach those anyway"
+        raise ValueError(f"this machine cannot resolve {route.host}. {advice}") from error
 
 
 def _split_address(address: str) -> tuple[str, int]:
@@ -93,4 +121,4 @@ def _split_address(address: str) -> tuple[str, int]:
         raise ValueError(f"{address!r} is not of the form HOST:PORT")
     if re.fullmatch(r"[0-9.]+", match[1]):
         IPv4Address(match[1])
-    return match[1], int(match[2])
+    return match[1].lower(), int(match[2])

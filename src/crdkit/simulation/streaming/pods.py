@@ -1,8 +1,8 @@
-"""The middleware that serves the log, exec and portforward subresources of simulated pods."""
+"""The middleware that serves the log, exec, portforward and proxy subresources of pods."""
 
 from __future__ import annotations
 
-# ruff: noqa: PLC0415 (the WebSocket library is imported on first use)
+# ruff: noqa: PLC0415 (the WebSocket and HTTP libraries are imported on first use)
 import asyncio
 from collections.abc import Mapping
 from dataclasses import replace
@@ -19,7 +19,7 @@ from crdkit.apiserver.endpoints.watch_stream import WatchStream
 from crdkit.apiserver.registry.options import flag
 from crdkit.simulation.kubelet.pod_status import Container, containers_of
 from crdkit.simulation.kubelet.script import ExecSession
-from crdkit.simulation.objects import POD, name_of, namespace_of, uid_of
+from crdkit.simulation.objects import POD, SERVICE, integer, name_of, namespace_of, uid_of
 from crdkit.simulation.recorder import NOT_SIMULATED
 from crdkit.simulation.simulation import Simulation
 from crdkit.simulation.streaming.logs import Log
@@ -35,26 +35,31 @@ class PodStreams:
 
     def __init__(self, simulation: Simulation, authorizer: Authorizer) -> None:
         self._simulation, self._authorizer = simulation, authorizer
-        self._logs: set[WatchStream] = set()
+        self._streams: set[WatchStream] = set()
         self._connections: set[asyncio.Task[None]] = set()
 
     def stop(self) -> None:
-        """End all logs that are being followed, and all exec and port-forward connections."""
-        for stream in self._logs:
+        """End all followed logs and proxied responses, and all exec and port-forward connections."""
+        for stream in self._streams:
             stream.end()
         for task in self._connections:
             task.cancel()
 
     async def __call__(self, call_next: Handler, request: HttpRequest) -> HttpResponse:
         """Handle a request. The API checks the pod and the container first, and then reports 501 for lack of a node."""
+        info = request.info
         with self._simulation.clock.active():
             try:
                 return await call_next(request)
             except StatusError as error:
-                info, cluster = request.info, self._simulation.running
-                is_ours = error.code == 501 and cluster is not None and (info.group, info.resource) == ("", POD.plural)
-                name = error.status.get("details", {}).get("name", "")  # The path of a proxy request can add a port.
-                if not is_ours or (pod := self._pod(info.namespace, name)) is None:
+                cluster = self._simulation.running
+                if error.code != 501 or cluster is None or info.group:
+                    raise
+                if info.subresource == "proxy" and info.resource in (POD.plural, SERVICE.plural):
+                    from crdkit.simulation.streaming.proxy import proxy
+
+                    return await proxy(cluster.kubelet, request, self._streams)
+                if info.resource != POD.plural or (pod := self._pod(info.namespace, info.name)) is None:
                     raise
                 if info.subresource not in ("log", "exec", "portforward"):
                     self._report(pod, f"pods/{info.subresource} is not simulated: the request fails with 501")
@@ -98,7 +103,7 @@ class PodStreams:
         chunks = log.follow(is_followed)
         if request.in_process and not flag(request.query, "follow"):
             return HttpResponse(b"".join([chunk async for chunk in chunks]), content_type="text/plain")
-        return HttpResponse(WatchStream(chunks, _FOLLOW_SECONDS, self._logs), content_type="text/plain")
+        return HttpResponse(WatchStream(chunks, _FOLLOW_SECONDS, self._streams), content_type="text/plain")
 
     def _exec(self, request: HttpRequest, pod: JsonObject) -> Upgrade:
         from crdkit.simulation.streaming.connections import exec_upgrade
@@ -110,18 +115,21 @@ class PodStreams:
         if container.state.name != "running":
             message = f"unable to upgrade connection: container not found ({fmt.quote(container.name)})"
             raise StatusError(failure(500, "InternalError", message))
-        rules = self._simulation.script.commands.newest_first(pod, container.spec)
-        handler = next((handler for words, handler in rules if list(command[: len(words)]) == list(words)), None)
+        kubelet = self._simulation.cluster().kubelet
+        handler = kubelet.exec_handler(pod, container, command)
         if handler is None:
             message = f"no exec handler is registered for the command {fmt.quote(' '.join(command)[:200])}"
+            if limitation := kubelet.limitation(pod):
+                message += f", and {limitation}"
             self._report(pod, message)
             raise StatusError(failure(501, "NotImplemented", message))
+        has_terminal = flag(request.query, "tty")
 
         async def run(channels: Mapping[str, Channel]) -> JsonObject:
             stdin, stdout, stderr = map(channels.get, ("stdin", "stdout", "stderr"))
-            return _exit_status(await handler(ExecSession(pod, container.name, command, stdin, stdout, stderr)))
+            session = ExecSession(pod, container.name, command, stdin, stdout, stderr, has_terminal)
+            return _exit_status(await handler(session))
 
-        has_terminal = flag(request.query, "tty")
         return exec_upgrade(request, [name for name in wanted if name != "stderr" or not has_terminal], run)
 
     def _port_forward(self, request: HttpRequest, pod: JsonObject) -> Upgrade:
@@ -131,7 +139,7 @@ class PodStreams:
             current = self._pod(namespace_of(pod), name_of(pod))
             if current is None or uid_of(current) != uid_of(pod) or current["status"].get("phase") != "Running":
                 raise LookupError(f"the pod {name_of(pod)} is not running")
-            return await self._simulation.cluster().kubelet.connect(current, port)
+            return await self._simulation.cluster().kubelet.connect(current, integer(port, -1), from_inside=True)
 
         return port_forward_upgrade(request, connect)
 

@@ -12,7 +12,8 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any, Self
 
-from crdkit.simulation.supervision.isolation import SERVICE_ACCOUNT, Mount, isolated
+from crdkit.simulation.supervision.file_tree import SERVICE_ACCOUNT, Mount
+from crdkit.simulation.supervision.isolation import isolated
 
 _KEEPER = Path(__file__).with_name("keeper.py")
 

@@ -8,7 +8,8 @@ from typing import Final
 
 _OVERRIDING_VARIABLES: Final = ("KUBERNETES_SERVICE_", "KUBERNETES_MASTER", "HELM_KUBE", "HELM_NAMESPACE")
 """Prefixes of the environment variables that take precedence over a kubeconfig."""
-_PYTHON_SITE: Final = str(Path(__file__).with_name("python_site"))
+PYTHON_SITE: Final = str(Path(__file__).with_name("python_site"))
+"""The directory that makes the official Python clients use ``KUBECONFIG``, if it is on ``PYTHONPATH``."""
 
 
 def client_environment(kubeconfig: Path, cache: Path, *, patch_python: bool = True) -> dict[str, str]:
@@ -19,8 +20,8 @@ def client_environment(kubeconfig: Path, cache: Path, *, patch_python: bool = Tr
     """
     variables = {name: value for name, value in os.environ.items() if not name.startswith(_OVERRIDING_VARIABLES)}
     search_path = [variables["PYTHONPATH"]] if variables.get("PYTHONPATH") else []
-    if patch_python and _PYTHON_SITE not in "".join(search_path):
-        variables["PYTHONPATH"] = os.pathsep.join([_PYTHON_SITE, *search_path])
+    if patch_python and PYTHON_SITE not in "".join(search_path):
+        variables["PYTHONPATH"] = os.pathsep.join([PYTHON_SITE, *search_path])
     return variables | {"KUBECONFIG": str(kubeconfig), "KUBECACHEDIR": str(cache)}
 
 

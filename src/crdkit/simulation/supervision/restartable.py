@@ -6,7 +6,7 @@ import asyncio
 import tempfile
 import threading
 from abc import ABC, abstractmethod
-from collections.abc import Coroutine, Iterable, Sequence
+from collections.abc import Coroutine, Sequence
 from contextlib import ExitStack, suppress
 from functools import partial
 from pathlib import Path
@@ -15,11 +15,14 @@ from typing import Any, Final
 import psutil
 from typing_extensions import override
 
+from crdkit.simulation.supervision import usage
 from crdkit.simulation.supervision.command import Command
 from crdkit.simulation.supervision.environment import isolated_environment
-from crdkit.simulation.supervision.isolation import SERVICE_ACCOUNT, Mount, isolated
-from crdkit.simulation.supervision.network import LOOPBACK, Network
+from crdkit.simulation.supervision.file_tree import SERVICE_ACCOUNT, Mount
+from crdkit.simulation.supervision.isolation import isolated
+from crdkit.simulation.supervision.network import LOOPBACK, assign_addresses
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
+from crdkit.simulation.supervision.runtime import Runtime
 
 MAX_OUTPUT_BYTES: Final = 1024 * 1024
 RESTARTED: Final = b"--- restarted by crdkit ---\n"
@@ -50,25 +53,13 @@ class Restartable(ABC):
 
     def kill(self) -> None:
         """Send SIGKILL to all processes, without waiting. Any thread may call this."""
-        for process in self._processes():
+        for process in usage.descendants(self.process_ids()):
             with suppress(psutil.NoSuchProcess):
                 process.kill()
 
-    def usage(self) -> tuple[float, bool]:
+    def usage(self) -> usage.Usage:
         """Return the CPU seconds that the processes have used, and whether one has or waits for a CPU."""
-        total, is_runnable = 0.0, False
-        for process in self._processes():
-            with suppress(psutil.NoSuchProcess), process.oneshot():  # An exit changes the total, so it counts as work.
-                total += sum(process.cpu_times()[:4])
-                is_runnable |= process.status() in (psutil.STATUS_RUNNING, psutil.STATUS_DISK_SLEEP)
-        return total, is_runnable
-
-    def _processes(self) -> list[psutil.Process]:
-        processes: list[psutil.Process] = []
-        for pid in self.process_ids():
-            with suppress(psutil.NoSuchProcess):
-                processes += psutil.Process(pid).children(recursive=True)
-        return processes
+        return usage.measure(self.process_ids())
 
 
 class RestartableCommand(Restartable):
@@ -83,12 +74,12 @@ class RestartableCommand(Restartable):
         environment = isolated_environment(kubeconfig, self._directory / "home", patch_python=not in_cluster)
         self._environment, self._log = environment | variables, self._directory / "log"
         self._mounts = [Mount(files, SERVICE_ACCOUNT)] if files else []
-        self._network = Network()
+        self._network_of: int | None = None
         self._arguments: Sequence[str] = ()
         self._command: Command | None = None
         self._log.touch()
 
-    def isolate(self, routes: Iterable[tuple[str, int, str, int]], cleanup: ExitStack) -> None:
+    def isolate(self, routes: Sequence[tuple[str, int, str, int]], cleanup: ExitStack) -> None:
         """Give the program a network in which only some names and ports lead to hosts and ports, until ``cleanup``."""
         loop = asyncio.new_event_loop()
         cleanup.callback(loop.close)
@@ -99,9 +90,17 @@ class RestartableCommand(Restartable):
         def run(coroutine: Coroutine[Any, Any, Any]) -> Any:
             return asyncio.run_coroutine_threadsafe(coroutine, loop).result()
 
-        cleanup.callback(lambda: run(self._network.close()))
-        dials = {route[:2]: partial(asyncio.open_connection, *route[2:]) for route in routes}
-        (self._directory / "hosts").write_text(run(self._network.route("crdkit", LOOPBACK, dials)), encoding="utf-8")
+        runtime = run(Runtime.start())
+        cleanup.callback(lambda: run(runtime.close()))
+        self._network_of = runtime.pid
+        addresses = assign_addresses(route[0] for route in routes)
+        for name, port, host, host_port in routes:
+            if not addresses[name].startswith("127."):
+                run(runtime.add_address(addresses[name]))
+            run(runtime.network.relay(addresses[name], port, partial(asyncio.open_connection, host, host_port)))
+        hosts = {"localhost": LOOPBACK, "crdkit": LOOPBACK} | addresses
+        lines = [f"{address} {name}\n" for name, address in hosts.items()]
+        (self._directory / "hosts").write_text("".join(lines), encoding="utf-8")
         self._mounts.append(Mount(str(self._directory / "hosts"), "/etc/hosts"))
 
     def start(self, arguments: Sequence[str]) -> None:
@@ -114,8 +113,7 @@ class RestartableCommand(Restartable):
         note, arguments = RESTARTED if self._command else b"", self._arguments
         self._end()
         if self._mounts:
-            holder = self._network.holder.pid if self._network.holder else 0
-            arguments = isolated(self._directory, arguments, self._environment, self._mounts, holder)
+            arguments = isolated(self._directory, arguments, self._environment, self._mounts, self._network_of)
         with self._log.open("ab", buffering=0) as log:
             log.write(note)
             self._command = Command(arguments, self._environment, temporary=self._directory.parent, output=log)

@@ -7,9 +7,11 @@ from __future__ import annotations
 
 import os
 import re
+import site
 from base64 import b64decode
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
+from pathlib import Path
 from typing import AnyStr, Final
 
 from crdkit.apimachinery.gocompat import fmt, json
@@ -19,15 +21,22 @@ from crdkit.apimachinery.scheme.kinds import CONFIG_MAP, SECRET
 from crdkit.apiserver.resources.builtin.field_types.resource_lists import milli_value
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.simulation.kubelet.pod_status import containers_of
-from crdkit.simulation.objects import namespace_of
+from crdkit.simulation.objects import name_of, namespace_of
+from crdkit.simulation.services import cluster_ip
 
-LOADS_CODE: Final = re.compile(
-    r"(LD_|DYLD_|_?JAVA_|JDK_|RUBY|GEM_|BUNDLE_GEMFILE|PERL|BASH_|LUA_|CORECLR_|GIT_(SSH|CONFIG|EXEC|ASKPASS|PROXY)).*"
-    r"|PYTHON(?!_|UNBUFFERED|HASHSEED|DONTWRITEBYTECODE|FAULTHANDLER).*|OPENSSL_(CONF|ENGINES|MODULES)|SSLKEYLOGFILE"
-    r"|NODE_(OPTIONS|PATH)|PATH|CLASSPATH|GCONV_PATH|GLIBC_TUNABLES|SHELLOPTS|PS4|ZDOTDIR|DOTNET_STARTUP_HOOKS|GOFLAGS"
-    r"|HOME|XDG_CONFIG_HOME|KUBECONFIG"  # A configuration file can name a program.
+_SEARCH_PATHS: Final = (
+    "PATH",
+    "LD_LIBRARY_PATH",
+    "DYLD_LIBRARY_PATH",
+    "PYTHONPATH",
+    "NODE_PATH",
+    "CLASSPATH",
+    "GEM_PATH",
+    "RUBYLIB",
+    "PERL5LIB",
 )
-"""The variables that can make a program load or run other code. A manifest cannot set them."""
+_INSTALLATIONS: Final = ("PYTHONHOME", "JAVA_HOME", "GEM_HOME", "BUNDLE_GEMFILE", "DOTNET_ROOT")
+"""The variables that find a program's code. They come from the machine, as they would from the image."""
 _MAX_LENGTH: Final = 128 * 1024
 """Linux's limit for one argument or variable."""
 _MAX_TOTAL: Final = 8 * 1024 * 1024
@@ -40,6 +49,8 @@ class Sources:
     cache: Cache
     pod: JsonObject
     allocatable: Mapping[str, str]
+    services: Sequence[JsonObject] = ()
+    """The Services that the pod gets variables for."""
     total: int = 0
 
     def counted(self, value: AnyStr) -> AnyStr:
@@ -78,9 +89,9 @@ class Sources:
             return "\n".join(f"{name}={fmt.quote(text)}" for name, text in sorted(value.items()))
         return value if isinstance(value, str) else ",".join(each["ip"] for each in value)
 
-    def variables(self, container: JsonObject, defaults: Mapping[str, str]) -> dict[str, str]:
-        """Return the variables of a container, which may override and refer to ``defaults``."""
-        found = dict(defaults)
+    def variables(self, container: JsonObject, api_variables: Mapping[str, str]) -> dict[str, str]:
+        """Return the variables of a container. They may override and refer to those of Services and of the API."""
+        found = service_variables(self.services) | dict(api_variables)
         for source in container.get("envFrom", ()):
             field = "secretRef" if "secretRef" in source else "configMapRef"
             data = self.data(field, source[field])
@@ -96,6 +107,57 @@ class Sources:
                 text = self.downward(source, container["name"]) if source else expand(variable.get("value", ""), found)
                 found[name] = self.counted(text)
         return found
+
+
+def service_variables(services: Iterable[JsonObject]) -> dict[str, str]:
+    """Return the variables with the addresses of some Services, including those in the style of Docker's links.
+
+    See https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables.
+    """
+    variables = {}
+    for service in services:
+        address = cluster_ip(service)
+        ports = service["spec"].get("ports")
+        if not address or not ports:
+            continue
+        prefix = _variable_name(name_of(service))
+        variables[f"{prefix}_SERVICE_HOST"] = address
+        variables[f"{prefix}_SERVICE_PORT"] = str(ports[0]["port"])
+        for port in ports:
+            number = str(port["port"])
+            protocol = port["protocol"].lower()
+            if "name" in port:
+                variables[f"{prefix}_SERVICE_PORT_{_variable_name(port['name'])}"] = number
+            link = f"{prefix}_PORT_{number}_{port['protocol']}"
+            variables[link] = f"{protocol}://{address}:{number}"
+            variables[f"{link}_PROTO"] = protocol
+            variables[f"{link}_PORT"] = number
+            variables[f"{link}_ADDR"] = address
+            variables.setdefault(f"{prefix}_PORT", variables[link])
+    return variables
+
+
+def with_machine_variables(variables: Mapping[str, str], program: str) -> dict[str, str]:
+    """Add the machine's variables that a program needs to find its code. No others reach it.
+
+    A search path has the manifest's entries first. ``PATH`` ends with the directory of the program, so that commands
+    in the container find its siblings.
+    """
+    result = {name: os.environ[name] for name in _INSTALLATIONS if name in os.environ}
+    result["PYTHONUSERBASE"] = site.getuserbase()
+    result["PYTHONUNBUFFERED"] = "1"
+    result |= variables
+    for name in _SEARCH_PATHS:
+        parts = [variables.get(name), os.environ.get(name)]
+        if name == "PATH":
+            parts.append(str(Path(program).parent))
+        if any(parts):
+            result[name] = os.pathsep.join(filter(None, parts))
+    return result
+
+
+def _variable_name(name: str) -> str:
+    return name.upper().replace("-", "_")
 
 
 @lru_cache(4)

@@ -1,0 +1,1 @@
+"""The containers that run programs: their states, processes, probes, hooks, commands and output."""

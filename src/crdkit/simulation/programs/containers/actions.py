@@ -1,0 +1,127 @@
+"""Performs the action of a probe or lifecycle hook once: a command, an HTTP request, a connection or a pause.
+
+See https://kubernetes.io/docs/concepts/containers/container-lifecycle-hooks/.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import string
+from collections.abc import Awaitable, Callable, Sequence
+from contextlib import closing
+from typing import Final, NamedTuple
+from urllib.parse import quote, urljoin, urlsplit
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.simulation.http_client import Exchange
+from crdkit.simulation.kubelet.script import Stream
+from crdkit.simulation.supervision.network import Streams, describe_error
+
+_MAX_REDIRECTS: Final = 10
+_MAX_OUTPUT_BYTES: Final = 10 * 1024
+_NOT_FOUND: Final = 127
+"""The exit status of a command that does not exist."""
+
+
+class Target(NamedTuple):
+    """The ``container`` of a pod's spec that an action applies to, and the ``address`` of its pod."""
+
+    container: JsonObject
+    address: str
+    connect: Callable[[str, int], Awaitable[Streams]]
+    """Connects to a host and port as the kubelet does. Raises `OSError`."""
+    execute: Callable[[Sequence[str], Stream], Awaitable[int]]
+    """Runs a command in the container, writes its output to a stream, and returns its exit status."""
+
+
+class Failure(NamedTuple):
+    """The reason why an action has failed. One that ``is_permanent`` will not pass by itself."""
+
+    message: str
+    is_permanent: bool = False
+
+
+async def perform(handler: JsonObject, target: Target, timeout_seconds: float | None = None) -> Failure | None:
+    """Perform the action in a probe or hook. Return None if it succeeds. A gRPC probe only connects."""
+    try:
+        async with asyncio.timeout(timeout_seconds):
+            if "exec" in handler:
+                return await _execute(handler["exec"]["command"], target)
+            if "sleep" in handler:
+                await asyncio.sleep(handler["sleep"].get("seconds", 0))
+                return None
+            return await _connect(handler, target)
+    except TimeoutError:
+        return Failure(f"timed out after {timeout_seconds}s")
+
+
+class _Capture:
+    """A stream that keeps the beginning of what is written to it."""
+
+    text = b""
+
+    async def read(self) -> bytes:
+        return b""
+
+    async def write(self, data: bytes) -> None:
+        self.text += data[: _MAX_OUTPUT_BYTES - len(self.text)]
+
+
+async def _execute(command: Sequence[str], target: Target) -> Failure | None:
+    output = _Capture()
+    status = await target.execute(command, output)
+    if status == 0:
+        return None
+    message = output.text.decode(errors="replace").strip() or f"the command exited with {status}"
+    return Failure(message, is_permanent=status == _NOT_FOUND)
+
+
+async def _connect(handler: JsonObject, target: Target) -> Failure | None:
+    action = handler.get("httpGet") or handler.get("tcpSocket") or handler["grpc"]
+    named_ports = {port.get("name"): port["containerPort"] for port in target.container.get("ports", ())}
+    port = named_ports.get(action["port"], action["port"])
+    if not isinstance(port, int):
+        return Failure(f"the container has no port named {port}", is_permanent=True)
+    host = action.get("host") or target.address
+    try:
+        if "httpGet" in handler:
+            return await _get(action, host, port, target)
+        _, writer = await target.connect(host, port)
+    except (OSError, ValueError) as error:
+        return Failure(f"{host}:{port}: {describe_error(error)}")
+    writer.close()
+    return None
+
+
+async def _get(action: JsonObject, host: str, port: int, target: Target) -> Failure | None:
+    """Send a GET request, and follow redirects to the same host. Raises `OSError` or `ValueError`."""
+    headers = {"Host": f"{host}:{port}", "User-Agent": "kube-probe", "Accept": "*/*"}
+    headers |= {header["name"].title(): header["value"] for header in action.get("httpHeaders", ())}
+    url = urlsplit(f"{action['scheme'].lower()}://{host}:{port}/{action['path'].removeprefix('/')}")
+    for _ in range(_MAX_REDIRECTS):
+        reader, writer = await target.connect(host, url.port or {"https": 443}.get(url.scheme, 80))
+        with closing(writer):
+            exchange = Exchange(reader, writer)
+            if url.scheme == "https":
+                await exchange.start_tls()
+            path = url._replace(scheme="", netloc="", fragment="").geturl() or "/"
+            await exchange.send("GET", quote(path, safe=string.punctuation), list(headers.items()))
+            await _discard_body(exchange)
+        if not 200 <= exchange.status < 400:
+            return Failure(f"HTTP probe failed with statuscode: {exchange.status}")
+        location = exchange.header("location")
+        if exchange.status < 300 or not location:
+            return None
+        url = urlsplit(urljoin(url.geturl(), location))
+        if url.hostname != host:
+            return None  # A kubelet does not follow this, and counts it as a success.
+    return Failure(f"stopped after {_MAX_REDIRECTS} redirects")
+
+
+async def _discard_body(exchange: Exchange) -> None:
+    """Read the beginning of a response's body, since a server may log an error if nobody does."""
+    size = 0
+    async for chunk in exchange.body():
+        size += len(chunk)
+        if size > _MAX_OUTPUT_BYTES:
+            return

@@ -1,0 +1,83 @@
+"""Keeps the output of programs, within limits."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterator
+from itertools import islice
+from typing import Final
+
+from crdkit.simulation.kubelet.script import LogEntry
+
+MAX_LOG_BYTES: Final = 10 * 1024 * 1024
+"""How much of a running program's output is kept, as with the kubelet's containerLogMaxSize."""
+MAX_FINISHED_BYTES: Final = 20 * 1024 * 1024
+"""How much is kept for all programs that have exited. Beyond that, the oldest keep only `TAIL_BYTES`."""
+TAIL_BYTES: Final = 4096
+_ENTRY_BYTES: Final = 200
+"""The memory that an entry takes apart from its text."""
+
+
+class Output:
+    """The end of what one run of a program has written."""
+
+    def __init__(self) -> None:
+        self._entries: deque[LogEntry] = deque()
+        self._count = 0
+        self.size = 0
+
+    def append(self, text: bytes, now: float) -> None:
+        """Add text that the program has written at a time in Unix seconds."""
+        self._entries.append(LogEntry(text, now, previous=False))
+        self._count += 1
+        self.size += len(text) + _ENTRY_BYTES
+        while self.size > MAX_LOG_BYTES:
+            self.size -= len(self._entries.popleft().text) + _ENTRY_BYTES
+
+    def follow(self) -> Iterator[list[LogEntry]]:
+        """Yield the entries that are kept, and from then on whichever have been added."""
+        seen = 0
+        while True:
+            added = self._count - seen
+            seen = self._count
+            yield list(islice(reversed(self._entries), added))[::-1]
+
+    def tail(self, size: int = TAIL_BYTES) -> bytes:
+        """Return the last ``size`` bytes."""
+        pieces: list[bytes] = []
+        missing = size
+        for entry in reversed(self._entries):
+            if missing <= 0:
+                break
+            pieces.append(entry.text[-missing:])
+            missing -= len(entry.text)
+        return b"".join(reversed(pieces))
+
+    def last_lines(self, count: int = 15) -> list[str]:
+        """Return the last lines, for a report."""
+        return self.tail().decode(errors="replace").splitlines()[-count:]
+
+    def keep_only_tail(self) -> None:
+        """Discard all but the last `TAIL_BYTES`."""
+        if self._entries:
+            self._entries = deque([self._entries[-1]._replace(text=self.tail())])
+            self.size = len(self._entries[0].text) + _ENTRY_BYTES
+
+
+class FinishedOutputs:
+    """Limits the total output of the programs that have exited."""
+
+    def __init__(self) -> None:
+        self._outputs: deque[Output] = deque()
+        self._size = 0
+
+    def add(self, output: Output) -> None:
+        """Add the output of a program that has exited, and shorten older ones as needed."""
+        if output.size <= TAIL_BYTES:
+            return
+        self._outputs.append(output)
+        self._size += output.size
+        while self._size > MAX_FINISHED_BYTES:
+            oldest = self._outputs.popleft()
+            self._size -= oldest.size
+            oldest.keep_only_tail()

@@ -1,0 +1,270 @@
+"""`Process`, one run of a container's program, with its output, probes and lifecycle hooks."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import signal
+from collections.abc import Awaitable, Callable, Coroutine
+from functools import partial
+from typing import Any, Final, NamedTuple, Protocol
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.simulation.clock import Clock
+from crdkit.simulation.kubelet.script import ExecSession
+from crdkit.simulation.programs.containers import actions
+from crdkit.simulation.programs.containers.commands import run_command
+from crdkit.simulation.programs.containers.output import Output
+from crdkit.simulation.programs.containers.probes import Prober
+from crdkit.simulation.supervision import pipes
+from crdkit.simulation.supervision.runtime import KILLED, RunningContainer
+
+MAX_COMMANDS: Final = 32
+"""The most commands that run beside one program at a time."""
+_START_ERROR: Final = 128
+"""The exit code of a container whose program could not be started."""
+_READ_PAUSE: Final = 0.005
+"""Seconds between reads of the output, so that a program cannot keep the server busy."""
+
+
+class RunningProgram(Protocol):
+    """A program that has been started, with all of its descendants."""
+
+    @property
+    def pid(self) -> int:
+        """The ID of the process from which all of the program's processes descend."""
+
+    def send_signal(self, number: int) -> None:
+        """Send a signal to the program, unless it has exited."""
+
+    async def wait(self) -> int:
+        """Wait until all processes are gone, and return the program's exit status."""
+
+
+class Launch(NamedTuple):
+    """The means to run a program once."""
+
+    start: Callable[[int], Awaitable[RunningProgram]]
+    """Starts the program with its output on a file descriptor. Raises `OSError`."""
+    read_termination_message: Callable[[], bytes] = bytes
+
+
+class Context(NamedTuple):
+    """The parts of a kubelet that a process uses."""
+
+    target: actions.Target
+    grace_seconds: float
+    """The time that the program has to exit after a failed probe or hook."""
+    clock: Clock
+    skip_delays: asyncio.Event
+    """Set while readiness and startup probes need not wait for their initial delay."""
+    on_change: Callable[[Process], None]
+    warn: Callable[[str, str], None]
+    """Reports a Warning Event, given its reason and message."""
+
+
+class Process:
+    """Starts a program in the background, and follows it until the task ``finished`` is done."""
+
+    def __init__(self, launch: Launch, context: Context) -> None:
+        self._context = context
+        self.container: JsonObject = context.target.container
+        self.output = Output()
+        self.is_started = False
+        self.is_ready = False
+        self.is_stopping = False
+        self.exit_code: int | None = None
+        self.exit_time = 0.0
+        self.message = ""
+        """The termination message, or the reason why the program could not be started."""
+        self.stop_reason = ""
+        """The failure of the probe or hook for which the program was stopped."""
+        self.probers: dict[str, Prober] = {}
+        """The probes that have begun, by the name of their field."""
+        self._program: RunningProgram | None = None
+        self._has_launched = asyncio.Event()
+        self._should_terminate = asyncio.Event()
+        self._should_die = asyncio.Event()
+        self._kill_timer: asyncio.TimerHandle | None = None
+        self._kill_time = float("inf")
+        self._helpers: list[asyncio.Task[None]] = []
+        self._commands = 0
+        self.finished = asyncio.create_task(self._run(launch))
+
+    @property
+    def pids(self) -> list[int]:
+        """The ID of the process from which all of the program's processes descend, as long as there is one."""
+        return [self._program.pid] if self._program and self.exit_code is None else []
+
+    @property
+    def has_run(self) -> bool:
+        """Whether the program could be started."""
+        return self._program is not None
+
+    def stop(self, grace_seconds: float) -> None:
+        """Run the preStop hook and send SIGTERM, and send SIGKILL after ``grace_seconds`` at the latest."""
+        if self.exit_code is not None:
+            return
+        self.is_stopping = True
+        if grace_seconds <= 0:
+            self._should_die.set()
+            return
+        self._should_terminate.set()
+        loop = asyncio.get_running_loop()
+        if loop.time() + grace_seconds < self._kill_time:
+            self._kill_time = loop.time() + grace_seconds
+            self._cancel_kill_timer()
+            self._kill_timer = loop.call_later(grace_seconds, self._should_die.set)
+
+    async def execute(self, session: ExecSession) -> int:
+        """Run a command beside a program that has a container of its own, and return its exit status."""
+        await self._has_launched.wait()
+        self._commands += 1
+        try:
+            if self._commands > MAX_COMMANDS:
+                return await _reject(session, f"at most {MAX_COMMANDS} commands may run in a container at a time")
+            if not isinstance(self._program, RunningContainer) or self.exit_code is not None:
+                return await _reject(session, "the container is not running")
+            return await run_command(self._program, session)
+        except OSError as error:
+            return await _reject(session, f"cannot run the command: {error}")
+        finally:
+            self._commands -= 1
+
+    async def _run(self, launch: Launch) -> None:
+        try:
+            exit_code = await self._run_program(launch)
+            self.message = self._termination_message(launch, exit_code)
+        except OSError as error:
+            exit_code = KILLED if self.has_run else _START_ERROR
+            self.message = str(error)
+        self._cancel_kill_timer()
+        self.exit_code = exit_code
+        self.exit_time = self._context.clock.now()
+        self.is_ready = False
+        self._has_launched.set()
+        self._context.on_change(self)
+
+    async def _run_program(self, launch: Launch) -> int:
+        reader, writer = os.pipe()
+        try:
+            try:
+                self._program = program = await launch.start(writer)
+            finally:
+                os.close(writer)
+            self._has_launched.set()
+            for helper in (self._check_health(), self._terminate(program), self._kill(program)):
+                self._start_helper(helper)
+            while text := await pipes.read(reader):
+                self.output.append(text, self._context.clock.now())
+                await asyncio.sleep(_READ_PAUSE)
+        finally:
+            os.close(reader)
+            for task in self._helpers:
+                task.cancel()
+            await asyncio.gather(*self._helpers, return_exceptions=True)
+        return await program.wait()
+
+    def _termination_message(self, launch: Launch, exit_code: int) -> str:
+        message = launch.read_termination_message()
+        if not message and exit_code and self.container.get("terminationMessagePolicy") == "FallbackToLogsOnError":
+            message = self.output.tail(2048)
+        return message.decode(errors="replace")
+
+    def _start_helper(self, work: Coroutine[Any, Any, None]) -> None:
+        self._helpers.append(asyncio.create_task(work))
+
+    def _cancel_kill_timer(self) -> None:
+        if self._kill_timer is not None:
+            self._kill_timer.cancel()
+
+    # Stopping
+
+    async def _terminate(self, program: RunningProgram) -> None:
+        await self._should_terminate.wait()
+        await self._run_hook("preStop", "FailedPreStopHook")
+        name = self.container.get("lifecycle", {}).get("stopSignal", "")
+        program.send_signal(signal.Signals.__members__.get(name, signal.SIGTERM))
+
+    async def _kill(self, program: RunningProgram) -> None:
+        await self._should_die.wait()
+        program.send_signal(signal.SIGKILL)
+
+    async def _run_hook(self, name: str, reason: str) -> str:
+        """Run a lifecycle hook, if the container has it. Return a message if it fails, and report that."""
+        hook = self.container.get("lifecycle", {}).get(name)
+        if hook is None or (failure := await actions.perform(hook, self._context.target)) is None:
+            return ""
+        message = f"The {name} hook failed: {failure.message}"
+        self._context.warn(reason, message)
+        return message
+
+    # Probes
+
+    async def _check_health(self) -> None:
+        if message := await self._run_hook("postStart", "FailedPostStartHook"):
+            self.stop_reason = message
+            self.stop(self._context.grace_seconds)
+            return
+        if not await self._passes_startup_probe():
+            self._stop_after("startupProbe")
+            return
+        self.is_started = True
+        self.is_ready = "readinessProbe" not in self.container
+        self._context.on_change(self)
+        if "readinessProbe" in self.container:
+            self._start_helper(self._probe_readiness())
+        if "livenessProbe" in self.container:
+            await self._probe_liveness()
+
+    async def _passes_startup_probe(self) -> bool:
+        if "startupProbe" not in self.container:
+            return True
+        prober = self._new_prober("startupProbe")
+        await prober.wait_for_initial_delay(self._context.skip_delays)
+        return await anext(prober.results(is_eager=True))
+
+    async def _probe_readiness(self) -> None:
+        prober = self._new_prober("readinessProbe")
+        await prober.wait_for_initial_delay(self._context.skip_delays)
+        async for is_ready in prober.results(is_eager=True):
+            if is_ready != self.is_ready:
+                self.is_ready = is_ready
+                self._context.on_change(self)
+
+    async def _probe_liveness(self) -> None:
+        prober = self._new_prober("livenessProbe")
+        await prober.wait_for_initial_delay()
+        # A kubelet's first attempt may come as late as this, and a program may rely on that.
+        await asyncio.sleep(self.container["livenessProbe"]["periodSeconds"])
+        async for is_alive in prober.results(is_eager=False):
+            if not is_alive:
+                self._stop_after("livenessProbe")
+                return
+
+    def _new_prober(self, field: str) -> Prober:
+        probe = self.container[field]
+        attempt = partial(actions.perform, probe, self._context.target, probe["timeoutSeconds"])
+
+        def report(failure: actions.Failure) -> None:
+            self._context.warn("Unhealthy", describe_failure(field, failure))
+
+        self.probers[field] = Prober(probe, attempt, report)
+        return self.probers[field]
+
+    def _stop_after(self, field: str) -> None:
+        """Stop the program because a probe has failed, unless it is already stopping."""
+        if not self.is_stopping and (failure := self.probers[field].last_failure):
+            self.stop_reason = describe_failure(field, failure)
+            self.stop(self.container[field].get("terminationGracePeriodSeconds", self._context.grace_seconds))
+
+
+def describe_failure(field: str, failure: actions.Failure) -> str:
+    """Return the kubelet's message for the failure of a probe, given the name of its field."""
+    return f"{field.removesuffix('Probe').title()} probe failed: {failure.message}"
+
+
+async def _reject(session: ExecSession, message: str) -> int:
+    if stream := session.stderr or session.stdout:
+        await stream.write(f"crdkit: {message}\n".encode())
+    return 126

@@ -1,0 +1,52 @@
+"""Describes how programs have ended, and what they last wrote."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.simulation.objects import name_of, namespace_of
+from crdkit.simulation.programs.containers.process import Process
+
+_MAX_CRASHES: Final = 10
+
+
+class Crashes:
+    """The last crash of each of the first containers that have crashed."""
+
+    def __init__(self) -> None:
+        self._processes: dict[str, Process] = {}
+
+    def add(self, pod: JsonObject, process: Process) -> None:
+        """Record a process of a pod that has exited with an error."""
+        subject = subject_of(pod, process.container["name"])
+        if subject in self._processes or len(self._processes) < _MAX_CRASHES:
+            self._processes[subject] = process
+
+    def reports(self) -> list[str]:
+        """Return a paragraph for each crash."""
+        return [
+            paragraph(f"{subject} {describe_exit(process)}", process.output.last_lines())
+            for subject, process in self._processes.items()
+        ]
+
+
+def subject_of(pod: JsonObject, container: str = "") -> str:
+    """Return the words that name a pod, or one of its containers, in a report."""
+    subject = f"pod {namespace_of(pod)}/{name_of(pod)}"
+    return f"{subject} container {container}" if container else subject
+
+
+def describe_exit(process: Process) -> str:
+    """Return how a process has ended, such as ``exited with 1``."""
+    if not process.has_run:
+        return f"could not be started: {process.message}"
+    if process.stop_reason:
+        return f"was stopped. {process.stop_reason}"
+    return f"exited with {process.exit_code}"
+
+
+def paragraph(title: str, lines: Iterable[str]) -> str:
+    """Return a title with indented lines below it."""
+    return "\n    ".join([title, *lines])

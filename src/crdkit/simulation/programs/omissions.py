@@ -1,0 +1,69 @@
+"""Finds what a pod asks of its kubelet and its programs do not get, so that each omission is reported."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.simulation import gaps
+from crdkit.simulation.objects import selects
+from crdkit.simulation.programs.sandboxes import mounts
+from crdkit.simulation.programs.sandboxes.volumes import PROJECTED
+from crdkit.simulation.supervision.file_tree import Mount
+
+_PROVIDED_VOLUMES: Final = (*PROJECTED, "emptyDir", "persistentVolumeClaim", "ephemeral")
+_SHARED_NAMESPACES: Final = ("hostNetwork", "hostPID", "hostIPC", "shareProcessNamespace")
+_PROBES: Final = ("startupProbe", "readinessProbe", "livenessProbe")
+
+
+def gaps_of(
+    pod: JsonObject, containers: Sequence[JsonObject], policies: Sequence[JsonObject], *, is_isolated: bool
+) -> Iterator[gaps.Gap]:
+    """Yield the gaps that a pod relies on, given its ``containers`` that run programs and its namespace's policies."""
+    spec = pod["spec"]
+    if spec.get("securityContext"):
+        yield gaps.PROGRAM_SECURITY
+    if spec.get("resources", {}).get("limits"):
+        yield gaps.PROGRAM_LIMITS
+    if any(spec.get(field) for field in _SHARED_NAMESPACES):
+        yield gaps.PROGRAM_NAMESPACES
+    if spec.get("setHostnameAsFQDN") or "hostnameOverride" in spec:
+        yield gaps.PROGRAM_HOSTNAME
+    for policy in policies:
+        if selects(policy["spec"].get("podSelector", {}), pod):
+            yield gaps.NETWORK_POLICY
+    volumes = {volume["name"]: volume for volume in spec.get("volumes", ())}
+    for container in containers:
+        yield from _container_gaps(container, is_isolated=is_isolated)
+        for mount in container.get("volumeMounts", ()):
+            yield from _volume_gaps(volumes[mount["name"]])
+
+
+def _container_gaps(container: JsonObject, *, is_isolated: bool) -> Iterator[gaps.Gap]:
+    context = container.get("securityContext", {})
+    if context.keys() - {"readOnlyRootFilesystem"}:
+        yield gaps.PROGRAM_SECURITY
+    if context.get("readOnlyRootFilesystem") and not is_isolated:
+        yield gaps.SHARED_READ_ONLY_ROOT
+    if container.get("resources", {}).get("limits"):
+        yield gaps.PROGRAM_LIMITS
+    if any(port.get("hostPort") for port in container.get("ports", ())):
+        yield gaps.PROGRAM_NAMESPACES
+    if any("grpc" in container.get(probe, ()) for probe in _PROBES):
+        yield gaps.PROGRAM_GRPC_PROBE
+    if container.get("stdin") or container.get("tty"):
+        yield gaps.PROGRAM_TERMINAL
+    if container.get("volumeDevices"):
+        yield gaps.PROGRAM_VOLUME
+    if "workingDir" in container:
+        targets = [Mount("", mounts.absolute(mount["mountPath"])) for mount in container.get("volumeMounts", ())]
+        if not is_isolated or not mounts.is_provided(container["workingDir"], targets):
+            yield gaps.PROGRAM_DIRECTORY
+
+
+def _volume_gaps(volume: JsonObject) -> Iterator[gaps.Gap]:
+    if not volume.keys() & _PROVIDED_VOLUMES:
+        yield gaps.PROGRAM_VOLUME
+    if "sizeLimit" in volume.get("emptyDir", ()):
+        yield gaps.PROGRAM_LIMITS

@@ -1,0 +1,136 @@
+"""`IsolatedSandbox`, which gives a pod its own network, and each of its containers its own mounts and processes."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.simulation.programs.containers.process import Launch
+from crdkit.simulation.programs.network import resolver_files
+from crdkit.simulation.programs.network.node import Node
+from crdkit.simulation.programs.sandboxes import mounts
+from crdkit.simulation.programs.sandboxes.sandbox import Invocation, Sandbox
+from crdkit.simulation.programs.sandboxes.variables import with_machine_variables
+from crdkit.simulation.supervision.container_init import ContainerSpec
+from crdkit.simulation.supervision.file_tree import Mount
+from crdkit.simulation.supervision.network import LOOPBACK, Streams
+from crdkit.simulation.supervision.runtime import PrivateNetwork
+
+_HOME: Final = "/run/crdkit/home"
+"""Stands in for the home directory that the image would have."""
+_MAX_TERMINATION_MESSAGE_BYTES: Final = 4096
+
+
+class IsolatedSandbox(Sandbox):
+    """A sandbox made of Linux namespaces, whose network is linked to that of a ``node``."""
+
+    is_isolated = True
+
+    def __init__(self, pod: JsonObject, address: str, parent: Path, node: Node) -> None:
+        super().__init__(pod, address, parent)
+        self._node = node
+        self._uses_host_network = pod["spec"].get("hostNetwork", False)
+        self._network: PrivateNetwork | None = None
+        self._pod_mounts: list[Mount] = []
+
+    @override
+    async def open(self, pod: JsonObject) -> None:
+        if self._network is not None:
+            return
+        files = resolver_files.files_of(pod, self.hostname, self.address, self._node.outside_addresses)
+        for name, content in files.items():
+            (self.directory / name).write_text(content, encoding="utf-8")
+        (self.directory / "shm").mkdir(exist_ok=True)
+        self._pod_mounts = [Mount(str(self.directory / name), f"/etc/{name}", is_read_only=True) for name in files]
+        self._pod_mounts.append(Mount(str(self.directory / "shm"), "/dev/shm"))  # noqa: S108
+        self._network = await self._node.add_pod(pod, self.address)
+
+    @override
+    async def connect(self, host: str, port: int) -> Streams:
+        if host == "localhost":
+            host = LOOPBACK
+        if host == LOOPBACK and self._uses_host_network:
+            return await self.connect_inside(port)
+        if not re.fullmatch(r"[0-9.]+", host):
+            raise OSError("no such host")  # A kubelet does not use the cluster's DNS.
+        return await self._node.connect(host, port)
+
+    @override
+    async def connect_inside(self, port: int) -> Streams:
+        if self._network is None:
+            raise OSError("the pod has no network")
+        return await self._network.connect(LOOPBACK, port)
+
+    @override
+    def exposes(self, pod: JsonObject, port: int) -> bool:
+        return 0 < port < 2**16
+
+    @override
+    def own_address(self) -> str:
+        return self.address
+
+    @override
+    async def close(self) -> None:
+        await super().close()
+        if self._network is not None:
+            await self._node.remove_pod(self.address, self._network)
+
+    @override
+    def _api_variables(self) -> Mapping[str, str]:
+        return self._node.api_variables()
+
+    @override
+    def _launch(self, invocation: Invocation) -> Launch:
+        assert self._network is not None
+        container = invocation.container
+        mounts.check_system_stays_visible(invocation.mounts)
+        program = invocation.program
+        working_directory = str(Path.cwd())
+        if "workingDir" in container and mounts.is_provided(container["workingDir"], invocation.mounts):
+            working_directory = mounts.absolute(container["workingDir"])
+            program = _with_absolute_files(program)
+        variables = with_machine_variables(invocation.variables, program[0])
+        variables["HOME"] = mounts.home_directory(invocation.variables, invocation.mounts) or _HOME
+        empty_directories = [_HOME]
+        if (Path.home() / ".kube").is_dir():  # Java finds the user's real clusters there, whatever HOME says.
+            empty_directories.append(str(Path.home() / ".kube"))
+        termination_log = invocation.directory / "termination-log"
+        termination_log.write_bytes(b"")
+        own_mounts = [*self._pod_mounts, Mount(str(termination_log), _termination_path(container))]
+        spec = ContainerSpec(
+            arguments=[*program, *invocation.arguments],
+            environment=variables,
+            working_directory=working_directory,
+            hostname=self.hostname,
+            staging=str(invocation.directory),
+            mounts=[*own_mounts, *invocation.mounts],  # The last mount at a path wins.
+            keep=mounts.program_files(program),
+            empty_directories=empty_directories,
+            has_read_only_root=container.get("securityContext", {}).get("readOnlyRootFilesystem", False),
+        )
+        return Launch(partial(self._node.run, spec, self._network), partial(_read_message, termination_log))
+
+
+def _with_absolute_files(command: Sequence[str]) -> list[str]:
+    """Return a command whose files, such as a script, are found from any working directory."""
+    return [str(Path(word).absolute()) if os.path.isfile(word) else word for word in command]  # noqa: PTH113
+
+
+def _termination_path(container: JsonObject) -> str:
+    return mounts.absolute(container.get("terminationMessagePath", "/dev/termination-log"))
+
+
+def _read_message(path: Path) -> bytes:
+    """Return the end of a termination log."""
+    with suppress(OSError), path.open("rb") as file:  # A program may have changed its permissions.
+        file.seek(max(0, path.stat().st_size - _MAX_TERMINATION_MESSAGE_BYTES))
+        return file.read(_MAX_TERMINATION_MESSAGE_BYTES)
+    return b""

@@ -1,0 +1,76 @@
+"""Decides where a container sees its volumes, and which of the machine's files must stay visible."""
+
+from __future__ import annotations
+
+import os
+import re
+import site
+from collections.abc import Mapping, Sequence
+from pathlib import Path, PurePosixPath
+from typing import Final
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.simulation.programs.sandboxes.variables import expand
+from crdkit.simulation.programs.sandboxes.volumes import Volume, inside
+from crdkit.simulation.supervision.file_tree import Mount
+
+_SYSTEM_DIRECTORIES: Final = ("/bin", "/dev", "/lib", "/lib64", "/proc", "/usr/bin", "/usr/lib")
+"""The directories without which hardly any program of the machine runs."""
+_HOME: Final = re.compile(r"/root|/home/[^/]+")
+
+
+def mounts_of(container: JsonObject, volumes: Mapping[str, Volume], variables: Mapping[str, str]) -> list[Mount]:
+    """Return the mounts of a container. Raises `ValueError` or `OSError`."""
+    mounts = []
+    for mount in container.get("volumeMounts", ()):
+        volume = volumes[mount["name"]]
+        sub_path = mount.get("subPath") or expand(mount.get("subPathExpr", ""), variables)
+        source = inside(volume.directory, sub_path)
+        if not source.exists():
+            source.mkdir(parents=True)
+        is_read_only = volume.is_read_only or mount.get("readOnly", False)
+        mounts.append(Mount(str(source), absolute(mount["mountPath"]), is_read_only))
+    return mounts
+
+
+def absolute(path: str) -> str:
+    """Return the normal form of a path in a container, where a relative one starts at the root."""
+    return os.path.normpath("/" + path.lstrip("/"))
+
+
+def check_system_stays_visible(mounts: Sequence[Mount]) -> None:
+    """Raise `ValueError` if a mount would hide the machine's own programs and libraries, or is inside /proc."""
+    system = [Path(directory).resolve() for directory in _SYSTEM_DIRECTORIES]
+    for mount in mounts:
+        target = Path(os.path.realpath(mount.target))
+        is_in_proc = PurePosixPath(mount.target).is_relative_to("/proc")
+        if is_in_proc or any(directory.is_relative_to(target) for directory in system):
+            raise ValueError(f"a volume at {mount.target} would hide the system files that programs need")
+
+
+def program_files(command: Sequence[str]) -> list[str]:
+    """Return the machine's files and directories that a command probably needs, even if a volume would hide them."""
+    named = [Path(word).absolute() for word in command if os.path.exists(word)]  # noqa: PTH110 (a word may be too long)
+    directories = {Path.cwd(), Path(site.getuserbase())}
+    for name in ("PATH", "PYTHONPATH"):
+        directories.update(Path(entry) for entry in os.environ.get(name, "").split(os.pathsep) if entry)
+    for path in named:
+        directories.update([path.parent, path.resolve().parent])
+    # Beside a bin directory are the libraries of an interpreter.
+    directories.update([directory.parent for directory in directories if directory.name == "bin"])
+    paths = {Path(os.path.realpath(path)) for path in (*named, *directories)}
+    return [str(path) for path in paths if os.access(path, os.R_OK)]
+
+
+def is_provided(path: str, mounts: Sequence[Mount]) -> bool:
+    """Return whether a path of a container is in a volume or in /tmp. Any other would be part of its image."""
+    directories = ["/tmp", *(mount.target for mount in mounts)]  # noqa: S108
+    return any(PurePosixPath(absolute(path)).is_relative_to(directory) for directory in directories)
+
+
+def home_directory(variables: Mapping[str, str], mounts: Sequence[Mount]) -> str | None:
+    """Return the home directory that a manifest provides, or None if only the image would have one."""
+    if "HOME" in variables:
+        return variables["HOME"] if is_provided(variables["HOME"], mounts) else None
+    # The image's user is not known, but a writable volume at such a path is meant for that user.
+    return next((mount.target for mount in mounts if _HOME.fullmatch(mount.target) and not mount.is_read_only), None)

@@ -1,0 +1,212 @@
+"""Finds what keeps the pods with programs from being ready, with the cause, the remedy, and how long to wait."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.scheme.kinds import EVENT
+from crdkit.simulation.kubelet.pod_status import Container, containers_of
+from crdkit.simulation.objects import (
+    DAEMON_SET,
+    JOB,
+    MAX_PROGRAMS,
+    REPLICA_SET,
+    STATEFUL_SET,
+    condition_of,
+    controller_of,
+    is_active,
+    is_deleted,
+    is_ready,
+    name_of,
+    namespace_of,
+    uid_of,
+)
+from crdkit.simulation.programs.containers.process import Process, describe_failure
+from crdkit.simulation.programs.crashes import describe_exit, paragraph, subject_of
+from crdkit.simulation.programs.kubelet import ProgramKubelet
+from crdkit.simulation.programs.startup import hints
+
+SHORT_WAIT: Final = 2.0
+"""Seconds without progress to wait for what only a controller's next retry could change."""
+MEDIUM_WAIT: Final = 10.0
+"""Seconds without progress to wait for what a program that is idle may still do."""
+LONG_WAIT: Final = 20.0
+"""Seconds without progress to wait for a program that runs, when nothing shows that it is stuck."""
+CRASH_LOOP_RESTARTS: Final = 2
+"""The restarts after which a program's work no longer counts as progress."""
+_IMAGE_REMEDY: Final = (
+    "The files and variables of the image do not exist here. If the program needs them, give --exec a script that "
+    "provides them."
+)
+_REMEDIES: Final = {
+    "InvalidImageName": "Correct the name of the image. One that starts with ko:// needs an --exec that matches it.",
+}
+_MANIFEST_REMEDY: Final = "Add what is missing to the manifests, or correct the pod."
+
+
+class Problem(NamedTuple):
+    """A ``description`` of why something is not ready, and the seconds without progress after which to give up."""
+
+    description: str
+    wait_seconds: float
+    is_fatal: bool = True
+    """Whether giving up is an error. Otherwise it is a warning, and the command or test starts."""
+
+
+def pod_problems(kubelet: ProgramKubelet) -> Iterator[Problem]:
+    """Yield the first problem of each pod with a program, and one for each workload that cannot create such pods."""
+    for pod in _pods_with_programs(kubelet):
+        if problem := next(_problems_of(kubelet, pod), None):
+            yield _with_replicas(kubelet, pod, problem)
+    for kind in (REPLICA_SET, STATEFUL_SET, DAEMON_SET, JOB):
+        for workload in kubelet.informers[kind].all():
+            yield from _creation_problems(kubelet, workload)
+
+
+def start_problems(kubelet: ProgramKubelet) -> Iterator[Problem]:
+    """Yield only the problems of the containers that have never started, and of the pods that have no Node."""
+    for pod in _pods_with_programs(kubelet):
+        yield from _scheduling_problems(kubelet, pod)
+        for container in containers_of(pod):
+            if not container.state.has_run and container.state.details.get("message"):
+                yield from _waiting_problems(kubelet, pod, container)
+
+
+def _pods_with_programs(kubelet: ProgramKubelet) -> Iterator[JsonObject]:
+    for pod in kubelet.objects.all():
+        if is_active(pod) and kubelet.program_containers(pod) and not kubelet.is_held(pod):
+            yield pod
+
+
+def _scheduling_problems(kubelet: ProgramKubelet, pod: JsonObject) -> Iterator[Problem]:
+    if "nodeName" not in pod["spec"]:
+        cause = condition_of(pod["status"], "PodScheduled").get("message", "no scheduler has looked at it")
+        remedy = "Add a Node that suits the pod to the manifests, or change its constraints or claims."
+        yield Problem(paragraph(f"{subject_of(pod)} is not scheduled: {cause}", [remedy]), _wait_for_others(kubelet))
+
+
+def _problems_of(kubelet: ProgramKubelet, pod: JsonObject) -> Iterator[Problem]:
+    yield from _scheduling_problems(kubelet, pod)
+    for container in containers_of(pod):
+        runs = kubelet.program_container(pod, container.name)
+        if runs and runs.running:
+            yield from _running_problems(kubelet, pod, container, runs.running)
+        elif container.state.name == "terminated":
+            continue
+        elif runs and runs.current:
+            yield from _exit_problems(kubelet, pod, container, runs.current)
+        elif container.state.name == "waiting" and container.state.details.get("reason") != "PodInitializing":
+            yield from _waiting_problems(kubelet, pod, container)
+
+
+def _waiting_problems(kubelet: ProgramKubelet, pod: JsonObject, container: Container) -> Iterator[Problem]:
+    title = f"{subject_of(pod, container.name)} has not started"
+    details = container.state.details
+    if container.state.has_run and not kubelet.program_for(pod, container.spec):
+        return  # A rule makes this simulated container fail.
+    if details.get("message"):
+        remedy = _REMEDIES.get(details["reason"], _MANIFEST_REMEDY)
+        yield Problem(paragraph(f"{title}: {details['message']}", [remedy]), _wait_for_others(kubelet))
+    elif kubelet.key_of(pod) not in kubelet.sandboxes.waiting:
+        if kubelet.program_for(pod, container.spec):
+            yield Problem(paragraph(title, ["Check that its Node is ready."]), MEDIUM_WAIT)
+    elif pod["spec"]["restartPolicy"] == "Always":  # The pods of a Job take turns.
+        remedy = "Use fewer replicas, or let --exec match fewer images."
+        yield Problem(paragraph(f"{title}: at most {MAX_PROGRAMS} programs run at a time", [remedy]), MEDIUM_WAIT)
+
+
+def _exit_problems(
+    kubelet: ProgramKubelet, pod: JsonObject, container: Container, process: Process
+) -> Iterator[Problem]:
+    if pod["spec"]["restartPolicy"] != "Always":
+        return  # A test may want to see a Job fail.
+    title = f"{subject_of(pod, container.name)} keeps restarting. Last time, it {describe_exit(process)}"
+    remedies = hints.unreachable_names(kubelet, pod)
+    if container.spec.get("securityContext", {}).get("readOnlyRootFilesystem"):
+        remedies.append("It has readOnlyRootFilesystem, so it needs a volume wherever it writes, also at /tmp.")
+    if process.exit_code == 0 and not process.stop_reason:
+        remedies.append("A program in this pod must keep running, and stay in the foreground.")
+    remedies.append(_IMAGE_REMEDY)
+    is_looping = container.state.restarts > CRASH_LOOP_RESTARTS
+    yield Problem(
+        paragraph(title, [*_output(process), *remedies]), _wait_for_others(kubelet) if is_looping else MEDIUM_WAIT
+    )
+
+
+def _running_problems(
+    kubelet: ProgramKubelet, pod: JsonObject, container: Container, process: Process
+) -> Iterator[Problem]:
+    if process.is_ready and container.role != "init":
+        return
+    subject = subject_of(pod, container.name)
+    remedies = hints.unreachable_names(kubelet, pod)
+    wait_seconds = MEDIUM_WAIT if remedies else LONG_WAIT
+    if container.role == "init":
+        remedies.append(f"To skip it, pass --exec '{container.spec['image']}#{container.name}=true'.")
+        yield Problem(paragraph(f"{subject} has not finished", [*_output(process), *remedies]), 2 * wait_seconds)
+        return
+    field = "readinessProbe" if process.is_started else "startupProbe"
+    failure = process.probers[field].last_failure if field in process.probers else None
+    wait_seconds += _declared_seconds(container.spec)
+    title = f"{subject} is not ready"
+    if failure:
+        title = f"{title}. {describe_failure(field, failure)}"
+        remedies.append(_probe_remedy(kubelet, container.spec[field], process))
+        if failure.is_permanent:
+            wait_seconds = SHORT_WAIT
+    yield Problem(paragraph(title, [*_output(process), *remedies]), wait_seconds)
+
+
+def _probe_remedy(kubelet: ProgramKubelet, probe: JsonObject, process: Process) -> str:
+    if "exec" in probe:
+        return "The probe's command runs on this machine. Put it on PATH, or give its result in a simulation rule."
+    remedy = "Check the probe's port and path, and that the program listens on all addresses."
+    if not kubelet.sandboxes.is_isolated:
+        return remedy
+    return f"{remedy} The pod listens on {', '.join(hints.listening_addresses(kubelet, process)) or 'no port'}."
+
+
+def _declared_seconds(container: JsonObject) -> float:
+    """Return how long a container's spec says that it may take to become ready."""
+    seconds = container.get("lifecycle", {}).get("postStart", {}).get("sleep", {}).get("seconds", 0)
+    if startup := container.get("startupProbe"):
+        seconds += startup.get("initialDelaySeconds", 0) + startup["periodSeconds"] * startup["failureThreshold"]
+    if readiness := container.get("readinessProbe"):
+        seconds += readiness.get("initialDelaySeconds", 0)
+        seconds += readiness["periodSeconds"] * (readiness["successThreshold"] - 1)
+    return float(seconds)
+
+
+def _creation_problems(kubelet: ProgramKubelet, workload: JsonObject) -> Iterator[Problem]:
+    """Yield a problem if a workload has no pods, and its controller has reported why it cannot create one."""
+    if is_deleted(workload) or workload["spec"].get("replicas") == 0:
+        return
+    if kubelet.objects.controlled_by(workload) or not kubelet.has_program(workload):
+        return
+    for event in kubelet.informers[EVENT].in_namespace(namespace_of(workload)):
+        if event.get("reason") == "FailedCreate" and event["involvedObject"].get("uid") == uid_of(workload):
+            owner = kubelet.informers.workload(workload)
+            title = f"{owner['kind']} {namespace_of(owner)}/{name_of(owner)} cannot create pods: {event['message']}"
+            yield Problem(paragraph(title, [_MANIFEST_REMEDY]), _wait_for_others(kubelet))
+            return
+
+
+def _with_replicas(kubelet: ProgramKubelet, pod: JsonObject, problem: Problem) -> Problem:
+    """Make a pod's problem a warning if another replica is ready, since some are only meant to stand by."""
+    uid = controller_of(pod).get("uid")
+    replicas = kubelet.objects.indexed("controller", namespace_of(pod), uid) if uid else []
+    if not any(is_active(replica) and is_ready(replica) for replica in replicas if replica is not pod):
+        return problem
+    wait_seconds = problem.wait_seconds if "nodeName" in pod["spec"] else 0
+    return Problem(problem.description, wait_seconds, is_fatal=False)
+
+
+def _wait_for_others(kubelet: ProgramKubelet) -> float:
+    """Return how long to wait for something that is missing. Another program that runs may still provide it."""
+    return MEDIUM_WAIT if kubelet.sandboxes.running() else SHORT_WAIT
+
+
+def _output(process: Process) -> list[str]:
+    return [f"| {line}" for line in process.output.last_lines()]

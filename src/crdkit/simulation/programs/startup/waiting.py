@@ -1,0 +1,121 @@
+"""Waits until programs are ready for a command or a test, or until it is clear that they will not be."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager
+from typing import Final
+
+from crdkit.simulation.kubelet.pod_status import containers_of
+from crdkit.simulation.programs.kubelet import ProgramKubelet
+from crdkit.simulation.programs.startup import activity
+from crdkit.simulation.programs.startup.problems import CRASH_LOOP_RESTARTS, Problem, pod_problems
+from crdkit.simulation.programs.startup.webhook_problems import WebhookChecker
+
+MAX_BUSY_SECONDS: Final = 15.0
+"""How long to wait for programs that are ready to come to rest."""
+MAX_PROGRESS_SECONDS: Final = 120.0
+"""How long the work of programs counts as progress towards being ready."""
+
+
+class Startup:
+    """One wait for the programs of a kubelet. ``settle`` waits until the controllers have nothing to do."""
+
+    def __init__(
+        self, kubelet: ProgramKubelet, requests: activity.Requests, settle: Callable[[], Awaitable[None]]
+    ) -> None:
+        self._kubelet = kubelet
+        self._requests = requests
+        self._settle = settle
+        self._webhooks = WebhookChecker(kubelet)
+        self._all_processes = activity.Processes()
+        self._healthy_processes = activity.Processes()
+        """The processes that are not in a crash loop, whose work may solve a problem."""
+        self._began = time.monotonic()
+        self._last_progress = self._began
+        self._quiet_samples = 0
+
+    async def wait_until_ready(self, *, skip_delays: bool) -> list[Problem]:
+        """Wait until the programs pass their probes, their webhooks work, and their start-up work has ended.
+
+        Returns the problems that remain, after waiting for as long as they deserve.
+        """
+        with self._starting(skip_delays=skip_delays):
+            ready_since = time.monotonic()
+            while True:
+                problems = await self._problems()
+                if not problems and not self._kubelet.sandboxes.running():
+                    return []
+                if not self._has_waited_for(problems):
+                    ready_since = time.monotonic()
+                    self._quiet_samples = 0  # The programs may have more to do once the problems are solved.
+                elif self._is_at_rest() or any(problem.is_fatal for problem in problems):
+                    return problems
+                elif time.monotonic() > ready_since + MAX_BUSY_SECONDS:
+                    description = f"the programs were ready but still busy after {MAX_BUSY_SECONDS:.0f} seconds"
+                    return [*problems, Problem(description, 0, is_fatal=False)]
+                await self._sample()
+
+    async def wait_for_webhooks(self) -> list[Problem]:
+        """Wait only until the webhooks of programs work, or no program is running. Return their problems."""
+        with self._starting(skip_delays=True):
+            while True:
+                await self._settle()
+                problems = [problem for problem in await self._webhooks.problems() if problem.is_fatal]
+                if not self._kubelet.sandboxes.running() or self._has_waited_for(problems):
+                    return problems
+                await self._sample()
+
+    async def _problems(self) -> list[Problem]:
+        await self._settle()
+        problems = list(pod_problems(self._kubelet))
+        if any(problem.is_fatal for problem in problems):
+            return problems  # These are the cause if a webhook does not work.
+        return problems + await self._webhooks.problems()
+
+    @contextmanager
+    def _starting(self, *, skip_delays: bool) -> Iterator[None]:
+        kubelet = self._kubelet
+        self._requests.restart()
+        kubelet.restarts.is_starting = True
+        if skip_delays:
+            kubelet.skip_delays.set()
+        kubelet.queue.add(*kubelet.sandboxes.open)  # Some may be in a long back-off.
+        try:
+            yield
+        finally:
+            kubelet.restarts.is_starting = False
+            kubelet.skip_delays.clear()
+
+    async def _sample(self) -> None:
+        """Let some time pass, and note what the programs have done in it."""
+        await asyncio.sleep(activity.SAMPLE_SECONDS)
+        all_pids = [pid for process in self._kubelet.sandboxes.running() for pid in process.pids]
+        healthy_pids = list(self._healthy_pids())
+        await self._all_processes.sample(all_pids)
+        healthy = self._all_processes
+        if len(healthy_pids) < len(all_pids):
+            healthy = self._healthy_processes
+            await healthy.sample(healthy_pids)
+        has_requests = self._requests.take_activity()
+        self._quiet_samples = 0 if has_requests else self._quiet_samples + 1
+        now = time.monotonic()
+        if (has_requests or healthy.are_busy) and now < self._began + MAX_PROGRESS_SECONDS:
+            self._last_progress = now
+
+    def _healthy_pids(self) -> Iterator[int]:
+        for pod in filter(None, map(self._kubelet.objects.at, self._kubelet.sandboxes.open)):
+            for container in containers_of(pod):
+                runs = self._kubelet.program_container(pod, container.name)
+                if runs and runs.running and container.state.restarts <= CRASH_LOOP_RESTARTS:
+                    yield from runs.running.pids
+
+    def _has_waited_for(self, problems: list[Problem]) -> bool:
+        """Return whether nothing has made progress for as long as any of some problems is worth waiting for."""
+        idle_seconds = time.monotonic() - self._last_progress
+        return all(idle_seconds >= problem.wait_seconds for problem in problems)
+
+    def _is_at_rest(self) -> bool:
+        return self._quiet_samples >= activity.QUIET_SAMPLES and not self._all_processes.are_busy

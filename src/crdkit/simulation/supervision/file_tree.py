@@ -1,0 +1,192 @@
+"""Builds the file tree that a program sees: the machine's, with volumes mounted. Needs a private mount namespace.
+
+No mount point is created on the machine. Each directory on the way to one is a copy in memory, an overlay or a volume.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+from collections.abc import Callable, Sequence
+from functools import partial
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from crdkit.simulation.supervision import namespaces
+from crdkit.simulation.supervision.namespaces import MountFlag
+
+SERVICE_ACCOUNT: Final = "/var/run/secrets/kubernetes.io/serviceaccount"
+_SIZE: Final = "size=1g"
+"""The limit of each file system in memory, such as the one that takes a container's writes to /tmp."""
+_TEMPORARY: Final = ("/tmp", "/var/tmp")  # noqa: S108
+_DEVICES: Final = ("full", "null", "random", "tty", "urandom", "zero")
+_DEVICE_LINKS: Final = {
+    "fd": "/proc/self/fd",
+    "ptmx": "pts/ptmx",
+    "stdin": "/proc/self/fd/0",
+    "stdout": "/proc/self/fd/1",
+    "stderr": "/proc/self/fd/2",
+}
+
+
+class Mount(NamedTuple):
+    """A file or directory of the machine, and the absolute path at which a program sees it."""
+
+    source: str
+    target: str
+    is_read_only: bool = False
+
+
+class FileTree:
+    """A new root for this process, which is assembled in the directory ``staging``.
+
+    Call the ``add`` methods, and then `enter`. The methods raise `OSError` or `ValueError`.
+    """
+
+    def __init__(self, staging: Path) -> None:
+        self._machine_mounts = _mount_points()
+        self._root = staging.resolve() / "root"
+        self._overlays = staging.resolve() / "overlays"
+        self._layers: dict[Path, Callable[[Path], None]] = {}
+        """The paths that differ from the machine's, each with the function that sets it up at a mount point."""
+        self._volumes: dict[Path, Mount] = {}
+        self._writable: list[Path] = []
+
+    def add_container_directories(self) -> None:
+        """Add a container's own /dev and /proc, and make writes to the temporary directories private."""
+        self._layers[Path("/dev")] = self._mount_devices
+        self._layers[Path("/proc")] = self._mount_processes
+        for name in filter(os.path.isdir, _TEMPORARY):
+            directory = Path(name).resolve()
+            self._layers[directory] = partial(self._overlay, directory)
+
+    def add_empty_directory(self, path: str) -> None:
+        """Add a directory that is empty, whatever the machine has at that path."""
+        self._layers[Path(path).resolve()] = _mount_memory
+
+    def add_volumes(self, mounts: Sequence[Mount], keep: Sequence[str] = ()) -> None:
+        """Add mounts. A path in ``keep`` that one of them would hide stays readable, and writes to it are private."""
+        resolved: dict[Path, Path] = {}
+        for mount in sorted(mounts, key=lambda mount: Path(mount.target)):
+            path = Path(mount.target)
+            # The machine's symbolic links, such as /var/run, do not exist inside a volume.
+            outer = next((parent for parent in path.parents if parent in resolved), None)
+            target = resolved[outer] / path.relative_to(outer) if outer else path.resolve()
+            resolved[path] = target
+            self._volumes[target] = mount
+            self._layers[target] = partial(_bind, Path(mount.source))
+        for path in sorted(map(Path, keep)):
+            outer = next((parent for parent in path.parents if parent in self._layers), None)
+            if outer in self._volumes and path not in self._layers:
+                self._layers[path] = partial(self._show_privately, path)
+
+    def enter(self, *, is_read_only: bool = False) -> None:
+        """Make the tree this process's root. With ``is_read_only``, only volumes and /dev can be written."""
+        _mount_memory(self._root)
+        _mount_memory(self._overlays)
+        namespaces.change_mount(self._root, MountFlag.UNBINDABLE)  # Otherwise the tree would contain itself.
+        self._mirror(Path("/"))
+        for path, set_up in sorted(self._layers.items()):
+            point = self._point(path)
+            if point.resolve() != point:
+                raise ValueError(f"{path} is behind a symbolic link in a volume")
+            set_up(point)
+        if is_read_only:
+            namespaces.set_read_only(self._root, recursive=True)
+            for point in self._writable:
+                namespaces.set_read_only(point, is_read_only=False)
+        for target, mount in self._volumes.items():
+            if mount.is_read_only or is_read_only:
+                namespaces.set_read_only(self._point(target), is_read_only=mount.is_read_only)
+        os.chdir(self._root)
+        # After a plain chroot, the program could not create user namespaces of its own.
+        namespaces.change_mount(Path("/"), MountFlag.MOVE, Path())
+        os.chroot(".")
+
+    def _point(self, path: Path) -> Path:
+        return self._root / path.relative_to("/")
+
+    def _mirror(self, directory: Path) -> None:
+        """Make the entries of one of the machine's directories appear in a new directory in memory."""
+        on_the_way = {parent for path in self._layers for parent in path.parents}
+        for entry in set(directory.glob("*")) - self._layers.keys():
+            point = self._point(entry)
+            with contextlib.suppress(FileNotFoundError, PermissionError):  # It has gone, or the user cannot use it.
+                if entry.is_symlink():
+                    point.symlink_to(entry.readlink())
+                elif entry in on_the_way:
+                    point.mkdir()
+                    self._mirror(entry)
+                else:
+                    _bind(entry, point)
+
+    def _overlay(self, directory: Path, point: Path) -> None:
+        """Show a directory of the machine at a mount point, and keep what is written to it in memory."""
+        point.mkdir(parents=True, exist_ok=True)
+        if any(directory in mounted.parents for mounted in self._machine_mounts):
+            # An overlay cannot show the mounts below its directory, so each entry gets its own.
+            namespaces.mount("tmpfs", point, _SIZE)
+            for entry in directory.iterdir():
+                with contextlib.suppress(FileNotFoundError, PermissionError):
+                    if entry.is_symlink():
+                        (point / entry.name).symlink_to(entry.readlink())
+                    else:
+                        self._show_privately(entry, point / entry.name)
+            return
+        layer = self._overlays / str(len(list(self._overlays.iterdir())))
+        (layer / "work").mkdir(parents=True)
+        (layer / "upper").mkdir()
+        (layer / "upper").chmod(directory.stat().st_mode | 0o700)
+        paths = {"lowerdir": directory, "upperdir": layer / "upper", "workdir": layer / "work"}
+        options = [name + "=" + re.sub(r"[\\,:]", r"\\\g<0>", str(path)) for name, path in paths.items()]
+        namespaces.mount("overlay", point, ",".join([*options, "userxattr"]))
+
+    def _show_privately(self, path: Path, point: Path) -> None:
+        """Show a file or directory of the machine at a mount point, through which it cannot be changed."""
+        if path.is_dir():
+            with contextlib.suppress(OSError):  # Some file systems cannot be part of an overlay.
+                self._overlay(path, point)
+                return
+        _bind(path, point)
+        namespaces.set_read_only(point, recursive=True)
+
+    def _mount_devices(self, point: Path) -> None:
+        _mount_memory(point)
+        for device in (Path("/dev", name) for name in _DEVICES):
+            if device.exists():
+                _bind(device, point / device.name)
+        for name, target in _DEVICE_LINKS.items():
+            (point / name).symlink_to(target)
+        (point / "pts").mkdir()
+        namespaces.mount("devpts", point / "pts", "newinstance,ptmxmode=0666")
+        self._writable += [point, point / "pts"]
+
+    def _mount_processes(self, point: Path) -> None:
+        point.mkdir()
+        try:
+            namespaces.mount("proc", point, flags=MountFlag.NO_SETUID | MountFlag.NO_DEVICES | MountFlag.NO_EXEC)
+        except PermissionError:  # Docker hides parts of /proc, and Linux then allows no new one.
+            namespaces.bind(Path("/proc"), point)
+        self._writable.append(point)
+
+
+def _mount_memory(point: Path) -> None:
+    point.mkdir(parents=True, exist_ok=True)
+    namespaces.mount("tmpfs", point, f"{_SIZE},mode=755")
+
+
+def _bind(source: Path, point: Path) -> None:
+    if not point.exists():
+        point.parent.mkdir(parents=True, exist_ok=True)
+        if source.is_dir():
+            point.mkdir()
+        else:
+            point.touch()
+    namespaces.bind(source, point)
+
+
+def _mount_points() -> list[Path]:
+    """Return the mount points of this process. See proc_pid_mountinfo(5)."""
+    fields = [line.split()[4] for line in Path("/proc/self/mountinfo").read_bytes().splitlines()]
+    return [Path(os.fsdecode(field.decode("unicode_escape").encode("latin-1"))) for field in fields]

@@ -1,0 +1,135 @@
+"""The helper process behind `Runtime`. It holds the Node's network, links pods to it, and starts containers.
+
+Each request comes with a channel for its responses, so that crdkit can have several under way.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import shutil
+import signal
+import socket
+from collections.abc import Iterator
+from itertools import count
+from pathlib import Path
+from typing import Any, Final
+
+from crdkit.simulation.supervision import container_init, messages, namespaces, netlink
+from crdkit.simulation.supervision.namespaces import Namespace
+
+GATEWAY: Final = "169.254.1.1"
+"""The Node's address in the network of every pod."""
+_OWN_NETWORK: Final = "/proc/self/ns/net"
+
+
+def main(descriptor: str, temporary: str) -> int:
+    """Serve requests until crdkit dies. Then wait for the containers to end, and delete the directory ``temporary``."""
+    with socket.socket(fileno=int(descriptor)) as channel:
+        try:
+            node = _Node()
+        except OSError as error:
+            _report_error(channel, error)
+            return 2
+        messages.send(channel, {})
+        while request := messages.receive(channel):
+            reply, *attached = request.descriptors
+            with socket.socket(fileno=reply) as responses:
+                try:
+                    node.handle(request.fields, attached, responses)
+                except OSError as error:
+                    _report_error(responses, error)
+            for attachment in attached:
+                os.close(attachment)
+    with contextlib.suppress(ChildProcessError):
+        os.wait()  # With SIGCHLD ignored, this returns once no child is left.
+    if temporary:
+        shutil.rmtree(temporary, ignore_errors=True)
+    return 0
+
+
+class _Node:
+    """The network namespace of this process, which has only loopback until pods are linked to it."""
+
+    def __init__(self) -> None:
+        namespaces.unshare(Namespace.NETWORK | Namespace.HOSTNAME)
+        namespaces.adopt_orphans()
+        signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+        socket.sethostname("crdkit")
+        _set_up_loopback()
+        self._network = os.open(_OWN_NETWORK, os.O_RDONLY)
+        self._link_indexes = count(netlink.POD_INDEX + 1)
+
+    def handle(self, request: dict[str, Any], attached: list[int], responses: socket.socket) -> None:
+        """Carry out one request. Raises `OSError`."""
+        match request["operation"]:
+            case "socket":
+                with self._visiting(*attached), socket.socket(type=request["type"]) as created:
+                    messages.send(responses, {}, [created.fileno()])
+            case "address":
+                netlink.add_address(netlink.LOOPBACK_INDEX, request["address"])
+                messages.send(responses, {})
+            case "route":
+                netlink.add_address(netlink.LOOPBACK_INDEX, GATEWAY)
+                netlink.accept_all_addresses()
+                messages.send(responses, {})
+            case "network":
+                self._create_pod_network(request["address"], responses)
+            case "container":
+                _start_container(responses, *attached)
+
+    @contextlib.contextmanager
+    def _visiting(self, network: int | None = None) -> Iterator[None]:
+        """Enter the network with an open descriptor, if one is given, and return to the Node's after the block."""
+        if network is not None:
+            namespaces.enter(network)
+        try:
+            yield
+        finally:
+            namespaces.enter(self._network)
+
+    def _create_pod_network(self, address: str, responses: socket.socket) -> None:
+        with self._visiting():
+            namespaces.unshare(Namespace.NETWORK)
+            network = os.open(_OWN_NETWORK, os.O_RDONLY)
+        try:
+            index = next(self._link_indexes)
+            netlink.add_pod_link(index, network)
+            with self._visiting(network):
+                _set_up_loopback()
+                netlink.set_up(netlink.POD_INDEX)
+                netlink.add_address(netlink.POD_INDEX, address)
+                netlink.add_default_route(netlink.POD_INDEX, GATEWAY)
+            netlink.add_pod_route(index, address)
+            messages.send(responses, {}, [network])
+        finally:
+            os.close(network)
+
+
+def _set_up_loopback() -> None:
+    netlink.set_up(netlink.LOOPBACK_INDEX)
+    with contextlib.suppress(OSError):  # Without it, only ports below 1024 are unavailable.
+        Path("/proc/sys/net/ipv4/ip_unprivileged_port_start").write_text("0", encoding="ascii")
+
+
+def _start_container(control: socket.socket, spec_file: int, network: int, output: int) -> None:
+    """Start the first process of a container. It takes two forks, since a PID namespace applies only to children."""
+    if os.fork():
+        return
+    try:
+        namespaces.enter(network)
+        namespaces.unshare(Namespace.PID | Namespace.MOUNT | Namespace.HOSTNAME | Namespace.IPC)
+        if not os.fork():
+            with os.fdopen(spec_file, "rb") as file:
+                spec = container_init.ContainerSpec(*json.load(file))
+            container_init.run(spec, control, output)
+    except (OSError, ValueError) as error:
+        _report_error(control, error)
+    finally:
+        os._exit(0)
+
+
+def _report_error(channel: socket.socket, error: Exception) -> None:
+    with contextlib.suppress(ConnectionError):  # The request has been cancelled.
+        messages.send(channel, {"error": str(error)[:2000]})

@@ -1,0 +1,53 @@
+"""Whatever a pod asks for and its program does not get is reported, and nothing else is."""
+
+from __future__ import annotations
+
+import pytest
+
+from crdkit.simulation import gaps
+from crdkit.simulation.programs.omissions import gaps_of
+from crdkit.testing import Server
+from tests.simulation.programs.conftest import FOREVER, Object, pod, resource, shell
+from tests.support.waiting import wait_until
+
+MOUNT = {"volumeMounts": [{"name": "a", "mountPath": "/a"}]}
+
+
+@pytest.mark.parametrize(
+    ("fields", "spec", "gap"),
+    [
+        ({"securityContext": {"runAsUser": 1}}, {}, gaps.PROGRAM_SECURITY),
+        ({}, {"securityContext": {"fsGroup": 1}}, gaps.PROGRAM_SECURITY),
+        ({"securityContext": {"readOnlyRootFilesystem": True}}, {"securityContext": {}}, None),
+        ({"resources": {"limits": {"cpu": "1"}}}, {}, gaps.PROGRAM_LIMITS),
+        ({"resources": {"requests": {"cpu": "1"}}}, {}, None),
+        (MOUNT, {"volumes": [{"name": "a", "emptyDir": {"sizeLimit": "1Mi"}}]}, gaps.PROGRAM_LIMITS),
+        (MOUNT, {"volumes": [{"name": "a", "hostPath": {"path": "/"}}]}, gaps.PROGRAM_VOLUME),
+        ({}, {"volumes": [{"name": "a", "hostPath": {"path": "/"}}]}, None),
+        ({}, {"hostNetwork": True}, gaps.PROGRAM_NAMESPACES),
+        ({"ports": [{"containerPort": 1, "hostPort": 1}]}, {}, gaps.PROGRAM_NAMESPACES),
+        ({"ports": [{"containerPort": 1}]}, {"hostNetwork": False}, None),
+        ({}, {"setHostnameAsFQDN": True}, gaps.PROGRAM_HOSTNAME),
+        ({"stdin": True}, {}, gaps.PROGRAM_TERMINAL),
+        ({"livenessProbe": {"grpc": {"port": 1}}}, {}, gaps.PROGRAM_GRPC_PROBE),
+        ({"livenessProbe": {"exec": {"command": ["true"]}}}, {}, None),
+    ],
+)
+def test_gaps(fields: Object, spec: Object, gap: gaps.Gap | None) -> None:
+    container = shell("", **fields)
+    assert set(gaps_of(pod(container, **spec), [container], [], is_isolated=True)) == {gap} - {None}
+
+
+@pytest.mark.parametrize(("selector", "expected"), [({}, [gaps.NETWORK_POLICY]), ({"matchLabels": {"a": "b"}}, [])])
+def test_network_policy(selector: Object, expected: list[gaps.Gap]) -> None:
+    policies = [{"spec": {"podSelector": selector}}]
+    assert list(gaps_of(pod(shell("")), [], policies, is_isolated=True)) == expected
+
+
+def test_each_gap_is_reported_once_even_if_it_comes_later(cluster: Server) -> None:
+    cluster.apply([pod(shell(FOREVER), name) for name in "ab"])
+    cluster.simulation.advance(0)
+    cluster.apply(resource("NetworkPolicy", "all", "networking.k8s.io/v1", spec={"podSelector": {}}))
+    cluster.simulation.advance(0)
+    (line,) = wait_until(cluster.simulation.gaps)
+    assert line.startswith(("Pod a, Pod b: A NetworkPolicy", "Pod b, Pod a: A NetworkPolicy"))
