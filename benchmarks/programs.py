@@ -1,4 +1,4 @@
-"""Time from ``crdkit run --exec`` to the first webhook call, with the example operator and its chart."""
+"""Time to start the example operator from its chart: with ``crdkit run --exec``, and before each test."""
 
 from __future__ import annotations
 
@@ -11,16 +11,18 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import closing
+from contextlib import chdir, closing
 from datetime import datetime
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 from urllib.parse import urlsplit
 
 from benchmarks.results import Row, Skipped
 from benchmarks.server import CRDKIT, Address, Client, child_environment
+from crdkit.testing import Server
 
 _EXAMPLE: Final = Path(__file__).parents[1] / "examples/shirt-operator"
+_IMAGE: Final = "example.com/shirt-operator:*"
 _OPERATOR: Final = ("sh", "-c", 'echo Starting; exec "$@"', "sh", sys.executable, "shirt_operator.py")
 """Runs the operator so that the first line of its log marks its start."""
 _COMMAND: Final = ("sh", "-c", 'cat "$KUBECONFIG" -')
@@ -44,14 +46,31 @@ def measure(seconds: float) -> Iterator[Row]:
     overhead = statistics.median(total - own for total, own in starts)
     yield Row("first webhook call, less the operator", overhead, "s", goal=3)
     yield Row("the operator's own start", statistics.median(own for _, own in starts), "s")
+    yield Row("start of a test, less the operator", statistics.median(_test_starts(len(starts))), "s", goal=1)
+
+
+def _test_starts(count: int) -> Iterator[float]:
+    """Yield the seconds of each reset, which the fixture performs before a test, less the operator's own start."""
+    with chdir(_EXAMPLE), Server(exec={_IMAGE: _OPERATOR}) as server:
+        server.apply("chart", options={"helm-option": [f"--set=port={_free_port()}"]})
+        server.checkpoint()
+        for _ in range(count):
+            start = time.perf_counter()
+            server.reset()
+            elapsed = time.perf_counter() - start
+            (pod,) = server.list("Pod")
+            yield elapsed - _own_start(server.request("GET", _log_path(pod)).body)
+
+
+def _free_port() -> int:
+    """Return a port for the webhooks. Without user namespaces, the pod uses the machine's ports."""
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return int(listener.getsockname()[1])
 
 
 def _start() -> tuple[float, float]:
     """Return the seconds until the webhook has rejected a Shirt, and how many of them the operator took to start."""
-    # Without user namespaces, the pod uses the machine's ports.
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        port = listener.getsockname()[1]
-    options = (f"--exec=example.com/shirt-operator:*={shlex.join(_OPERATOR)}", f"--helm-option=--set=port={port}")
+    options = (f"--exec={_IMAGE}={shlex.join(_OPERATOR)}", f"--helm-option=--set=port={_free_port()}")
     command, environment = (*CRDKIT, "run", *options, "chart", "--", *_COMMAND), child_environment()
     start = time.perf_counter()
     with subprocess.Popen(command, cwd=_EXAMPLE, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as run:  # noqa: S603
@@ -62,12 +81,15 @@ def _start() -> tuple[float, float]:
             _, body = client.request("POST", _SHIRTS, _SHIRT)
             elapsed = time.perf_counter() - start
             assert b"pink is out of stock" in body, body
-            return elapsed, _own_start(client)
+            (pod,) = json.loads(client.request("GET", _PODS)[1])["items"]
+            return elapsed, _own_start(client.request("GET", _log_path(pod))[1].decode())
 
 
-def _own_start(client: Client) -> float:
+def _log_path(pod: dict[str, Any]) -> str:
+    return f"{_PODS}/{pod['metadata']['name']}/log?timestamps=true"
+
+
+def _own_start(log: str) -> float:
     """Return the seconds from the operator's start until it served its webhooks, according to its log."""
-    (pod,) = json.loads(client.request("GET", _PODS)[1])["items"]
-    log = client.request("GET", f"{_PODS}/{pod['metadata']['name']}/log?timestamps=true")[1].decode()
     times = {word: datetime.fromisoformat(stamp) for stamp, word, *_ in map(str.split, log.splitlines())}
     return (times["Serving"] - times["Starting"]).total_seconds()
