@@ -7,6 +7,7 @@ import socket
 
 import pytest
 
+from crdkit.simulation.supervision.file_tree import SERVICE_ACCOUNT
 from crdkit.testing import Rejected, Server
 from tests.simulation.programs.conftest import (
     CHECKED,
@@ -170,6 +171,13 @@ def greet(cluster: Server, outside: socket.socket, host: str, port: int) -> None
 
 def test_allowed_port_stays_free_in_the_pod(cluster: Server) -> None:
     assert output(cluster, pod(python("import socket; socket.create_server(('', 5432)); print('free')"))) == "free\n"
+
+
+def test_api_server_is_reachable_at_its_endpoint(cluster: Server) -> None:
+    (subset,) = cluster.get("Endpoints", "kubernetes")["subsets"]
+    url = f"https://{subset['addresses'][0]['ip']}:{subset['ports'][0]['port']}/version"
+    script = "import ssl, sys, urllib.request as r; print(r.urlopen(sys.argv[1], context=ssl.create_default_context(cafile=sys.argv[2])).status)"
+    assert output(cluster, pod(python(script, url, f"{SERVICE_ACCOUNT}/ca.crt"))) == "200\n"
 
 
 def test_canonical_name_of_the_api_server(cluster: Server) -> None:

@@ -34,11 +34,13 @@ class Node:
 
     def __init__(self, informers: Informers, programs: Programs, directory: Path) -> None:
         self._informers = informers
-        self._programs = programs
         self._directory = directory
-        self.outside_addresses = assign_addresses(route.name for route in programs.routes)
+        # Some programs bypass the Service kubernetes, and connect to the address in its endpoints.
+        self._api_route = Route(*programs.api, *programs.api)
+        self._routes = list(dict.fromkeys([self._api_route, *programs.routes]))
+        self.outside_addresses = assign_addresses(route.name for route in self._routes)
         self.loopback_routes = [
-            route for route in programs.routes if self.outside_addresses[route.name].startswith("127.")
+            route for route in self._routes if self.outside_addresses[route.name].startswith("127.")
         ]
         """The routes on which crdkit listens in each pod, and not on the Node."""
         self.dns = DnsServer(Records(informers, self.outside_addresses))
@@ -63,13 +65,21 @@ class Node:
 
     async def add_pod(self, pod: JsonObject, address: str) -> PrivateNetwork:
         """Create the network of a pod with an IPv4 address. Raises `OSError` or `ValueError`."""
+        declared = {
+            port["containerPort"] for container in containers_of(pod) for port in container.spec.get("ports", ())
+        }
+        routes = [route for route in self.loopback_routes if route.port not in declared]
         for route in self.loopback_routes:
-            _check_port_is_free(pod, route)
+            if route.port in declared and route is not self._api_route:
+                raise ValueError(
+                    f"--exec-allow {route.name}:{route.port} would take a port of the pod; give the address another "
+                    f"name, as in --exec-allow outside:{route.port}={route.host}:{route.host_port}"
+                )
         runtime = await self._start()
         network = await runtime.create_network(address)
         async with AsyncExitStack() as cleanup:
             cleanup.push_async_callback(network.close)
-            for route in self.loopback_routes:
+            for route in routes:
                 await self._relay(network, route)
             cleanup.pop_all()
         self.dns.lookups[address] = {}
@@ -115,7 +125,7 @@ class Node:
             cleanup.push_async_callback(self.dns.stop)
             await runtime.route_pods()
             await self.dns.start(runtime.network, GATEWAY)
-            for route in self._programs.routes:
+            for route in self._routes:
                 if route not in self.loopback_routes:
                     await self._relay(runtime.network, route)
             cleanup.pop_all()
@@ -129,16 +139,6 @@ class Node:
             await network.relay(self.outside_addresses[route.name], route.port, partial(self.connect_outside, route))
         except OSError as error:
             raise OSError(f"--exec-allow {route.name}:{route.port} cannot be set up: {error.strerror}") from error
-
-
-def _check_port_is_free(pod: JsonObject, route: Route) -> None:
-    """Raise `ValueError` if a route on loopback would take a port on which a pod's own programs listen."""
-    for container in containers_of(pod):
-        if any(port["containerPort"] == route.port for port in container.spec.get("ports", ())):
-            raise ValueError(
-                f"--exec-allow {route.name}:{route.port} would take a port of the container {container.name}; "
-                f"give the address another name, as in --exec-allow outside:{route.port}={route.host}:{route.host_port}"
-            )
 
 
 async def isolation_error(directory: Path) -> str:
