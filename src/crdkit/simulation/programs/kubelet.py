@@ -82,7 +82,9 @@ class ProgramKubelet(PodKubelet):
     def program_for(self, pod: JsonObject, container: JsonObject) -> Sequence[str] | None:
         """Return the command that runs in place of a container, unless a behavior rule names that container."""
         program = next(iter(self.script.programs.newest_first(pod, container)), None)
-        for rule in self.script.behaviors.items if program else ():
+        if program is None:
+            return None
+        for rule in self.script.behaviors.items:
             if rule.matcher.container is not None and rule.matcher.matches(pod, container):
                 return None
         return program

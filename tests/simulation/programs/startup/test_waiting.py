@@ -164,6 +164,20 @@ def test_program_may_crash_until_another_is_ready(cluster: Server) -> None:
     assert cluster.get("Deployment", "client")["status"]["readyReplicas"] == 1
 
 
+def test_each_step_of_a_slow_start_has_its_own_time(impatient: Server) -> None:
+    probe = {"exec": {"command": ["true"]}, "initialDelaySeconds": 1}
+    impatient.apply(workload("db", shell("exec sleep 600", readinessProbe=probe), "StatefulSet", replicas=4))
+    impatient.simulation.wait_until_ready()
+    assert impatient.get("StatefulSet", "db")["status"]["readyReplicas"] == 4
+
+
+def test_restarted_program_must_outlast_its_previous_run(impatient: Server) -> None:
+    script = "[ -e /data/ran ] && sleep 0.8; touch /data/ran; exit 1"
+    assert "keeps restarting" in failure(
+        impatient, [workload("app", shell(script, **MOUNT), replicas=2, volumes=[SCRATCH])]
+    )
+
+
 def test_jobs_and_simulated_pods_may_fail(impatient: Server) -> None:
     impatient.simulation.behave("pending", pod="held")
     simulated = workload("other", {"name": "main", "image": "Malformed"})

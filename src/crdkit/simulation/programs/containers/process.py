@@ -74,6 +74,7 @@ class Process:
         self.is_ready = False
         self.is_stopping = False
         self.exit_code: int | None = None
+        self.start_time = context.clock.now()
         self.exit_time = 0.0
         self.message = ""
         """The termination message, or the reason why the program could not be started."""

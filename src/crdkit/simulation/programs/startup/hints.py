@@ -24,8 +24,10 @@ def unreachable_names(kubelet: ProgramKubelet, pod: JsonObject) -> list[str]:
     """Return a sentence, with the remedy, for each name that a pod has looked up and cannot reach."""
     dns = kubelet.sandboxes.node.dns
     sandbox = kubelet.sandboxes.get(kubelet.key_of(pod))
+    if sandbox is None:
+        return []
     sentences: list[str] = []
-    for name in dns.lookups.get(sandbox.address, ()) if sandbox else ():
+    for name in dns.lookups.get(sandbox.address, ()):
         if service := dns.records.service_named(name):
             sentences += _simulated_service(kubelet, service)
         elif not name.endswith((CLUSTER_DOMAIN, ".arpa")) and not _resolves(kubelet, pod, name):

@@ -19,6 +19,7 @@ from crdkit.simulation.objects import (
     is_active,
     is_deleted,
     is_ready,
+    is_true,
     name_of,
     namespace_of,
     uid_of,
@@ -40,9 +41,7 @@ _IMAGE_REMEDY: Final = (
     "The files and variables of the image do not exist here. If the program needs them, give --exec a script that "
     "provides them."
 )
-_REMEDIES: Final = {
-    "InvalidImageName": "Correct the name of the image. One that starts with ko:// needs an --exec that matches it.",
-}
+_NAME_REMEDY: Final = "Correct the name of the image. One that starts with ko:// needs an --exec that matches it."
 _MANIFEST_REMEDY: Final = "Add what is missing to the manifests, or correct the pod."
 
 
@@ -57,9 +56,13 @@ class Problem(NamedTuple):
 
 def pod_problems(kubelet: ProgramKubelet) -> Iterator[Problem]:
     """Yield the first problem of each pod with a program, and one for each workload that cannot create such pods."""
-    for pod in _pods_with_programs(kubelet):
-        if problem := next(_problems_of(kubelet, pod), None):
-            yield _with_replicas(kubelet, pod, problem)
+    pods = [(pod, next(_problems_of(kubelet, pod), None)) for pod in _pods_with_programs(kubelet)]
+    working = {controller_of(pod).get("uid") for pod, problem in pods if problem is None and is_ready(pod)} - {None}
+    for pod, problem in pods:
+        if problem and controller_of(pod).get("uid") in working:  # Some replicas are only meant to stand by.
+            yield Problem(problem.description, problem.wait_seconds if "nodeName" in pod["spec"] else 0, is_fatal=False)
+        elif problem:
+            yield problem
     for kind in (REPLICA_SET, STATEFUL_SET, DAEMON_SET, JOB):
         for workload in kubelet.informers[kind].all():
             yield from _creation_problems(kubelet, workload)
@@ -93,6 +96,9 @@ def _problems_of(kubelet: ProgramKubelet, pod: JsonObject) -> Iterator[Problem]:
         runs = kubelet.program_container(pod, container.name)
         if runs and runs.running:
             yield from _running_problems(kubelet, pod, container, runs.running)
+            if runs.previous and _may_exit_again(runs.previous, runs.running, kubelet.clock.now()):
+                for problem in _exit_problems(kubelet, pod, container, runs.previous):
+                    yield problem._replace(wait_seconds=LONG_WAIT)
         elif container.state.name == "terminated":
             continue
         elif runs and runs.current:
@@ -101,13 +107,19 @@ def _problems_of(kubelet: ProgramKubelet, pod: JsonObject) -> Iterator[Problem]:
             yield from _waiting_problems(kubelet, pod, container)
 
 
+def _may_exit_again(previous: Process, current: Process, now: float) -> bool:
+    """Return whether a program that was restarted has yet to outlast its previous run, by a second."""
+    previous_seconds = min(previous.exit_time - previous.start_time, MEDIUM_WAIT)
+    return now - current.start_time < previous_seconds + 1
+
+
 def _waiting_problems(kubelet: ProgramKubelet, pod: JsonObject, container: Container) -> Iterator[Problem]:
     title = f"{subject_of(pod, container.name)} has not started"
     details = container.state.details
     if container.state.has_run and not kubelet.program_for(pod, container.spec):
         return  # A rule makes this simulated container fail.
     if details.get("message"):
-        remedy = _REMEDIES.get(details["reason"], _MANIFEST_REMEDY)
+        remedy = _NAME_REMEDY if details["reason"] == "InvalidImageName" else _MANIFEST_REMEDY
         yield Problem(paragraph(f"{title}: {details['message']}", [remedy]), _wait_for_others(kubelet))
     elif kubelet.key_of(pod) not in kubelet.sandboxes.waiting:
         if kubelet.program_for(pod, container.spec):
@@ -130,9 +142,8 @@ def _exit_problems(
         remedies.append("A program in this pod must keep running, and stay in the foreground.")
     remedies.append(_IMAGE_REMEDY)
     is_looping = container.state.restarts > CRASH_LOOP_RESTARTS
-    yield Problem(
-        paragraph(title, [*_output(process), *remedies]), _wait_for_others(kubelet) if is_looping else MEDIUM_WAIT
-    )
+    wait_seconds = _wait_for_others(kubelet) if is_looping else MEDIUM_WAIT
+    yield Problem(paragraph(title, [*_output(process), *remedies]), wait_seconds)
 
 
 def _running_problems(
@@ -181,7 +192,7 @@ def _declared_seconds(container: JsonObject) -> float:
 
 def _creation_problems(kubelet: ProgramKubelet, workload: JsonObject) -> Iterator[Problem]:
     """Yield a problem if a workload has no pods, and its controller has reported why it cannot create one."""
-    if is_deleted(workload) or workload["spec"].get("replicas") == 0:
+    if is_deleted(workload) or workload["spec"].get("replicas") == 0 or is_true(workload["status"], "Complete"):
         return
     if kubelet.objects.controlled_by(workload) or not kubelet.has_program(workload):
         return
@@ -191,16 +202,6 @@ def _creation_problems(kubelet: ProgramKubelet, workload: JsonObject) -> Iterato
             title = f"{owner['kind']} {namespace_of(owner)}/{name_of(owner)} cannot create pods: {event['message']}"
             yield Problem(paragraph(title, [_MANIFEST_REMEDY]), _wait_for_others(kubelet))
             return
-
-
-def _with_replicas(kubelet: ProgramKubelet, pod: JsonObject, problem: Problem) -> Problem:
-    """Make a pod's problem a warning if another replica is ready, since some are only meant to stand by."""
-    uid = controller_of(pod).get("uid")
-    replicas = kubelet.objects.indexed("controller", namespace_of(pod), uid) if uid else []
-    if not any(is_active(replica) and is_ready(replica) for replica in replicas if replica is not pod):
-        return problem
-    wait_seconds = problem.wait_seconds if "nodeName" in pod["spec"] else 0
-    return Problem(problem.description, wait_seconds, is_fatal=False)
 
 
 def _wait_for_others(kubelet: ProgramKubelet) -> float:

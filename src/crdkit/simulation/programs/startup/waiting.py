@@ -6,9 +6,10 @@ import asyncio
 import time
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
-from typing import Final
+from typing import Final, NamedTuple
 
-from crdkit.simulation.kubelet.pod_status import containers_of
+from crdkit.simulation.kubelet.pod_status import Container, containers_of
+from crdkit.simulation.programs.containers.process import Process
 from crdkit.simulation.programs.kubelet import ProgramKubelet
 from crdkit.simulation.programs.startup import activity
 from crdkit.simulation.programs.startup.problems import CRASH_LOOP_RESTARTS, Problem, pod_problems
@@ -18,6 +19,15 @@ MAX_BUSY_SECONDS: Final = 15.0
 """How long to wait for programs that are ready to come to rest."""
 MAX_PROGRESS_SECONDS: Final = 120.0
 """How long the work of programs counts as progress towards being ready."""
+MAX_SECONDS: Final = 600.0
+"""How long the start of further containers counts as progress."""
+
+
+class _Stage(NamedTuple):
+    pod_key: str
+    container: str
+    restarts: int
+    is_ready: bool
 
 
 class Startup:
@@ -30,12 +40,13 @@ class Startup:
         self._requests = requests
         self._settle = settle
         self._webhooks = WebhookChecker(kubelet)
-        self._all_processes = activity.Processes()
-        self._healthy_processes = activity.Processes()
-        """The processes that are not in a crash loop, whose work may solve a problem."""
+        self._all_usage = activity.Processes()
+        self._healthy_usage = activity.Processes()
         self._began = time.monotonic()
         self._last_progress = self._began
         self._quiet_samples = 0
+        self._stages: set[_Stage] = set()
+        """The stages that containers have reached so far. Reaching another is progress."""
 
     async def wait_until_ready(self, *, skip_delays: bool) -> list[Problem]:
         """Wait until the programs pass their probes, their webhooks work, and their start-up work has ended.
@@ -63,6 +74,7 @@ class Startup:
         with self._starting(skip_delays=True):
             while True:
                 await self._settle()
+                self._note_stages()
                 problems = [problem for problem in await self._webhooks.problems() if problem.is_fatal]
                 if not self._kubelet.sandboxes.running() or self._has_waited_for(problems):
                     return problems
@@ -70,6 +82,7 @@ class Startup:
 
     async def _problems(self) -> list[Problem]:
         await self._settle()
+        self._note_stages()
         problems = list(pod_problems(self._kubelet))
         if any(problem.is_fatal for problem in problems):
             return problems  # These are the cause if a webhook does not work.
@@ -93,24 +106,34 @@ class Startup:
         """Let some time pass, and note what the programs have done in it."""
         await asyncio.sleep(activity.SAMPLE_SECONDS)
         all_pids = [pid for process in self._kubelet.sandboxes.running() for pid in process.pids]
-        healthy_pids = list(self._healthy_pids())
-        await self._all_processes.sample(all_pids)
-        healthy = self._all_processes
+        healthy_pids = [pid for _, _, process in self._healthy_processes() for pid in process.pids]
+        await self._all_usage.sample(all_pids)
+        healthy = self._all_usage
         if len(healthy_pids) < len(all_pids):
-            healthy = self._healthy_processes
+            healthy = self._healthy_usage
             await healthy.sample(healthy_pids)
         has_requests = self._requests.take_activity()
         self._quiet_samples = 0 if has_requests else self._quiet_samples + 1
-        now = time.monotonic()
-        if (has_requests or healthy.are_busy) and now < self._began + MAX_PROGRESS_SECONDS:
-            self._last_progress = now
+        if (has_requests or healthy.are_busy) and time.monotonic() < self._began + MAX_PROGRESS_SECONDS:
+            self._last_progress = time.monotonic()
 
-    def _healthy_pids(self) -> Iterator[int]:
-        for pod in filter(None, map(self._kubelet.objects.at, self._kubelet.sandboxes.open)):
+    def _note_stages(self) -> None:
+        """Count it as progress if a container has started or become ready, apart from in a crash loop."""
+        for key, container, process in self._healthy_processes():
+            stage = _Stage(key, container.name, container.state.restarts, process.is_ready)
+            if stage not in self._stages and time.monotonic() < self._began + MAX_SECONDS:
+                self._stages.add(stage)
+                self._last_progress = time.monotonic()
+
+    def _healthy_processes(self) -> Iterator[tuple[str, Container, Process]]:
+        """Yield the processes that are not in a crash loop, each with its pod's key. Their work may solve a problem."""
+        for key, sandbox in self._kubelet.sandboxes.open.items():
+            if (pod := self._kubelet.objects.at(key)) is None:
+                continue
             for container in containers_of(pod):
-                runs = self._kubelet.program_container(pod, container.name)
+                runs = sandbox.containers.get(container.name)
                 if runs and runs.running and container.state.restarts <= CRASH_LOOP_RESTARTS:
-                    yield from runs.running.pids
+                    yield key, container, runs.running
 
     def _has_waited_for(self, problems: list[Problem]) -> bool:
         """Return whether nothing has made progress for as long as any of some problems is worth waiting for."""
@@ -118,4 +141,4 @@ class Startup:
         return all(idle_seconds >= problem.wait_seconds for problem in problems)
 
     def _is_at_rest(self) -> bool:
-        return self._quiet_samples >= activity.QUIET_SAMPLES and not self._all_processes.are_busy
+        return self._quiet_samples >= activity.QUIET_SAMPLES and not self._all_usage.are_busy
