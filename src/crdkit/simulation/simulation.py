@@ -44,6 +44,10 @@ if TYPE_CHECKING:
 
 SETTLE_SECONDS: Final = 30
 _MAX_PROBLEMS: Final = 10
+_EARLY_RESOURCES: Final = (
+    "the programs did not become ready without the custom resources, so those were applied first. "
+    "A webhook that was not yet working has not seen them"
+)
 _CONTROL_PLANE: Final = (
     deployments.DeploymentController,
     replica_sets.ReplicaSetController,
@@ -111,6 +115,14 @@ class Simulation:
         if any(problem.is_fatal for problem in problems):
             raise NotReady("\n".join(problem.description for problem in problems[:_MAX_PROBLEMS]))
         self.setup_warnings |= dict.fromkeys(problem.description for problem in problems[:_MAX_PROBLEMS])
+
+    async def wait_after_early_resources(self) -> None:
+        """Wait again for programs that did not become ready without the custom resources, which now exist.
+
+        Raises `NotReady`.
+        """
+        await self.wait_until_ready()
+        self.setup_warnings[_EARLY_RESOURCES] = None
 
     def starts_programs(self, objects: Sequence[JsonObject]) -> bool:
         """Return whether some stored objects include a webhook configuration, or a pod or workload with a program."""

@@ -116,15 +116,21 @@ class Backend:
             snapshot = snapshot._replace(entries=programs.locks.released(snapshot.entries))
         self._checkpoint = _Checkpoint(snapshot, dict(self.webhook_routes), dict(self.last_applied))
 
-    async def wait_for_programs(self, *, skip_delays: bool = False) -> None:
-        """Wait until the programs in pods are ready, if there are any. Raises `NotReady`."""
+    async def wait_for_programs(self, *, skip_delays: bool = False, is_second_attempt: bool = False) -> None:
+        """Wait until the programs in pods are ready, if there are any. Raises `NotReady`.
+
+        A second attempt follows the custom resources without which the first has failed.
+        """
         self.has_new_programs = False
         if self.simulation is None:
             return
         from crdkit.simulation import simulation  # noqa: PLC0415 (off by default)
 
         try:
-            await self.simulation.wait_until_ready(skip_delays=skip_delays)
+            if is_second_attempt:
+                await self.simulation.wait_after_early_resources()
+            else:
+                await self.simulation.wait_until_ready(skip_delays=skip_delays)
         except simulation.NotReady as error:
             raise NotReady(str(error)) from None
 

@@ -18,7 +18,7 @@ from crdkit.checkers.manifests import kubectl_apply
 from crdkit.checkers.manifests.identity import needs_operator
 from crdkit.testing import kinds, manifests, waiting
 from crdkit.testing.backend import Backend, Response
-from crdkit.testing.errors import Rejected, WaitTimeout
+from crdkit.testing.errors import NotReady, Rejected, WaitTimeout
 from crdkit.testing.kinds import RESTMapping
 from crdkit.testing.manifests import Manifest
 
@@ -98,8 +98,23 @@ class Client:
         if self._backend.call(simulation.starts_programs, applied):
             self._backend.has_new_programs = True
         if later and self._backend.has_new_programs:
-            self._backend.run(self._backend.wait_for_programs(), timeout=None)
+            return applied + self._apply_when_ready(later, namespace, strict=strict)
         return applied + self._apply_all(later, namespace, strict=strict)
+
+    def _apply_when_ready(
+        self, custom_resources: Sequence[manifests.ManifestObject], namespace: str, *, strict: bool
+    ) -> builtins.list[JsonObject]:
+        try:
+            self._backend.run(self._backend.wait_for_programs(), timeout=None)
+        except NotReady as error:  # A program may read a custom resource while it starts.
+            try:
+                applied = self._apply_all(custom_resources, namespace, strict=strict)
+            except Rejected as rejection:
+                raise error from rejection
+        else:
+            return self._apply_all(custom_resources, namespace, strict=strict)
+        self._backend.run(self._backend.wait_for_programs(is_second_attempt=True), timeout=None)
+        return applied
 
     def _apply_all(
         self, objects: Sequence[manifests.ManifestObject], namespace: str, *, strict: bool

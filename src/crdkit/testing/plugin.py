@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 
     from crdkit.testing.server import Server
 
+_OPTION_NAMES: Final = "In pytest, --exec is the ini option crdkit_exec, and --exec-allow is crdkit_exec_allow."
 _OPTIONS: Final = pytest.StashKey[dict[str, Any]]()
 _SERVER: Final = pytest.StashKey["Server"]()
 _START_FAILURE: Final = pytest.StashKey[str]()
@@ -241,5 +242,5 @@ def _install(server: Server, paths: list[Path]) -> str:
             server.apply(paths)
             server.checkpoint()
         except NotReady as error:
-            return f"the programs in crdkit_crds cannot become ready:\n{error}"
+            return f"the programs in crdkit_crds cannot become ready:\n{error}\n{_OPTION_NAMES}"
     return ""

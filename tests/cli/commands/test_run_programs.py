@@ -13,6 +13,7 @@ import psutil
 import pytest
 
 from tests.simulation.programs.conftest import (
+    ADMINISTRATOR,
     CHECKED,
     FOREVER,
     WEBHOOK,
@@ -57,6 +58,14 @@ def test_custom_resources_wait_for_the_webhook() -> None:
     result = run(f"--exec=webhook:*={WEBHOOK}", file, script="echo ran")
     assert (result.returncode, result.stdout) == (2, "")
     assert "rejected with --port=9443" in result.stderr
+
+
+def test_program_that_needs_a_custom_resource_gets_it_with_a_warning() -> None:
+    sample, crd, *_ = operator_with_sample()
+    program = pod(shell(f"kubectl get --raw /apis/example.com/v1/kites/checked && {FOREVER}"), restartPolicy="Always")
+    result = run(SHELL, write("in.yaml", sample, crd, ADMINISTRATOR, program), script="echo ran")
+    assert (result.returncode, result.stdout) == (0, "ran\n")
+    assert "so those were applied first" in result.stderr
 
 
 def test_port_forward_reaches_the_program() -> None:

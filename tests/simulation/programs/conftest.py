@@ -156,6 +156,13 @@ def operator(*, target_port: int | str = "https", replicas: int = 1) -> list[Obj
     ]
 
 
+ADMINISTRATOR = resource(
+    "ClusterRoleBinding",
+    "programs",
+    "rbac.authorization.k8s.io/v1",
+    roleRef={"kind": "ClusterRole", "name": "cluster-admin"},
+    subjects=[{"kind": "Group", "name": "system:serviceaccounts"}],
+)
 CHECKED = resource("ConfigMap", "checked") | {"metadata": {"name": "checked", "labels": {"checked": "yes"}}}
 
 

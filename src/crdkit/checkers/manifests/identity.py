@@ -80,5 +80,5 @@ def is_installed(manifest: JsonObject) -> bool:
 
 
 def needs_operator(manifest: JsonObject, kube: KubeVersion) -> bool:
-    """Return whether a manifest is a custom resource, other than the certificates that an operator starts with."""
-    return group_kind(manifest).group not in {"cert-manager.io", *(kind.group for kind in all_kinds(kube))}
+    """Return whether a manifest is a custom resource, other than the certificates and kopf peering of an operator."""
+    return group_kind(manifest).group not in {"cert-manager.io", "kopf.dev", *(kind.group for kind in all_kinds(kube))}

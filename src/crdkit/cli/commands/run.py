@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, cast
 
 import click
 
+from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver import process
 from crdkit.apiserver.run import Address, Server
 from crdkit.checkers.applier import Applier
@@ -129,32 +130,30 @@ async def _report_gaps(simulation: Simulation) -> None:
 
 async def _prepare(server: Server, simulation: Simulation | None, manifests: Sequence[Input]) -> int:
     """Install the manifests. Return 0, or an exit status after reporting why the command cannot run."""
+    applier = Applier(server.registry, FieldValidation.STRICT, webhooks=True)
     if not (simulation and simulation.programs):
-        is_applied = not manifests or await _apply(_applier(server), manifests)
+        is_applied = not manifests or await _apply(applier, manifests)
     else:
         from crdkit.simulation.simulation import NotReady  # noqa: PLC0415 (start-up time)
 
         try:
-            is_applied = await _install_with_programs(server, simulation, manifests)
+            is_applied = await _apply_with_programs(applier, simulation, manifests, server.registry.kube)
         except NotReady as error:
-            reporting.warn(f"crdkit run: the programs cannot become ready, so the command was not run:\n{error}")
             await _report_gaps(simulation)
+            reporting.warn(f"crdkit run: the programs cannot become ready, so the command was not run:\n{error}")
             return reporting.EXIT_CANNOT_RUN
     return 0 if is_applied else await _summarize(simulation, reporting.EXIT_CANNOT_RUN)
 
 
-def _applier(server: Server) -> Applier:
-    return Applier(server.registry, FieldValidation.STRICT, webhooks=True)
+async def _apply_with_programs(
+    applier: Applier, simulation: Simulation, manifests: Sequence[Input], kube: KubeVersion
+) -> bool:
+    """Apply the manifests, wait for their programs, and return whether every object was stored. Raises `NotReady`.
 
-
-async def _install_with_programs(server: Server, simulation: Simulation, manifests: Sequence[Input]) -> bool:
-    """Apply the manifests, and return whether every object was stored.
-
-    An operator's custom resources wait until it is ready, since its webhooks would otherwise never see them. Raises
-    `NotReady`.
+    An operator's custom resources wait until it is ready, since its webhooks would otherwise never see them.
     """
-    applier = _applier(server)
-    kube = server.registry.kube
+    from crdkit.simulation.simulation import NotReady  # noqa: PLC0415 (start-up time)
+
     first = [
         manifest
         for manifest in manifests
@@ -162,12 +161,18 @@ async def _install_with_programs(server: Server, simulation: Simulation, manifes
     ]
     if not await _apply(applier, first):
         return False
-    await simulation.wait_until_ready()
-    if len(first) == len(manifests):
+    has_custom_resources = len(first) < len(manifests)
+    try:
+        await simulation.wait_until_ready()
+    except NotReady:  # A program may read a custom resource while it starts.
+        if not has_custom_resources or not await _apply(applier, manifests):
+            raise
+        await simulation.wait_after_early_resources()
         return True
-    if not await _apply(applier, manifests):
-        return False
-    await simulation.wait_until_ready()  # The operator may have started more programs.
+    if has_custom_resources:
+        if not await _apply(applier, manifests):
+            return False
+        await simulation.wait_until_ready()  # The operator may have started more programs.
     return True
 
 

@@ -111,7 +111,10 @@ def _check_route(route: Route) -> None:
     try:
         socket.getaddrinfo(route.host, route.host_port, type=socket.SOCK_STREAM)
     except (OSError, UnicodeError) as error:
-        advice = "If it is a Service, leave it out: programs reach those anyway"
+        advice = (
+            "If it is a Service, leave it out, since programs reach those anyway. "
+            f"To lead that name to this machine, use {route.host}:{route.host_port}=localhost:PORT"
+        )
         raise ValueError(f"this machine cannot resolve {route.host}. {advice}") from error
 
 

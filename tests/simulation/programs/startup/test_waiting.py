@@ -9,6 +9,7 @@ import pytest
 
 from crdkit.testing import NotReady, Rejected, Server
 from tests.simulation.programs.conftest import (
+    ADMINISTRATOR,
     CHECKED,
     FOREVER,
     LISTENS,
@@ -42,13 +43,6 @@ def send(method, path, body):
 maps = "/api/v1/namespaces/default/configmaps"
 leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
 """
-ADMINISTRATOR = resource(
-    "ClusterRoleBinding",
-    "programs",
-    "rbac.authorization.k8s.io/v1",
-    roleRef={"kind": "ClusterRole", "name": "cluster-admin"},
-    subjects=[{"kind": "Group", "name": "system:serviceaccounts"}],
-)
 MOUNT = {"volumeMounts": [{"name": "scratch", "mountPath": "/data"}]}
 
 
@@ -176,6 +170,30 @@ def test_restarted_program_must_outlast_its_previous_run(impatient: Server) -> N
     assert "keeps restarting" in failure(
         impatient, [workload("app", shell(script, **MOUNT), replicas=2, volumes=[SCRATCH])]
     )
+
+
+def test_program_that_needs_a_custom_resource_gets_it_with_a_warning(own_server: Server) -> None:
+    sample, crd, *_ = operator_with_sample()
+    script = "send('PATCH', '/apis/example.com/v1/kites/checked', {}); time.sleep(600)"
+    own_server.apply([sample, crd, ADMINISTRATOR, workload("app", python(CLIENT + script))])
+    assert own_server.get("Deployment", "app")["status"]["readyReplicas"] == 1
+    assert any("applied first" in line for line in own_server.simulation.setup_warnings())
+
+
+def test_custom_resource_does_not_hide_that_its_webhook_is_broken(impatient: Server) -> None:
+    manifests = operator_with_sample()
+    manifests[5]["spec"]["ports"][0]["targetPort"] = 9444
+    for policy in ("Fail", "Ignore"):
+        manifests[-1]["webhooks"][0]["failurePolicy"] = policy
+        with pytest.raises(NotReady, match="connection refused"):
+            impatient.apply(manifests)
+
+
+def test_work_in_a_crash_loop_is_no_progress(impatient: Server) -> None:
+    script = "import time\nwhile time.process_time() < 0.3: pass\nraise SystemExit(1)"
+    failure(impatient, [workload("app", python(script))])
+    (found,) = impatient.list("Pod")
+    assert found["status"]["containerStatuses"][0]["restartCount"] <= 5
 
 
 def test_jobs_and_simulated_pods_may_fail(impatient: Server) -> None:

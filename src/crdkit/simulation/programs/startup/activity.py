@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections import Counter, deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Final
 
@@ -62,15 +61,14 @@ class Requests:
 
 
 class Processes:
-    """Samples whether some processes are computing, or would be if the machine were not busy."""
+    """Follows whether some processes are computing, or would be if the machine were not busy."""
 
     def __init__(self) -> None:
         self._seconds = 0.0
         self._samples: deque[bool] = deque(maxlen=QUIET_SAMPLES)
 
-    async def sample(self, pids: Sequence[int]) -> None:
-        """Take a sample of the descendants of some processes. Call this every `SAMPLE_SECONDS`."""
-        measured = await asyncio.to_thread(usage.measure, pids)
+    def add(self, measured: usage.Usage) -> None:
+        """Add a sample. Call this every `SAMPLE_SECONDS`."""
         self._samples.append(measured.is_runnable or measured.seconds - self._seconds > _BUSY_CPU_SECONDS)
         self._seconds = measured.seconds
 

@@ -37,10 +37,11 @@ LONG_WAIT: Final = 20.0
 """Seconds without progress to wait for a program that runs, when nothing shows that it is stuck."""
 CRASH_LOOP_RESTARTS: Final = 2
 """The restarts after which a program's work no longer counts as progress."""
-_IMAGE_REMEDY: Final = (
-    "The files and variables of the image do not exist here. If the program needs them, give --exec a script that "
-    "provides them."
+_GENERAL_REMEDIES: Final = (
+    "If the program needs files or variables of its image, give --exec a script that provides them.",
+    "If it needs a server on this machine, even on localhost, name that with --exec-allow.",
 )
+_READ_ONLY_REMEDY: Final = "It has readOnlyRootFilesystem, so it needs a volume wherever it writes, also at /tmp."
 _NAME_REMEDY: Final = "Correct the name of the image. One that starts with ko:// needs an --exec that matches it."
 _MANIFEST_REMEDY: Final = "Add what is missing to the manifests, or correct the pod."
 
@@ -136,11 +137,10 @@ def _exit_problems(
         return  # A test may want to see a Job fail.
     title = f"{subject_of(pod, container.name)} keeps restarting. Last time, it {describe_exit(process)}"
     remedies = hints.unreachable_names(kubelet, pod)
-    if container.spec.get("securityContext", {}).get("readOnlyRootFilesystem"):
-        remedies.append("It has readOnlyRootFilesystem, so it needs a volume wherever it writes, also at /tmp.")
+    remedies += _read_only_remedies(container)
     if process.exit_code == 0 and not process.stop_reason:
         remedies.append("A program in this pod must keep running, and stay in the foreground.")
-    remedies.append(_IMAGE_REMEDY)
+    remedies += _GENERAL_REMEDIES
     is_looping = container.state.restarts > CRASH_LOOP_RESTARTS
     wait_seconds = _wait_for_others(kubelet) if is_looping else MEDIUM_WAIT
     yield Problem(paragraph(title, [*_output(process), *remedies]), wait_seconds)
@@ -154,6 +154,7 @@ def _running_problems(
     subject = subject_of(pod, container.name)
     remedies = hints.unreachable_names(kubelet, pod)
     wait_seconds = MEDIUM_WAIT if remedies else LONG_WAIT
+    remedies += _read_only_remedies(container)
     if container.role == "init":
         remedies.append(f"To skip it, pass --exec '{container.spec['image']}#{container.name}=true'.")
         yield Problem(paragraph(f"{subject} has not finished", [*_output(process), *remedies]), 2 * wait_seconds)
@@ -168,6 +169,10 @@ def _running_problems(
         if failure.is_permanent:
             wait_seconds = SHORT_WAIT
     yield Problem(paragraph(title, [*_output(process), *remedies]), wait_seconds)
+
+
+def _read_only_remedies(container: Container) -> list[str]:
+    return [_READ_ONLY_REMEDY] if container.spec.get("securityContext", {}).get("readOnlyRootFilesystem") else []
 
 
 def _probe_remedy(kubelet: ProgramKubelet, probe: JsonObject, process: Process) -> str:

@@ -14,6 +14,7 @@ from crdkit.simulation.programs.kubelet import ProgramKubelet
 from crdkit.simulation.programs.startup import activity
 from crdkit.simulation.programs.startup.problems import CRASH_LOOP_RESTARTS, Problem, pod_problems
 from crdkit.simulation.programs.startup.webhook_problems import WebhookChecker
+from crdkit.simulation.supervision import usage
 
 MAX_BUSY_SECONDS: Final = 15.0
 """How long to wait for programs that are ready to come to rest."""
@@ -107,14 +108,15 @@ class Startup:
         await asyncio.sleep(activity.SAMPLE_SECONDS)
         all_pids = [pid for process in self._kubelet.sandboxes.running() for pid in process.pids]
         healthy_pids = [pid for _, _, process in self._healthy_processes() for pid in process.pids]
-        await self._all_usage.sample(all_pids)
-        healthy = self._all_usage
+        measured = await asyncio.to_thread(usage.measure, all_pids)
+        self._all_usage.add(measured)
         if len(healthy_pids) < len(all_pids):
-            healthy = self._healthy_usage
-            await healthy.sample(healthy_pids)
+            measured = await asyncio.to_thread(usage.measure, healthy_pids)
+        self._healthy_usage.add(measured)
         has_requests = self._requests.take_activity()
         self._quiet_samples = 0 if has_requests else self._quiet_samples + 1
-        if (has_requests or healthy.are_busy) and time.monotonic() < self._began + MAX_PROGRESS_SECONDS:
+        is_working = has_requests or self._healthy_usage.are_busy
+        if is_working and time.monotonic() < self._began + MAX_PROGRESS_SECONDS:
             self._last_progress = time.monotonic()
 
     def _note_stages(self) -> None:
