@@ -129,6 +129,8 @@ PROGRAM_TERMINAL: Final = Gap("A program's standard input or terminal", "it read
 PROGRAM_GRPC_PROBE: Final = Gap("A program's gRPC probe", "it passes if the port accepts a connection")
 NETWORK_POLICY: Final = Gap("A NetworkPolicy for a program", "all traffic between pods is allowed")
 DATAGRAM_SERVICE: Final = Gap("A UDP or SCTP port of a Service", "programs reach it only at the address of a pod")
+SESSION_AFFINITY: Final = Gap("The session affinity of a Service", "each connection goes to a random pod")
+LOST_INIT: Final = Gap("A reset of a running pod that is meant to finish", "its init containers do not run again")
 SECOND_COPY: Final = Gap("A second copy of a program without namespaces", "only the newest pod runs it")
 SHARED_COMMAND: Final = Gap("An exec probe or hook without namespaces", "it succeeds without running")
 SHARED_READ_ONLY_ROOT: Final = Gap("A read-only root without namespaces", "the program can write to this machine")
@@ -145,6 +147,8 @@ GAPS: Final = (
     PROGRAM_GRPC_PROBE,
     NETWORK_POLICY,
     DATAGRAM_SERVICE,
+    SESSION_AFFINITY,
+    LOST_INIT,
     SECOND_COPY,
     SHARED_COMMAND,
     SHARED_READ_ONLY_ROOT,

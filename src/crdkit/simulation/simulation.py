@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from typing_extensions import override
 
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.scheme.kinds import MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS
 from crdkit.apiserver.controllers.controller import Controller
 from crdkit.apiserver.controllers.manager import ControllerSet
 from crdkit.apiserver.resources.registry import Registry
@@ -45,8 +46,8 @@ if TYPE_CHECKING:
 SETTLE_SECONDS: Final = 30
 _MAX_PROBLEMS: Final = 10
 _EARLY_RESOURCES: Final = (
-    "the programs did not become ready without the custom resources, so those were applied first. "
-    "A webhook that was not yet working has not seen them"
+    "the programs did not become ready without the objects that their webhooks may admit, such as custom resources, "
+    "so those were applied first. A webhook that was not yet working has not seen them"
 )
 _CONTROL_PLANE: Final = (
     deployments.DeploymentController,
@@ -96,6 +97,8 @@ class Simulation:
             self.script.programs.add(PodMatcher(image=image, container=container), command)
         self.setup_warnings: dict[str, None] = {}
         """The lines that hold for all tests: the gaps in a checkpoint, and the problems of programs at their start."""
+        self._tolerated: set[str] = set()
+        """The subjects of those problems, which are not waited for again."""
         self.running: SimulatedCluster | None = None
         self._advancing = asyncio.Lock()
 
@@ -111,10 +114,13 @@ class Simulation:
         With ``skip_delays``, probes do not wait for their initial delay. Raises `NotReady`.
         """
         programs = self.cluster().programs
-        problems = await programs.wait_until_ready(skip_delays=skip_delays) if programs else []
+        problems = await programs.wait_until_ready(self._tolerated, skip_delays=skip_delays) if programs else []
         if any(problem.is_fatal for problem in problems):
             raise NotReady("\n".join(problem.description for problem in problems[:_MAX_PROBLEMS]))
-        self.setup_warnings |= dict.fromkeys(problem.description for problem in problems[:_MAX_PROBLEMS])
+        for problem in problems:
+            if problem.subject not in self._tolerated and len(self._tolerated) < _MAX_PROBLEMS:
+                self.setup_warnings[problem.description] = None
+                self._tolerated.add(problem.subject)
 
     async def wait_after_early_resources(self) -> None:
         """Wait again for programs that did not become ready without the custom resources, which now exist.
@@ -123,6 +129,23 @@ class Simulation:
         """
         await self.wait_until_ready()
         self.setup_warnings[_EARLY_RESOURCES] = None
+
+    def follow_their_webhook(self, manifests: Sequence[Json], *, after_installed: bool = False) -> list[bool]:
+        """Return for each manifest whether it is a built-in object that an earlier one's webhook would admit.
+
+        With ``after_installed``, the webhook configurations in the cluster count as earlier manifests.
+        """
+        from crdkit.simulation.programs import ordering  # noqa: PLC0415 (start-up time)
+
+        assert self.programs is not None
+        environment = self.cluster().environment
+        installed = []
+        if after_installed:
+            installed = [
+                *environment.informers[MUTATING_WEBHOOKS].all(),
+                *environment.informers[VALIDATING_WEBHOOKS].all(),
+            ]
+        return ordering.follow_their_webhook(manifests, installed, self.programs, environment.registry.kube)
 
     def starts_programs(self, objects: Sequence[JsonObject]) -> bool:
         """Return whether some stored objects include a webhook configuration, or a pod or workload with a program."""

@@ -79,8 +79,8 @@ class Client:
         ``manifest`` is a dictionary, YAML or JSON text, the path of a file or directory tree, a glob pattern, or an
         iterable of these. CRDs are applied first and are established on return; namespaces come next. An update
         keeps the fields that others have set. ``namespace`` is for objects without one, and ``strict`` rejects
-        unknown and duplicate fields. With ``exec``, custom resources come last. They wait until the programs of this
-        and earlier calls are ready, and raise `NotReady` if those cannot be.
+        unknown and duplicate fields. With ``exec``, custom resources and objects that follow their webhook come last.
+        They wait until the programs of this and earlier calls are ready, and raise `NotReady` if those cannot be.
 
         Kustomizations and Helm charts are rendered, with the top-level options of ``.crdkit.yaml``. ``options``
         overrides those, as in ``{"helm-values": ["test.yaml"]}``.
@@ -92,8 +92,17 @@ class Client:
         objects = manifests.read(manifest, lambda: manifests.read_options(kube, options or {}), strict=strict)
         if not (simulation and simulation.programs):
             return self._apply_all(objects, namespace, strict=strict)
-        first = [obj for obj in objects if not needs_operator(obj.value, kube)]
-        later = [obj for obj in objects if needs_operator(obj.value, kube)]
+        values = [obj.value for obj in objects]
+        follow = self._backend.call(
+            simulation.follow_their_webhook, values, after_installed=self._backend.has_new_programs
+        )
+        first = []
+        later = []
+        for obj, follows_webhook in zip(objects, follow, strict=True):
+            if follows_webhook or needs_operator(obj.value, kube):
+                later.append(obj)
+            else:
+                first.append(obj)
         applied = self._apply_all(first, namespace, strict=strict)
         if self._backend.call(simulation.starts_programs, applied):
             self._backend.has_new_programs = True
@@ -102,17 +111,17 @@ class Client:
         return applied + self._apply_all(later, namespace, strict=strict)
 
     def _apply_when_ready(
-        self, custom_resources: Sequence[manifests.ManifestObject], namespace: str, *, strict: bool
+        self, objects: Sequence[manifests.ManifestObject], namespace: str, *, strict: bool
     ) -> builtins.list[JsonObject]:
         try:
             self._backend.run(self._backend.wait_for_programs(), timeout=None)
         except NotReady as error:  # A program may read a custom resource while it starts.
             try:
-                applied = self._apply_all(custom_resources, namespace, strict=strict)
+                applied = self._apply_all(objects, namespace, strict=strict)
             except Rejected as rejection:
                 raise error from rejection
         else:
-            return self._apply_all(custom_resources, namespace, strict=strict)
+            return self._apply_all(objects, namespace, strict=strict)
         self._backend.run(self._backend.wait_for_programs(is_second_attempt=True), timeout=None)
         return applied
 

@@ -53,8 +53,9 @@ def run(*arguments: str, script: str, prefix: tuple[str, ...] = ()) -> subproces
     return result
 
 
-def test_custom_resources_wait_for_the_webhook() -> None:
-    file = write("in.yaml", *operator_with_sample())
+@pytest.mark.parametrize("manifests", [operator_with_sample(), [*operator(), CHECKED]], ids=["custom", "built-in"])
+def test_objects_wait_for_their_webhook(manifests: list[Object]) -> None:
+    file = write("in.yaml", *manifests)
     result = run(f"--exec=webhook:*={WEBHOOK}", file, script="echo ran")
     assert (result.returncode, result.stdout) == (2, "")
     assert "rejected with --port=9443" in result.stderr
@@ -123,6 +124,14 @@ def test_commands_and_the_proxy_fail_clearly_without_user_namespaces() -> None:
     assert "A read-only root without namespaces is not simulated" in result.stderr
 
 
+def test_another_process_cannot_pass_a_probe_without_user_namespaces() -> None:
+    with socket.create_server(("127.0.0.1", 0)) as other:
+        port = other.getsockname()[1]
+        file = write("in.yaml", pod(shell(FOREVER, readinessProbe={"tcpSocket": {"port": port}})))
+        result = run(SHELL, file, script="echo ran", prefix=WITHOUT_NAMESPACES)
+    assert (result.returncode, f"the port {port} is in use" in result.stderr) == (2, True)
+
+
 def test_renamed_route_is_an_error_without_user_namespaces() -> None:
     result = run(SHELL, "--exec-allow=db:1=localhost:2", script="echo ran", prefix=WITHOUT_NAMESPACES)
     assert (result.returncode, result.stdout) == (2, "")
@@ -153,7 +162,7 @@ def test_program_finds_its_files_without_user_namespaces() -> None:
 
 @pytest.mark.parametrize("prefix", [(), WITHOUT_NAMESPACES], ids=["isolated", "shared"])
 def test_no_process_outlives_a_killed_crdkit(prefix: tuple[str, ...]) -> None:
-    file = write("in.yaml", pod(shell(f"setsid sleep 600 & echo started; {FOREVER}")))
+    file = write("in.yaml", pod(shell(f"mkdir -p ~/a/b; chmod 555 ~/a; setsid sleep 600 & echo started; {FOREVER}")))
     script = "until kubectl logs app | grep -q started; do sleep 0.1; done; touch ran; sleep 600"
     with subprocess.Popen([*prefix, *CRDKIT, "run", SHELL, file, "--", "sh", "-c", script]) as process:
         wait_until(Path("ran").exists)

@@ -11,6 +11,7 @@ import pytest
 from crdkit.testing import Server
 from tests.simulation.programs.conftest import (
     FOREVER,
+    SCRATCH,
     container_status,
     log,
     output,
@@ -115,7 +116,7 @@ def test_probes(cluster: Server, sort: str) -> None:
 
 
 def test_exec_probe_runs_in_the_container(cluster: Server) -> None:
-    probe = {"exec": {"command": ["/image/bin/sh", "-c", "test -e /tmp/$FILE"]}, "periodSeconds": 1}
+    probe = {"exec": {"command": ["/image/bin/sh", "-c", "test -e /tmp/$FILE -a -e /tmp/$(FILE)"]}, "periodSeconds": 1}
     hook = {"postStart": {"exec": {"command": ["sh", "-c", "sleep 0.3; touch /tmp/hooked"]}}}
     variables = [{"name": "FILE", "value": "hooked"}]
     cluster.apply(pod(shell(FOREVER, readinessProbe=probe, lifecycle=hook, env=variables), "good"))
@@ -137,6 +138,35 @@ def test_failed_post_start_hook_stops_the_program(cluster: Server) -> None:
     found = container_status(cluster, lambda status: status["state"]["terminated"])
     assert found["state"]["terminated"]["exitCode"] == 143
     wait_until(lambda: "The postStart hook failed: the command exited with 1" in event_messages(cluster))
+
+
+def test_post_start_hook_holds_back_the_next_container(cluster: Server) -> None:
+    mounts = [{"name": "scratch", "mountPath": "/data"}]
+    hook = {"postStart": {"exec": {"command": ["sh", "-c", "sleep 0.3; echo hook > /data/file"]}}}
+    containers = [
+        shell(FOREVER, "proxy", lifecycle=hook, volumeMounts=mounts),
+        shell("cat /data/file", volumeMounts=mounts),
+    ]
+    cluster.apply(pod({}, containers=containers, volumes=[SCRATCH]))
+    assert wait_until(lambda: log(cluster, query="container=main")) == "hook\n"
+
+
+def test_status_of_the_response_to_a_hook_is_ignored(cluster: Server) -> None:
+    server = shell("import http.server as s; s.HTTPServer(('', 80), s.BaseHTTPRequestHandler).serve_forever()", "side")
+    server |= {"image": "python:3", "restartPolicy": "Always", "startupProbe": {"tcpSocket": {"port": 80}}}
+    cluster.apply(pod(shell(FOREVER, lifecycle={"postStart": {"httpGet": {"port": 80}}}), initContainers=[server]))
+    cluster.wait_for("Pod", "app", "Ready")
+    assert "501" in log(cluster, query="container=side")
+
+
+def test_ephemeral_container_is_not_restarted(cluster: Server) -> None:
+    cluster.apply(pod(shell(FOREVER), restartPolicy="Always"))
+    patch = {"spec": {"ephemeralContainers": [shell("exit 1", "debug")]}}
+    cluster.request("PATCH", "/api/v1/namespaces/default/pods/app/ephemeralcontainers", patch)
+    found = cluster.wait_for(
+        "Pod", "app", lambda obj: obj["status"]["ephemeralContainerStatuses"][0]["state"]["terminated"]
+    )
+    assert found["status"]["ephemeralContainerStatuses"][0]["restartCount"] == 0
 
 
 def test_pre_stop_hook_runs_before_the_signal(cluster: Server) -> None:

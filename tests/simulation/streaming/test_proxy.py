@@ -29,7 +29,7 @@ class Echo(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(content)
 
-    do_POST = do_DELETE = do_GET  # noqa: N815
+    do_HEAD = do_POST = do_DELETE = do_GET  # noqa: N815
 
     def log_message(self, *_: object) -> None:
         pass
@@ -61,8 +61,13 @@ def send(server: Server, method: str, path: str, body: str | None = None, **head
 @pytest.mark.parametrize("name", ["pods/web-0", "pods/http:web-0:8080", "services/web:80", "services/web:http"])
 @pytest.mark.parametrize("method", ["POST", "DELETE"])
 def test_request_reaches_the_pod(server: Server, name: str, method: str) -> None:
-    _, content = send(server, method, f"{name}/proxy/a%20b/?z=1", "body")
-    assert json.loads(content)[:3] == [method, "/a%20b/?z=1", "body"]
+    _, content = send(server, method, f"{name}/proxy/a%20b/?z&a=%2F;x", "body")
+    assert json.loads(content)[:3] == [method, "/a%20b/?z&a=%2F;x", "body"]
+
+
+def test_head(server: Server) -> None:
+    response, content = send(server, "HEAD", "pods/web-0/proxy/moved")
+    assert (response.status, content) == (302, b"")
 
 
 def test_pod_gets_no_credentials(server: Server) -> None:

@@ -21,6 +21,12 @@ from crdkit.simulation.supervision.runtime import KILLED, PrivateNetwork, Runtim
 from tests.support.programs import require_user_namespaces
 
 Shell = Callable[..., Awaitable[str]]
+AS_ANOTHER_USER = (
+    "test_writes_to_tmp_are_private_and_its_files_are_readable",
+    "test_read_only_root",
+    "test_first_process_has_the_log_and_none_of_the_variables_of_crdkit",
+    "test_pods_reach_each_other_and_nothing_else",
+)
 
 
 @pytest.fixture
@@ -91,7 +97,7 @@ def test_mount_below_tmp_stays_readable(in_tmp: Path) -> None:
         "import pathlib, sys; from crdkit.simulation.supervision import file_tree, namespaces\n"
         "namespaces.unshare(namespaces.Namespace.MOUNT); directory = pathlib.Path(sys.argv[1])\n"
         "namespaces.mount('tmpfs', directory); (directory / 'file').write_text('mounted')\n"
-        "tree = file_tree.FileTree(directory); tree.add_container_directories(); tree.enter()\n"
+        "tree = file_tree.FileTree(directory); tree.add_container_directories(); tree.enter(directory)\n"
         "(directory / 'new').touch(); print((directory / 'file').read_text())"
     )
     assert subprocess.check_output([sys.executable, "-c", code, in_tmp], text=True) == "mounted\n"
@@ -126,6 +132,35 @@ async def test_volume_hides_the_links_of_the_machine(shell: Shell, tmp_path: Pat
     (file := tmp_path / "file").write_text("mounted")
     mounts = [Mount(str(volume), str(outside_tmp)), Mount(str(file), f"{outside_tmp}/link/file")]
     assert await shell(f"cat {outside_tmp}/link/file", mounts=mounts) == "mounted"
+
+
+async def test_mount_replaces_a_file_of_the_other_type_in_tmp(shell: Shell, tmp_path: Path, in_tmp: Path) -> None:
+    (in_tmp / "file").write_text("machine")
+    (in_tmp / "directory").mkdir()
+    (in_tmp / "other").write_text("other")
+    (volume := tmp_path / "volume").mkdir()
+    (volume / "key").write_text("mounted ")
+    mounts = [Mount(str(volume), str(in_tmp / "file")), Mount(str(volume / "key"), str(in_tmp / "directory"))]
+    assert await shell(f"cd '{in_tmp}'; cat file/key directory other", mounts=mounts) == "mounted mounted other"
+    assert ((in_tmp / "file").read_text(), (in_tmp / "directory").is_dir()) == ("machine", True)
+
+
+async def test_first_process_has_the_log_and_none_of_the_variables_of_crdkit(shell: Shell) -> None:
+    assert await shell("echo log > /proc/1/fd/1; grep -c PYTEST /proc/1/environ >> /proc/1/fd/1") == "log\n0\n"
+
+
+@pytest.mark.slow
+def test_as_another_user_than_root(tmp_path: Path) -> None:
+    require_user_namespaces()
+    tests = [f"{__file__}::{name}" for name in AS_ANOTHER_USER]
+    command = ["unshare", "-U", "--map-user=1000", "--map-group=1000", sys.executable, "-m", "pytest", *tests]
+    result = subprocess.run(
+        [*command, f"--basetemp={tmp_path}/inner", "-p", "no:cacheprovider"],
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert f"{len(tests)} passed" in result.stdout, result.stdout
 
 
 async def test_program_that_does_not_exist(runtime: Runtime, network: PrivateNetwork, tmp_path: Path) -> None:

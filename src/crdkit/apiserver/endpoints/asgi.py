@@ -60,6 +60,7 @@ def _request(scope: Scope, receive: Receive) -> HttpRequest:
         client[0] if client else "",
         state.get("client_certificate"),
         state.get("abort"),
+        scope["query_string"],
     )
 
 

@@ -66,6 +66,8 @@ class HttpRequest:
     client_certificate: tuple[Mapping[str, Any], bytes] | None = None
     """The verified client certificate, as `ssl.SSLSocket.getpeercert` returns it: parsed, and in DER."""
     abort_connection: Callable[[], None] | None = None
+    raw_query: bytes = b""
+    """The query as a client has sent it over the network."""
 
     audit_id: str = ""
     kube: KubeVersion = DEFAULT

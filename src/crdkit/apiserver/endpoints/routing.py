@@ -76,7 +76,7 @@ class Router:
             allowed = request.method == "GET"
         else:
             exists = verbs = _verbs_at(kind, info, segments)
-            allowed = info.verb in verbs and request.method != "HEAD"
+            allowed = info.verb in verbs and (request.method != "HEAD" or info.subresource == "proxy")
         if not exists:
             raise self.not_found(info.path)
         if not allowed:

@@ -150,26 +150,29 @@ async def _apply_with_programs(
 ) -> bool:
     """Apply the manifests, wait for their programs, and return whether every object was stored. Raises `NotReady`.
 
-    An operator's custom resources wait until it is ready, since its webhooks would otherwise never see them.
+    An operator's custom resources wait until it is ready, since its webhooks would otherwise never see them. So do
+    the built-in objects that follow a webhook for their kind.
     """
     from crdkit.simulation.simulation import NotReady  # noqa: PLC0415 (start-up time)
 
-    first = [
-        manifest
-        for manifest in manifests
-        if not (isinstance(manifest.document, Document) and needs_operator(manifest.document.value, kube))
-    ]
+    values = [manifest.document.value if isinstance(manifest.document, Document) else None for manifest in manifests]
+    first = []
+    for manifest, value, follows_webhook in zip(
+        manifests, values, simulation.follow_their_webhook(values), strict=True
+    ):
+        if value is None or not (follows_webhook or needs_operator(value, kube)):
+            first.append(manifest)
     if not await _apply(applier, first):
         return False
-    has_custom_resources = len(first) < len(manifests)
+    has_later = len(first) < len(manifests)
     try:
         await simulation.wait_until_ready()
     except NotReady:  # A program may read a custom resource while it starts.
-        if not has_custom_resources or not await _apply(applier, manifests):
+        if not has_later or not await _apply(applier, manifests):
             raise
         await simulation.wait_after_early_resources()
         return True
-    if has_custom_resources:
+    if has_later:
         if not await _apply(applier, manifests):
             return False
         await simulation.wait_until_ready()  # The operator may have started more programs.

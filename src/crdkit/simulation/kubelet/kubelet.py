@@ -318,6 +318,10 @@ class PodKubelet(Machine):
         """Return whether anything stands behind a port at the address of a pod."""
         return port in dict(self.script.ports.newest_first(pod))
 
+    async def open_ports(self, pod: JsonObject) -> set[int]:
+        """Return the ports at the address of a pod that accept connections, or that a rule stands in for."""
+        return {port for port, _ in self.script.ports.newest_first(pod)}
+
     async def connect(
         self, pod: JsonObject, port: int, *, from_inside: bool = False
     ) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:

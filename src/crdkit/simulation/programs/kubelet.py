@@ -41,7 +41,7 @@ from crdkit.simulation.programs.containers.restarts import Restarts
 from crdkit.simulation.programs.crashes import Crashes
 from crdkit.simulation.programs.sandboxes.pool import SandboxPool
 from crdkit.simulation.programs.sandboxes.sandbox import Sandbox
-from crdkit.simulation.programs.sandboxes.variables import Sources
+from crdkit.simulation.programs.sandboxes.variables import Sources, with_expanded_probes
 from crdkit.simulation.reconciler import Environment
 from crdkit.simulation.supervision.network import Streams
 
@@ -155,6 +155,8 @@ class ProgramKubelet(PodKubelet):
             if len(self.sandboxes.open) >= MAX_PROGRAMS:
                 return self._wait_for_room(pod)
             self.queue.add(*self.sandboxes.create(key, pod, self.address_for(pod)))
+            if any(container.role == "init" and container.state.has_run for container in containers_of(pod)):
+                gaps.LOST_INIT.report(self, pod)  # The API does not let their status go back.
         sandbox = self.sandboxes.open[key]
         policies = self.informers[_NETWORK_POLICY].in_namespace(namespace_of(pod))
         for gap in omissions.gaps_of(pod, self.program_containers(pod), policies, is_isolated=sandbox.is_isolated):
@@ -184,7 +186,9 @@ class ProgramKubelet(PodKubelet):
             if claim := self.informers[CLAIM].get(namespace_of(pod), name):
                 claim_directories[volume["name"]] = self.sandboxes.directory / uid_of(claim)
         sources = self._sources(pod, sandbox)
-        await sandbox.volumes.update(volumes, claim_directories, sources, partial(self._request_token, pod))
+        request_token = partial(self._request_token, pod)
+        for message in await sandbox.volumes.update(volumes, claim_directories, sources, request_token):
+            self.warn(pod, "FailedMount", message)
 
     async def _request_token(self, pod: JsonObject, audiences: list[str], seconds: int) -> str:
         bound_object = {"apiVersion": "v1", "kind": "Pod", "name": name_of(pod), "uid": uid_of(pod)}
@@ -235,6 +239,8 @@ class ProgramKubelet(PodKubelet):
         if container.name not in sandbox.containers:
             restart_time = partial(self.restarts.restart_time, key)
             sandbox.containers[container.name] = ProgramContainer(restart_time, container.state.restarts)
+        if container.role == "ephemeral":
+            container = container._replace(policy="Never")
         launch = partial(self._launch, pod, container, program, sandbox)
         return sandbox.containers[container.name].run(container, grace_period(pod), self.clock.now(), launch)
 
@@ -256,16 +262,20 @@ class ProgramKubelet(PodKubelet):
     def _launch(
         self, pod: JsonObject, container: Container, program: Sequence[str], sandbox: Sandbox
     ) -> Process | Obstacle:
-        if sandbox.fault or sandbox.must_wait():
+        # A kubelet starts one container after another, and waits for the hook of each.
+        is_hook_running = any(not process.has_passed_post_start for process in sandbox.running())
+        if sandbox.fault or sandbox.must_wait() or is_hook_running:
             return "ContainerCreating", sandbox.fault
         if len(self.sandboxes.running()) >= MAX_PROGRAMS:
             return self._wait_for_room(pod)
         self.sandboxes.waiting.pop(self.key_of(pod), None)
         try:
             launch = sandbox.launch(program, container.spec, self._sources(pod, sandbox))
+            spec = with_expanded_probes(container.spec)
         except (OSError, ValueError) as error:
+            self.queue.add_after(self.key_of(pod), _RETRY_SECONDS)
             return "CreateContainerConfigError", str(error)
-        target = Target(container.spec, sandbox.address, sandbox.connect, partial(self._run_action, pod, container))
+        target = Target(spec, sandbox.address, sandbox.connect, partial(self._run_action, pod, container))
         on_change = partial(self._on_change, pod, container)
         context = Context(target, grace_period(pod), self.clock, self.skip_delays, on_change, partial(self.warn, pod))
         process = Process(launch, context)
@@ -318,6 +328,13 @@ class ProgramKubelet(PodKubelet):
     def can_connect(self, pod: JsonObject, port: int) -> bool:
         has_network = self.sandboxes.is_isolated and self.key_of(pod) in self.sandboxes.open
         return has_network or super().can_connect(pod, port)
+
+    @override
+    async def open_ports(self, pod: JsonObject) -> set[int]:
+        ports = await super().open_ports(pod)
+        if sandbox := self.sandboxes.open.get(self.key_of(pod)):
+            ports |= await sandbox.open_ports()
+        return ports
 
     @override
     async def connect(self, pod: JsonObject, port: int, *, from_inside: bool = False) -> Streams:

@@ -9,12 +9,12 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation import gaps
 from crdkit.simulation.objects import selects
 from crdkit.simulation.programs.sandboxes import mounts
+from crdkit.simulation.programs.sandboxes.variables import PROBES
 from crdkit.simulation.programs.sandboxes.volumes import PROJECTED
 from crdkit.simulation.supervision.file_tree import Mount
 
 _PROVIDED_VOLUMES: Final = (*PROJECTED, "emptyDir", "persistentVolumeClaim", "ephemeral")
 _SHARED_NAMESPACES: Final = ("hostNetwork", "hostPID", "hostIPC", "shareProcessNamespace")
-_PROBES: Final = ("startupProbe", "readinessProbe", "livenessProbe")
 
 
 def gaps_of(
@@ -50,7 +50,7 @@ def _container_gaps(container: JsonObject, *, is_isolated: bool) -> Iterator[gap
         yield gaps.PROGRAM_LIMITS
     if any(port.get("hostPort") for port in container.get("ports", ())):
         yield gaps.PROGRAM_NAMESPACES
-    if any("grpc" in container.get(probe, ()) for probe in _PROBES):
+    if any("grpc" in container.get(probe, ()) for probe in PROBES):
         yield gaps.PROGRAM_GRPC_PROBE
     if container.get("stdin") or container.get("tty"):
         yield gaps.PROGRAM_TERMINAL

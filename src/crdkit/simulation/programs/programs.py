@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Collection, Iterator
 from typing import Final
 
 from crdkit.apiserver.endpoints.messages import Handler, HttpRequest, HttpResponse
@@ -53,16 +53,18 @@ class RunningPrograms:
         """Return the ``host:port`` of a program behind a webhook's Service, as `webhooks.resolve` does."""
         return await webhooks.resolve(self.kubelet, service)
 
-    async def wait_until_ready(self, *, skip_delays: bool) -> list[Problem]:
+    async def wait_until_ready(self, tolerated: Collection[str], *, skip_delays: bool) -> list[Problem]:
         """Wait until the programs are ready, and return the problems that remain.
 
-        With ``skip_delays``, probes do not wait for their initial delay.
+        With ``skip_delays``, probes do not wait for their initial delay. Warnings about the subjects in ``tolerated``
+        are not waited for.
         """
         if self.kubelet.restarts.supervised is not None:
             return []  # The tool that restarts the programs also decides when they are ready.
         if errors := list(self._impossible_routes()):
             return [Problem(error, 0) for error in errors]
-        return await Startup(self.kubelet, self._requests, self._settle).wait_until_ready(skip_delays=skip_delays)
+        startup = Startup(self.kubelet, self._requests, self._settle)
+        return await startup.wait_until_ready(tolerated, skip_delays=skip_delays)
 
     async def wait_for_webhooks(self) -> list[Problem]:
         """Wait only until the webhooks of programs work, or no program is running. Return their problems."""

@@ -6,6 +6,7 @@ See https://kubernetes.io/docs/tasks/access-application-cluster/access-cluster-s
 from __future__ import annotations
 
 import random
+import string
 from collections.abc import AsyncIterator
 from contextlib import ExitStack, closing, suppress
 from typing import Final, NamedTuple
@@ -44,7 +45,7 @@ async def proxy(kubelet: PodKubelet, request: HttpRequest, open_streams: set[Wat
     destination = _destination(kubelet, request)
     _check_is_simulated(kubelet, request, destination)
     prefix, path = _split_path(request.path)
-    query = urlencode(request.query, doseq=True)
+    query = quote(request.raw_query, safe=string.punctuation) or urlencode(request.query, doseq=True)
     suffix = f"?{query}" if query else ""
     if not path and request.method in ("GET", "HEAD"):  # so that a page's relative links work
         return HttpResponse(b"", 301, content_type="", headers=[("Location", f"{prefix}/{suffix}")])

@@ -17,7 +17,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from crdkit.simulation.supervision import messages
+from crdkit.simulation.supervision import messages, namespaces
 from crdkit.simulation.supervision.file_tree import FileTree, Mount
 
 _FORWARDED_SIGNALS: Final = (
@@ -60,9 +60,12 @@ def run(spec: ContainerSpec, control: socket.socket, output: int) -> None:
     for path in spec.empty_directories:
         tree.add_empty_directory(path)
     tree.add_volumes([Mount(*mount) for mount in spec.mounts], spec.keep)
-    tree.enter(is_read_only=spec.has_read_only_root)
-    Path(spec.working_directory).mkdir(parents=True, exist_ok=True)
-    os.chdir(spec.working_directory)
+    tree.enter(Path(spec.working_directory), is_read_only=spec.has_read_only_root)
+    # Hooks often write to /proc/1/fd/1, which they may only open if this process has no more privileges than they.
+    os.dup2(output, 1)
+    os.dup2(output, 2)
+    if os.getuid() != 0:
+        namespaces.drop_capabilities()
     init = _Init(spec, control, output)
     messages.send(control, {"pid": pid})
     status = init.supervise()

@@ -52,6 +52,10 @@ class FileTree:
         """The paths that differ from the machine's, each with the function that sets it up at a mount point."""
         self._volumes: dict[Path, Mount] = {}
         self._writable: list[Path] = []
+        self._known: set[Path] = set()
+        """Paths that the program needs, and their parents."""
+        self._in_the_way: set[Path] = set()
+        """The machine's files where a mount needs a directory, and its directories where a mount needs a file."""
 
     def add_container_directories(self) -> None:
         """Add a container's own /dev and /proc, and make writes to the temporary directories private."""
@@ -76,22 +80,30 @@ class FileTree:
             resolved[path] = target
             self._volumes[target] = mount
             self._layers[target] = partial(_bind, Path(mount.source))
+            existing = next(candidate for candidate in (target, *target.parents) if os.path.lexists(candidate))
+            needs_directory = existing != target or Path(mount.source).is_dir()
+            if existing.is_dir() != needs_directory:
+                self._in_the_way.add(existing)
         for path in sorted(map(Path, keep)):
+            self._known.update([path, *path.parents])
             outer = next((parent for parent in path.parents if parent in self._layers), None)
             if outer in self._volumes and path not in self._layers:
                 self._layers[path] = partial(self._show_privately, path)
 
-    def enter(self, *, is_read_only: bool = False) -> None:
-        """Make the tree this process's root. With ``is_read_only``, only volumes and /dev can be written."""
+    def enter(self, working_directory: Path, *, is_read_only: bool = False) -> None:
+        """Make the tree this process's root. With ``is_read_only``, only volumes and /dev can be written.
+
+        The working directory is created if it is missing from a volume or a temporary directory.
+        """
+        self._known.update([working_directory, *working_directory.parents])
         _mount_memory(self._root)
         _mount_memory(self._overlays)
         namespaces.change_mount(self._root, MountFlag.UNBINDABLE)  # Otherwise the tree would contain itself.
         self._mirror(Path("/"))
         for path, set_up in sorted(self._layers.items()):
-            point = self._point(path)
-            if point.resolve() != point:
-                raise ValueError(f"{path} is behind a symbolic link in a volume")
-            set_up(point)
+            set_up(self._point_without_links(path))
+        if not self._point(working_directory).exists():
+            self._point_without_links(working_directory).mkdir(parents=True)
         if is_read_only:
             namespaces.set_read_only(self._root, recursive=True)
             for point in self._writable:
@@ -103,14 +115,24 @@ class FileTree:
         # After a plain chroot, the program could not create user namespaces of its own.
         namespaces.change_mount(Path("/"), MountFlag.MOVE, Path())
         os.chroot(".")
+        os.chdir(working_directory)
 
     def _point(self, path: Path) -> Path:
         return self._root / path.relative_to("/")
 
+    def _point_without_links(self, path: Path) -> Path:
+        """Return the point at which to create a path. A symbolic link could lead it to the machine's files."""
+        point = self._point(path)
+        if point.resolve() != point:
+            raise ValueError(f"{path} is behind a symbolic link in a volume")
+        return point
+
     def _mirror(self, directory: Path) -> None:
         """Make the entries of one of the machine's directories appear in a new directory in memory."""
         on_the_way = {parent for path in self._layers for parent in path.parents}
-        for entry in set(directory.glob("*")) - self._layers.keys():
+        # The user may be allowed to pass through a directory such as /home, but not to list it.
+        known = {path for path in on_the_way | self._known if path.parent == directory and path != directory}
+        for entry in (set(directory.glob("*")) | known) - self._layers.keys():
             point = self._point(entry)
             with contextlib.suppress(FileNotFoundError, PermissionError):  # It has gone, or the user cannot use it.
                 if entry.is_symlink():
@@ -118,16 +140,16 @@ class FileTree:
                 elif entry in on_the_way:
                     point.mkdir()
                     self._mirror(entry)
-                else:
+                elif entry.exists():
                     _bind(entry, point)
 
     def _overlay(self, directory: Path, point: Path) -> None:
         """Show a directory of the machine at a mount point, and keep what is written to it in memory."""
         point.mkdir(parents=True, exist_ok=True)
-        if any(directory in mounted.parents for mounted in self._machine_mounts):
-            # An overlay cannot show the mounts below its directory, so each entry gets its own.
+        if any(directory in path.parents for path in (*self._machine_mounts, *self._in_the_way)):
+            # An overlay can neither show the mounts below its directory nor leave an entry out, so each gets its own.
             namespaces.mount("tmpfs", point, _SIZE)
-            for entry in directory.iterdir():
+            for entry in set(directory.iterdir()) - self._in_the_way:
                 with contextlib.suppress(FileNotFoundError, PermissionError):
                     if entry.is_symlink():
                         (point / entry.name).symlink_to(entry.readlink())

@@ -62,9 +62,7 @@ def main(request_file: str) -> int:
 
 
 def _mount(staging: Path, mounts: Sequence[Mount]) -> None:
-    working_directory = Path.cwd()
     namespaces.unshare(namespaces.Namespace.MOUNT)
     tree = FileTree(staging)
     tree.add_volumes(mounts)
-    tree.enter()
-    os.chdir(working_directory)
+    tree.enter(Path.cwd())

@@ -48,9 +48,19 @@ def main(lifeline: int, temporary: str, arguments: list[str]) -> int:
             os.kill(program.pid, request[0])
     _stop_descendants(program)
     if temporary and request == b"":
-        shutil.rmtree(temporary, ignore_errors=True)
+        _remove(temporary)
     status = -signal.SIGKILL if program.returncode is None else program.returncode
     return status if status >= 0 else 128 - status
+
+
+def _remove(directory: str) -> None:
+    """Delete a directory tree, including directories that are not writable, as in Go's module cache."""
+    for parent, names, _ in os.walk(directory):
+        for path in (Path(parent, name) for name in names):
+            with contextlib.suppress(OSError):  # Another keeper has deleted it.
+                if not path.is_symlink():
+                    path.chmod(0o700)
+    shutil.rmtree(directory, ignore_errors=True)
 
 
 def _prctl(option: int, value: int) -> None:

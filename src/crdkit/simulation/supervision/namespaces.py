@@ -17,6 +17,7 @@ _AT_RECURSIVE: Final = 0x8000
 _MOUNT_ATTR_RDONLY: Final = 1
 _SYS_MOUNT_SETATTR: Final = 442
 _PR_SET_CHILD_SUBREAPER: Final = 36
+_CAPABILITY_VERSION: Final = 0x20080522
 _LIBC: Final = ctypes.CDLL(None, use_errno=True)
 
 
@@ -76,6 +77,12 @@ def join(pid: int) -> None:
 def adopt_orphans() -> None:
     """Make this process the parent of its descendants whose own parent exits."""
     _check(_LIBC.prctl(_PR_SET_CHILD_SUBREAPER, ctypes.c_ulong(1), 0, 0, 0))
+
+
+def drop_capabilities() -> None:
+    """Give up the capabilities that this process has got with its user namespace. See capset(2)."""
+    header = (ctypes.c_uint32 * 2)(_CAPABILITY_VERSION, 0)
+    _check(_LIBC.capset(header, (ctypes.c_uint32 * 6)()))
 
 
 def mount(file_system: str, point: Path, options: str = "", flags: int = 0) -> None:

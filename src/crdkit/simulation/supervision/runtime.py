@@ -46,8 +46,10 @@ class Runtime:
         channel.settimeout(_SEND_SECONDS)
         with theirs:
             command = helper_command("runtime_process", str(theirs.fileno()), str(temporary or ""))
+            # A program can read the variables of its container's first process, which inherits these.
+            variables = {name: os.environ[name] for name in ("LD_LIBRARY_PATH",) if name in os.environ}
             process = subprocess.Popen(  # noqa: S603, ASYNC220
-                command, stdin=subprocess.DEVNULL, pass_fds=[theirs.fileno()], start_new_session=True
+                command, env=variables, stdin=subprocess.DEVNULL, pass_fds=[theirs.fileno()], start_new_session=True
             )
         runtime = cls(channel, process)
         async with contextlib.AsyncExitStack() as cleanup:

@@ -96,7 +96,8 @@ def test_custom_resources_are_applied_once_the_webhook_is_up(cluster: Server) ->
 def test_wrong_target_port_is_refused(cluster: Server) -> None:
     cluster.apply(operator(target_port=9444))
     cluster.wait_for("Deployment", "hook", "Available")
-    assert ":9444: connect: connection refused" in rejection(cluster)
+    response = cluster.request("POST", "/api/v1/namespaces/default/configmaps", CHECKED)
+    assert ":9444: connect: connection refused" in response.body["message"]
 
 
 def test_program_that_listens_on_loopback_fails_its_probe(cluster: Server) -> None:
@@ -135,6 +136,18 @@ def test_service_and_pod_can_be_created_later(cluster: Server) -> None:
     wait_for_log(cluster, "late-")
     cluster.patch("Service", "late", {"spec": {"selector": {"app": "other"}}})
     wait_until(lambda: log(cluster).endswith("ConnectionRefusedError\n"))
+
+
+def test_service_refuses_connections_until_its_target_port_is_open(cluster: Server) -> None:
+    wait = "import os, time\nwhile not os.path.exists('/config/open'): time.sleep(0.02)\n"
+    container = python(wait + SERVE_HOSTNAME, volumeMounts=[{"name": "a", "mountPath": "/config"}])
+    volume = {"name": "a", "configMap": {"name": "a", "optional": True}}
+    cluster.apply([service("db", sessionAffinity="ClientIP"), workload("db", container, volumes=[volume])])
+    cluster.wait_for("Deployment", "db", "Available")
+    assert connect(cluster, "db") == "ConnectionRefusedError"
+    cluster.apply(resource("ConfigMap", "a", data={"open": ""}))
+    assert wait_until(lambda: connect(cluster, "db").removeprefix("ConnectionRefusedError")).startswith("db-")
+    assert "session affinity" in cluster.simulation.gaps()[0]
 
 
 def test_pods_of_a_headless_service_have_names(cluster: Server) -> None:

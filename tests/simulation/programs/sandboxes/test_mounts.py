@@ -77,6 +77,8 @@ def test_read_only_root_includes_home_but_not_a_volume_at_tmp(cluster: Server) -
 def test_working_directory_applies_if_it_is_in_a_volume(cluster: Server) -> None:
     container = shell("pwd", volumeMounts=[{"name": "scratch", "mountPath": "/data"}])
     assert output(cluster, pod(container | {"workingDir": "/data/new"}, "a", volumes=[SCRATCH])) == "/data/new\n"
+    read_only = container | {"workingDir": "/tmp/no/such", "securityContext": {"readOnlyRootFilesystem": True}}
+    assert output(cluster, pod(read_only, "read-only", volumes=[SCRATCH])) == "/tmp/no/such\n"
     assert cluster.simulation.gaps() == []
     assert output(cluster, pod(container | {"workingDir": "/app"}, "b", volumes=[SCRATCH])) == f"{Path.cwd()}\n"
     assert "working directory" in cluster.simulation.gaps()[0]

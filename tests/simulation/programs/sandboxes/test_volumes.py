@@ -92,9 +92,23 @@ def test_secret_is_updated_in_a_running_pod(cluster: Server) -> None:
         wait_for_log(cluster, value)
 
 
+def test_volume_keeps_its_files_if_its_source_is_deleted(cluster: Server) -> None:
+    cluster.apply([resource("ConfigMap", name, data={"k": name}) for name in "ab"])
+    container = shell("while sleep 0.05; do echo $(cat /a/k /b/k); done")
+    container["volumeMounts"] = [{"name": name, "mountPath": f"/{name}"} for name in "ab"]
+    cluster.apply(pod(container, volumes=[{"name": name, "configMap": {"name": name}} for name in "ab"]))
+    wait_for_log(cluster, "ab")
+    cluster.delete("ConfigMap", "a")
+    cluster.apply(resource("ConfigMap", "b", data={"k": "new"}))
+    wait_for_log(cluster, "anew")
+    assert "FailedMount" in [event["reason"] for event in cluster.list("Event")]
+
+
 def test_claim_outlives_its_pod(cluster: Server) -> None:
     spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
     cluster.apply(resource("PersistentVolumeClaim", "data", spec=spec))
     container = shell("echo x >> /data/file; cat /data/file", volumeMounts=[{"name": "a", "mountPath": "/data"}])
     volume = {"name": "a", "persistentVolumeClaim": {"claimName": "data"}}
     assert [output(cluster, pod(container, name, volumes=[volume])) for name in "ab"] == ["x\n", "x\nx\n"]
+    volume["persistentVolumeClaim"] = {"claimName": "data", "readOnly": True}
+    assert "Read-only file system" in output(cluster, pod(container, volumes=[volume]))

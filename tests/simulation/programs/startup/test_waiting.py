@@ -137,6 +137,34 @@ def test_custom_resource_waits_for_the_programs_of_an_earlier_call(cluster: Serv
         cluster.apply(sample)
 
 
+@pytest.mark.parametrize("is_one_call", [False, True])
+def test_built_in_object_waits_for_the_webhook_that_it_follows(cluster: Server, is_one_call: bool) -> None:
+    manifests = operator()
+    manifests[-1]["webhooks"][0]["failurePolicy"] = "Ignore"
+    if not is_one_call:
+        cluster.apply(manifests)
+    with pytest.raises(Rejected, match="rejected with"):
+        cluster.apply([*manifests, CHECKED] if is_one_call else CHECKED)
+
+
+def test_replica_that_stands_by_is_waited_for_only_once(own_server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    probe = {"exec": {"command": ["sh", "-c", "test $HOSTNAME = app-0"]}}
+    own_server.apply(workload("app", shell("exec sleep 600", readinessProbe=probe), "StatefulSet", replicas=2))
+    monkeypatch.setattr("crdkit.simulation.programs.startup.problems.LONG_WAIT", 1)
+    own_server.checkpoint()
+    monkeypatch.setattr("crdkit.simulation.programs.startup.problems.LONG_WAIT", 600)
+    own_server.reset()
+    assert sum("app-1 container main is not ready" in line for line in own_server.simulation.setup_warnings()) == 1
+
+
+def test_reset_reports_init_containers_that_cannot_run_again(own_server: Server) -> None:
+    own_server.apply(pod(shell(FOREVER), initContainers=[shell("true", "first")]))
+    own_server.checkpoint()
+    assert own_server.simulation.gaps() == []
+    own_server.reset()
+    assert "its init containers do not run again" in own_server.simulation.gaps()[0]
+
+
 @pytest.mark.parametrize("exit_code", [0, 1])
 def test_program_may_exit_a_few_times(cluster: Server, exit_code: int) -> None:
     manifests = operator_with_sample()

@@ -39,6 +39,8 @@ class Failure(NamedTuple):
 
     message: str
     is_permanent: bool = False
+    has_response: bool = False
+    """Whether an HTTP request has worked, and only its status is that of an error."""
 
 
 async def perform(handler: JsonObject, target: Target, timeout_seconds: float | None = None) -> Failure | None:
@@ -108,7 +110,7 @@ async def _get(action: JsonObject, host: str, port: int, target: Target) -> Fail
             await exchange.send("GET", quote(path, safe=string.punctuation), list(headers.items()))
             await _discard_body(exchange)
         if not 200 <= exchange.status < 400:
-            return Failure(f"HTTP probe failed with statuscode: {exchange.status}")
+            return Failure(f"HTTP probe failed with statuscode: {exchange.status}", has_response=True)
         location = exchange.header("location")
         if exchange.status < 300 or not location:
             return None

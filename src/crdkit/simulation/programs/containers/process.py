@@ -70,6 +70,7 @@ class Process:
         self._context = context
         self.container: JsonObject = context.target.container
         self.output = Output()
+        self.has_passed_post_start = "postStart" not in self.container.get("lifecycle", {})
         self.is_started = False
         self.is_ready = False
         self.is_stopping = False
@@ -194,7 +195,8 @@ class Process:
     async def _run_hook(self, name: str, reason: str) -> str:
         """Run a lifecycle hook, if the container has it. Return a message if it fails, and report that."""
         hook = self.container.get("lifecycle", {}).get(name)
-        if hook is None or (failure := await actions.perform(hook, self._context.target)) is None:
+        failure = await actions.perform(hook, self._context.target) if hook else None
+        if failure is None or failure.has_response:  # A kubelet ignores the status of the response to a hook.
             return ""
         message = f"The {name} hook failed: {failure.message}"
         self._context.warn(reason, message)
@@ -207,6 +209,8 @@ class Process:
             self.stop_reason = message
             self.stop(self._context.grace_seconds)
             return
+        self.has_passed_post_start = True
+        self._context.on_change(self)
         if not await self._passes_startup_probe():
             self._stop_after("startupProbe")
             return

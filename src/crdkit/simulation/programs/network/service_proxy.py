@@ -6,14 +6,14 @@ import asyncio
 import random
 from collections.abc import Iterator
 from functools import partial
-from typing import Final
+from typing import Final, NamedTuple
 
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation import gaps
 from crdkit.simulation.kubelet.kubelet import PodKubelet
-from crdkit.simulation.objects import ENDPOINT_SLICE, SERVICE, labels_of, name_of, namespace_of
+from crdkit.simulation.objects import ENDPOINT_SLICE, SERVICE, labels_of, name_of, namespace_of, uid_of
 from crdkit.simulation.programs.network.node import Node
 from crdkit.simulation.programs.options import Programs
 from crdkit.simulation.reconciler import Environment, Reconciler
@@ -23,10 +23,22 @@ from crdkit.simulation.supervision.network import Dial, Streams
 
 MAX_LISTENERS: Final = 500
 """The most ports of Services that accept connections."""
+_SHORTEST_PAUSE: Final = 0.025
+_LONGEST_PAUSE: Final = 1.0
+"""The bounds of the growing pause, in seconds, between checks of whether a program has opened a target port."""
+
+
+class _Backend(NamedTuple):
+    dial: Dial
+    pod: JsonObject | None = None
+    port: int = 0
 
 
 class ServiceProxy(Reconciler):
-    """Listens on each port of a Service while an endpoint can take connections. Other ports refuse them."""
+    """Listens on each port of a Service while an endpoint listens on its target. Other ports refuse connections.
+
+    A relay has to accept a connection before it can try the endpoint, and a client would take that for success.
+    """
 
     kind = SERVICE
     component = "kube-proxy"
@@ -39,6 +51,7 @@ class ServiceProxy(Reconciler):
         self._programs = programs
         self._listeners: dict[str, dict[tuple[str, int], asyncio.Server]] = {}
         """The listeners of each Service by its storage key, and then by their address and port."""
+        self._pauses: dict[str, float] = {}
         node.on_start.append(self._sync_all)
 
     @override
@@ -56,7 +69,7 @@ class ServiceProxy(Reconciler):
             return
         key = self.key_of(obj)
         address = cluster_ip(obj)
-        wanted = {(address, port["port"]) for port in self._served_ports(obj)} if address else set()
+        wanted = {(address, port) for port in await self._open_ports(obj)} if address else set()
         self._stop_listening(key, keep=wanted)
         listeners = self._listeners.setdefault(key, {})
         for _, port in wanted - listeners.keys():
@@ -73,9 +86,12 @@ class ServiceProxy(Reconciler):
     async def sync_absent(self, key: str) -> None:
         self._stop_listening(key, keep=set())
         self._listeners.pop(key, None)
+        self._pauses.pop(key, None)
 
     def _service_of(self, endpoint_slice: JsonObject) -> list[JsonObject | None]:
-        return [self.objects.get(namespace_of(endpoint_slice), labels_of(endpoint_slice).get(SERVICE_NAME_LABEL, ""))]
+        key = self.objects.key(namespace_of(endpoint_slice), labels_of(endpoint_slice).get(SERVICE_NAME_LABEL, ""))
+        self._pauses.pop(key, None)  # A new endpoint may open its port soon.
+        return [self.objects.at(key)]
 
     async def _sync_all(self) -> None:
         self.queue_all()
@@ -87,32 +103,64 @@ class ServiceProxy(Reconciler):
             assert self._node.network is not None
             self._node.network.stop_listening(listeners.pop(address))
 
-    def _served_ports(self, service: JsonObject) -> Iterator[JsonObject]:
+    async def _open_ports(self, service: JsonObject) -> set[int]:
+        """Return the ports of a Service that lead to an open port. If one may still open, look again later."""
+        pod_ports: dict[str, set[int]] = {}
+        ports = set()
+        may_open = False
         for port in service["spec"].get("ports", ()):
-            if not any(self._backends(service, port)):
-                continue
-            if port["protocol"] == "TCP":
-                yield port
-            else:
+            backends = list(self._backends(service, port))
+            if backends and service["spec"].get("sessionAffinity") == "ClientIP":
+                gaps.SESSION_AFFINITY.report(self, service)
+            if backends and port["protocol"] != "TCP":
                 gaps.DATAGRAM_SERVICE.report(self, service)
+            elif await self._any_is_open(backends, pod_ports):
+                ports.add(port["port"])
+            elif backends:
+                may_open = True
+        if may_open:
+            key = self.key_of(service)
+            pause = self._pauses.get(key, _SHORTEST_PAUSE)
+            self._pauses[key] = min(1.05 * pause, _LONGEST_PAUSE)
+            self.queue.add_after(key, pause)
+        return ports
 
-    def _backends(self, service: JsonObject, port: JsonObject) -> Iterator[Dial]:
-        """Yield a way to connect to each endpoint of a Service's port that something stands behind."""
+    async def _any_is_open(self, backends: list[_Backend], pod_ports: dict[str, set[int]]) -> bool:
+        """Return whether a backend accepts connections. ``pod_ports`` collects the open ports of pods, by UID."""
+        for _, pod, port in backends:
+            if pod is None:
+                return True
+            if uid_of(pod) not in pod_ports:
+                pod_ports[uid_of(pod)] = await self._kubelet.open_ports(pod)
+            if port in pod_ports[uid_of(pod)]:
+                return True
+        return False
+
+    def _backends(self, service: JsonObject, port: JsonObject) -> Iterator[_Backend]:
+        """Yield the endpoints of a Service's port that something stands behind."""
         if (namespace_of(service), name_of(service)) == ("default", "kubernetes"):
-            yield partial(asyncio.open_connection, *self._programs.api)
+            yield _Backend(partial(asyncio.open_connection, *self._programs.api))
             return
         routes = {(route.name, route.port): route for route in self._programs.routes}
         for endpoint in ready_endpoints(self.informers, service):
             target_port = endpoint.ports.get(port.get("name", ""), 0)
             if route := routes.get((endpoint.address, target_port)):
-                yield partial(self._node.connect_outside, route)
+                yield _Backend(partial(self._node.connect_outside, route))
             elif target_port and endpoint.pod and self._kubelet.can_connect(endpoint.pod, target_port):
-                yield partial(self._kubelet.connect, endpoint.pod, target_port)
+                yield _Backend(partial(self._kubelet.connect, endpoint.pod, target_port), endpoint.pod, target_port)
 
     async def _dial(self, key: str, number: int) -> Streams:
         """Connect to a random endpoint of a Service's port. Raises `LookupError` or `OSError`."""
         service = self.objects.at(key) or {"spec": {}}
-        for port in service["spec"].get("ports", ()):
-            if (port["port"], port["protocol"]) == (number, "TCP") and (dials := list(self._backends(service, port))):
-                return await random.choice(dials)()  # noqa: S311
-        raise LookupError("the Service has no endpoints")
+        ports = [
+            port for port in service["spec"].get("ports", ()) if (port["port"], port["protocol"]) == (number, "TCP")
+        ]
+        backends = [backend for port in ports for backend in self._backends(service, port)]
+        if not backends:
+            raise LookupError("the Service has no endpoints")
+        try:
+            return await random.choice(backends).dial()  # noqa: S311
+        except ConnectionRefusedError:  # The program has closed its port, so the Service should refuse too.
+            self._pauses.pop(key, None)
+            self.queue.add(key)
+            raise

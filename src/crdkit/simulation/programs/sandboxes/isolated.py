@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 import re
 from collections.abc import Mapping, Sequence
@@ -21,6 +22,7 @@ from crdkit.simulation.programs.sandboxes.sandbox import Invocation, Sandbox
 from crdkit.simulation.programs.sandboxes.variables import with_machine_variables
 from crdkit.simulation.supervision.container_init import ContainerSpec
 from crdkit.simulation.supervision.file_tree import Mount
+from crdkit.simulation.supervision.listeners import listening_addresses
 from crdkit.simulation.supervision.network import LOOPBACK, Streams
 from crdkit.simulation.supervision.runtime import PrivateNetwork
 
@@ -39,7 +41,7 @@ class IsolatedSandbox(Sandbox):
         self._node = node
         self._uses_host_network = pod["spec"].get("hostNetwork", False)
         self._network: PrivateNetwork | None = None
-        self._pod_mounts: list[Mount] = []
+        self._resolver_files: list[Mount] = []
 
     @override
     async def open(self, pod: JsonObject) -> None:
@@ -49,8 +51,7 @@ class IsolatedSandbox(Sandbox):
         for name, content in files.items():
             (self.directory / name).write_text(content, encoding="utf-8")
         (self.directory / "shm").mkdir(exist_ok=True)
-        self._pod_mounts = [Mount(str(self.directory / name), f"/etc/{name}", is_read_only=True) for name in files]
-        self._pod_mounts.append(Mount(str(self.directory / "shm"), "/dev/shm"))  # noqa: S108
+        self._resolver_files = [Mount(str(self.directory / name), f"/etc/{name}") for name in files]
         self._network = await self._node.add_pod(pod, self.address)
 
     @override
@@ -72,6 +73,15 @@ class IsolatedSandbox(Sandbox):
     @override
     def exposes(self, pod: JsonObject, port: int) -> bool:
         return 0 < port < 2**16
+
+    @override
+    async def open_ports(self) -> set[int]:
+        pids = [pid for process in self.running() for pid in process.pids]
+        if not pids:
+            return set()
+        listening = await asyncio.to_thread(listening_addresses, pids[0])
+        reachable = ("0.0.0.0", "::", self.address, f"::ffff:{self.address}")  # noqa: S104
+        return {port for host, port in listening if host in reachable}
 
     @override
     def own_address(self) -> str:
@@ -100,11 +110,15 @@ class IsolatedSandbox(Sandbox):
         variables = with_machine_variables(invocation.variables, program[0])
         variables["HOME"] = mounts.home_directory(invocation.variables, invocation.mounts) or _HOME
         empty_directories = [_HOME]
-        if (Path.home() / ".kube").is_dir():  # Java finds the user's real clusters there, whatever HOME says.
-            empty_directories.append(str(Path.home() / ".kube"))
+        own_clusters = Path.home() / ".kube"  # Java finds these, whatever HOME says.
+        if own_clusters.is_dir() and not any(own_clusters.is_relative_to(mount.target) for mount in invocation.mounts):
+            empty_directories.append(str(own_clusters))
         termination_log = invocation.directory / "termination-log"
         termination_log.write_bytes(b"")
-        own_mounts = [*self._pod_mounts, Mount(str(termination_log), _termination_path(container))]
+        has_read_only_root = container.get("securityContext", {}).get("readOnlyRootFilesystem", False)
+        own_mounts = [mount._replace(is_read_only=has_read_only_root) for mount in self._resolver_files]
+        own_mounts.append(Mount(str(self.directory / "shm"), "/dev/shm"))  # noqa: S108
+        own_mounts.append(Mount(str(termination_log), _termination_path(container)))
         spec = ContainerSpec(
             arguments=[*program, *invocation.arguments],
             environment=variables,
@@ -114,7 +128,7 @@ class IsolatedSandbox(Sandbox):
             mounts=[*own_mounts, *invocation.mounts],  # The last mount at a path wins.
             keep=mounts.program_files(program),
             empty_directories=empty_directories,
-            has_read_only_root=container.get("securityContext", {}).get("readOnlyRootFilesystem", False),
+            has_read_only_root=has_read_only_root,
         )
         return Launch(partial(self._node.run, spec, self._network), partial(_read_message, termination_log))
 

@@ -54,7 +54,7 @@ class Sandbox(ABC):
         """The reason why no program can start, such as a volume that is incomplete."""
         self._machine = Network()
         self._local_ports: dict[int, int] = {}
-        self._open_ports: set[int] = set()
+        self._reached_ports: set[int] = set()
 
     @abstractmethod
     async def open(self, pod: JsonObject) -> None:
@@ -84,6 +84,10 @@ class Sandbox(ABC):
     def _launch(self, invocation: Invocation) -> Launch:
         """Prepare the files that a program needs, and return the means to start it."""
 
+    async def open_ports(self) -> set[int]:
+        """Return the TCP ports on which other pods can reach this one's programs at the moment."""
+        return set()
+
     def is_superseded(self) -> bool:
         """Return whether another pod runs this pod's programs instead."""
         return False
@@ -106,7 +110,7 @@ class Sandbox(ABC):
                 raise ValueError("an argument or variable contains a null byte")
         directory = self.directory / "containers" / container["name"]
         directory.mkdir(parents=True, exist_ok=True)
-        self._open_ports.clear()
+        self._reached_ports.clear()
         return self._launch(Invocation(program, container, arguments, variables, mounts, directory))
 
     def running(self) -> list[Process]:
@@ -116,10 +120,10 @@ class Sandbox(ABC):
     async def local_port(self, port: int) -> int:
         """Return a port on the machine's loopback that leads to a port of the pod. Raises `OSError` if it is closed."""
         dial = partial(self.connect, self.address, port)
-        if port not in self._open_ports:  # A relay cannot pass on that a connection was refused.
+        if port not in self._reached_ports:  # A relay cannot pass on that a connection was refused.
             _, writer = await dial()
             writer.close()
-            self._open_ports.add(port)
+            self._reached_ports.add(port)
         if port not in self._local_ports:
             listener = await self._machine.relay(LOOPBACK, 0, dial)
             self._local_ports[port] = listener.sockets[0].getsockname()[1]

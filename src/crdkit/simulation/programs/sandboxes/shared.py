@@ -6,6 +6,7 @@ import asyncio
 import os
 import re
 import shutil
+import socket
 from collections.abc import Mapping, Sequence
 from functools import partial
 from io import FileIO
@@ -21,7 +22,7 @@ from crdkit.simulation.kubelet.pod_status import containers_of
 from crdkit.simulation.objects import SERVICE, namespace_of, uid_of
 from crdkit.simulation.programs.containers.process import Launch
 from crdkit.simulation.programs.sandboxes.sandbox import Invocation, Sandbox
-from crdkit.simulation.programs.sandboxes.variables import with_machine_variables
+from crdkit.simulation.programs.sandboxes.variables import PROBES, with_machine_variables
 from crdkit.simulation.programs.sandboxes.volumes import inside
 from crdkit.simulation.services import selects_pod
 from crdkit.simulation.supervision.command import Command
@@ -109,6 +110,8 @@ class SharedSandbox(Sandbox):
 
     @override
     def _launch(self, invocation: Invocation) -> Launch:
+        if not self.running():
+            _check_probed_ports_are_free(invocation.container)
         mounts = invocation.mounts
         # Go's clients cannot find the namespace of their Lease without the ServiceAccount's files, and one copy runs.
         arguments = [rewrite(word, mounts) for word in invocation.arguments if not _LEADER_ELECTION.fullmatch(word)]
@@ -154,6 +157,18 @@ def rewrite(text: str, mounts: Sequence[Mount]) -> str:
         return innermost.source + path[0].removeprefix(innermost.target)
 
     return _ABSOLUTE_PATH.sub(rewritten, text)
+
+
+def _check_probed_ports_are_free(container: JsonObject) -> None:
+    """Raise `ValueError` if another process of the machine would pass the probes of a container."""
+    named_ports = {port.get("name"): port["containerPort"] for port in container.get("ports", ())}
+    for probe in (container[field] for field in PROBES if field in container):
+        action = probe.get("httpGet") or probe.get("tcpSocket") or probe.get("grpc") or {"port": ""}
+        port = named_ports.get(action["port"], action["port"])
+        with socket.socket() as client:
+            client.settimeout(0.1)
+            if isinstance(port, int) and client.connect_ex((LOOPBACK, port)) == 0:
+                raise ValueError(f"the port {port} is in use on this machine, whose network the pod shares")
 
 
 def _new_directory(path: Path) -> Path:

@@ -24,6 +24,7 @@ from crdkit.simulation.kubelet.pod_status import containers_of
 from crdkit.simulation.objects import name_of, namespace_of
 from crdkit.simulation.services import cluster_ip
 
+PROBES: Final = ("startupProbe", "readinessProbe", "livenessProbe")
 _SEARCH_PATHS: Final = (
     "PATH",
     "LD_LIBRARY_PATH",
@@ -135,6 +136,17 @@ def service_variables(services: Iterable[JsonObject]) -> dict[str, str]:
             variables[f"{link}_ADDR"] = address
             variables.setdefault(f"{prefix}_PORT", variables[link])
     return variables
+
+
+def with_expanded_probes(container: JsonObject) -> JsonObject:
+    """Return a container whose exec probes have their references expanded, to literal values only, as on a kubelet."""
+    literal = {variable["name"]: variable.get("value", "") for variable in container.get("env", ())}
+    expanded = dict(container)
+    for field in PROBES:
+        if action := container.get(field, {}).get("exec"):
+            command = [expand(word, literal) for word in action["command"]]
+            expanded[field] = container[field] | {"exec": {"command": command}}
+    return expanded
 
 
 def with_machine_variables(variables: Mapping[str, str], program: str) -> dict[str, str]:

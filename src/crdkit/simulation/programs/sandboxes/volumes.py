@@ -11,7 +11,8 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Final, NamedTuple, TypeAlias
 
-from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.gocompat import fmt, json
+from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.programs.sandboxes.variables import Sources
 
@@ -50,23 +51,34 @@ class PodVolumes:
 
     async def update(
         self, volumes: Iterable[JsonObject], claims: Mapping[str, Path], sources: Sources, request_token: RequestToken
-    ) -> None:
+    ) -> list[str]:
         """Create some volumes of the pod's spec, or bring their files up to date.
 
-        ``claims`` has the directories of those that are backed by a claim, by the name of the volume. Raises `OSError`,
-        `ValueError` or `StatusError`.
+        ``claims`` has the directories of those that are backed by a claim, by the name of the volume. Returns a
+        message for each volume that keeps its old files. Raises `OSError`, `ValueError` or `StatusError` if one cannot
+        be created.
         """
+        messages = []
         for volume in volumes:
             name = volume["name"]
             directory = claims.get(name) or self._directory / name
             directory.mkdir(parents=True, exist_ok=True)
             is_projected = bool(volume.keys() & PROJECTED)
-            if is_projected:
-                files = await self._files_of(volume, sources, request_token)
-                if files != self._files.get(name):
-                    await _write_in_thread(directory, files)
-                    self._files[name] = files
-            self.by_name[name] = Volume(directory, is_read_only=is_projected)
+            try:
+                if is_projected:
+                    await self._update_files(name, await self._files_of(volume, sources, request_token))
+            except (ValueError, StatusError) as error:
+                if name not in self.by_name:
+                    raise
+                messages.append(f"MountVolume.SetUp failed for volume {fmt.quote(name)} : {error}")
+            is_read_only = is_projected or volume.get("persistentVolumeClaim", {}).get("readOnly", False)
+            self.by_name[name] = Volume(directory, is_read_only)
+        return messages
+
+    async def _update_files(self, name: str, files: Files) -> None:
+        if files != self._files.get(name):
+            await _write_in_thread(self._directory / name, files)
+            self._files[name] = files
 
     async def _files_of(self, volume: JsonObject, sources: Sources, request_token: RequestToken) -> Files:
         default_mode = next(volume[field] for field in PROJECTED if field in volume).get("defaultMode", 0o644)

@@ -2,11 +2,7 @@
 
 from __future__ import annotations
 
-import socket
-import sys
 from collections.abc import Iterator
-from contextlib import suppress
-from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
@@ -15,9 +11,9 @@ from crdkit.simulation.programs.containers.process import Process
 from crdkit.simulation.programs.kubelet import ProgramKubelet
 from crdkit.simulation.programs.network.resolver_files import CLUSTER_DOMAIN
 from crdkit.simulation.services import selected_pods
+from crdkit.simulation.supervision import listeners
 
 _MAX_NAMES: Final = 3
-_TCP_LISTEN: Final = "0A"
 
 
 def unreachable_names(kubelet: ProgramKubelet, pod: JsonObject) -> list[str]:
@@ -39,15 +35,11 @@ def unreachable_names(kubelet: ProgramKubelet, pod: JsonObject) -> list[str]:
 
 
 def listening_addresses(kubelet: ProgramKubelet, process: Process) -> list[str]:
-    """Return the addresses on which the pod of a running process accepts TCP connections. See proc_net(5)."""
-    addresses: set[str] = set()
-    for pid in process.pids:
-        for table, family in (("tcp", socket.AF_INET), ("tcp6", socket.AF_INET6)):
-            with suppress(OSError):  # The process has exited, or the system has no IPv6.
-                rows = [line.split() for line in Path(f"/proc/{pid}/net/{table}").read_text().splitlines()]
-                addresses.update(_format_address(row[1], family) for row in rows if row[3] == _TCP_LISTEN)
+    """Return the addresses on which the programs in the pod of a running process accept TCP connections."""
     node = kubelet.sandboxes.node
-    return sorted(addresses - {f"{node.outside_addresses[route.name]}:{route.port}" for route in node.loopback_routes})
+    addresses = {address for pid in process.pids for address in listeners.listening_addresses(pid)}
+    addresses -= {(node.outside_addresses[route.name], route.port) for route in node.loopback_routes}
+    return [f"[{host}]:{port}" if ":" in host else f"{host}:{port}" for host, port in sorted(addresses)]
 
 
 def _simulated_service(kubelet: ProgramKubelet, service: JsonObject) -> Iterator[str]:
@@ -66,11 +58,3 @@ def _resolves(kubelet: ProgramKubelet, pod: JsonObject, name: str) -> bool:
     candidates.append(f"{name}.{CLUSTER_DOMAIN}")
     records = kubelet.sandboxes.node.dns.records
     return any(records.lookup(candidate) or records.service_named(candidate) for candidate in candidates)
-
-
-def _format_address(field: str, family: socket.AddressFamily) -> str:
-    """Format an address and port in hexadecimal, where the address is a series of 32-bit words."""
-    address, _, port = field.partition(":")
-    words = [int(address[start : start + 8], 16) for start in range(0, len(address), 8)]
-    host = socket.inet_ntop(family, b"".join(word.to_bytes(4, sys.byteorder) for word in words))
-    return f"[{host}]:{int(port, 16)}" if family == socket.AF_INET6 else f"{host}:{int(port, 16)}"

@@ -53,6 +53,8 @@ class Problem(NamedTuple):
     wait_seconds: float
     is_fatal: bool = True
     """Whether giving up is an error. Otherwise it is a warning, and the command or test starts."""
+    subject: str = ""
+    """Identifies what a warning is about, so that it is waited for only once."""
 
 
 def pod_problems(kubelet: ProgramKubelet) -> Iterator[Problem]:
@@ -61,7 +63,8 @@ def pod_problems(kubelet: ProgramKubelet) -> Iterator[Problem]:
     working = {controller_of(pod).get("uid") for pod, problem in pods if problem is None and is_ready(pod)} - {None}
     for pod, problem in pods:
         if problem and controller_of(pod).get("uid") in working:  # Some replicas are only meant to stand by.
-            yield Problem(problem.description, problem.wait_seconds if "nodeName" in pod["spec"] else 0, is_fatal=False)
+            wait_seconds = problem.wait_seconds if "nodeName" in pod["spec"] else 0
+            yield Problem(problem.description, wait_seconds, is_fatal=False, subject=controller_of(pod)["uid"])
         elif problem:
             yield problem
     for kind in (REPLICA_SET, STATEFUL_SET, DAEMON_SET, JOB):

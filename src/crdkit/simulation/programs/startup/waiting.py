@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Collection, Iterator
 from contextlib import contextmanager
 from typing import Final, NamedTuple
 
@@ -49,10 +49,11 @@ class Startup:
         self._stages: set[_Stage] = set()
         """The stages that containers have reached so far. Reaching another is progress."""
 
-    async def wait_until_ready(self, *, skip_delays: bool) -> list[Problem]:
+    async def wait_until_ready(self, tolerated: Collection[str], *, skip_delays: bool) -> list[Problem]:
         """Wait until the programs pass their probes, their webhooks work, and their start-up work has ended.
 
-        Returns the problems that remain, after waiting for as long as they deserve.
+        Returns the problems that remain, after waiting for as long as they deserve. Warnings about the subjects in
+        ``tolerated`` are not waited for.
         """
         with self._starting(skip_delays=skip_delays):
             ready_since = time.monotonic()
@@ -60,14 +61,15 @@ class Startup:
                 problems = await self._problems()
                 if not problems and not self._kubelet.sandboxes.running():
                     return []
-                if not self._has_waited_for(problems):
+                awaited = [problem for problem in problems if problem.is_fatal or problem.subject not in tolerated]
+                if not self._has_waited_for(awaited):
                     ready_since = time.monotonic()
                     self._quiet_samples = 0  # The programs may have more to do once the problems are solved.
                 elif self._is_at_rest() or any(problem.is_fatal for problem in problems):
                     return problems
                 elif time.monotonic() > ready_since + MAX_BUSY_SECONDS:
                     description = f"the programs were ready but still busy after {MAX_BUSY_SECONDS:.0f} seconds"
-                    return [*problems, Problem(description, 0, is_fatal=False)]
+                    return [*problems, Problem(description, 0, is_fatal=False, subject="busy")]
                 await self._sample()
 
     async def wait_for_webhooks(self) -> list[Problem]:

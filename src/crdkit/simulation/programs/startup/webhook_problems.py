@@ -49,7 +49,7 @@ class WebhookChecker:
                 problems[key] = await self._connection_problem(webhook)
             if not webhook.has_rules:  # Knative's operators add them while they start.
                 description = f"{webhook.title} has no rules, so it is never called"
-                without_rules.append(Problem(description, MEDIUM_WAIT, is_fatal=False))
+                without_rules.append(Problem(description, MEDIUM_WAIT, is_fatal=False, subject=webhook.title))
         return [problem for problem in problems.values() if problem] or without_rules
 
     async def _connection_problem(self, webhook: _Webhook) -> Problem | None:
