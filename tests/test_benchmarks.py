@@ -51,7 +51,7 @@ def test_simulation_benchmark():
 
 @needs_helm
 def test_exec_benchmark():
-    assert [row.value > 0 for row in programs.measure(SECONDS)] == [True, True]
+    assert [row.value > 0 for row in programs.measure(SECONDS)] == [True, True, True]
 
 
 def test_startup_benchmark():

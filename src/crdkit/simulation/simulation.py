@@ -92,9 +92,10 @@ class Simulation:
 
     def __init__(self, programs: Programs | None = None) -> None:
         self.clock, self.script, self.programs = Clock(), Script(), programs
-        for pattern, command in programs.commands if programs else ():
-            image, container = split_pattern(pattern)
-            self.script.programs.add(PodMatcher(image=image, container=container), command)
+        if programs:
+            for pattern, command in programs.commands:
+                image, container = split_pattern(pattern)
+                self.script.programs.add(PodMatcher(image=image, container=container), command)
         self.setup_warnings: dict[str, None] = {}
         """The lines that hold for all tests: the gaps in a checkpoint, and the problems of programs at their start."""
         self._tolerated: set[str] = set()
