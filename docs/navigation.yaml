@@ -52,6 +52,7 @@ subtrees:
   - file: docs/reference/schemas
   - file: docs/reference/controllers
   - file: docs/reference/simulation
+  - file: docs/reference/programs
   - file: docs/reference/admission-plugins
   - file: docs/reference/pods
   - file: docs/reference/services-and-volumes
