@@ -159,7 +159,8 @@ class ProgramKubelet(PodKubelet):
                 gaps.LOST_INIT.report(self, pod)  # The API does not let their status go back.
         sandbox = self.sandboxes.open[key]
         policies = self.informers[_NETWORK_POLICY].in_namespace(namespace_of(pod))
-        for gap in omissions.gaps_of(pod, self.program_containers(pod), policies, is_isolated=sandbox.is_isolated):
+        containers = self.program_containers(pod)
+        for gap in omissions.gaps_of(pod, containers, policies, is_isolated=self.sandboxes.is_isolated):
             gap.report(self, pod)
         try:
             await sandbox.open(pod)
@@ -218,7 +219,7 @@ class ProgramKubelet(PodKubelet):
 
     # Containers
 
-    def program_container(self, pod: JsonObject, name: str) -> ProgramContainer | None:
+    def runs_of(self, pod: JsonObject, name: str) -> ProgramContainer | None:
         """Return the runs of the program in a pod's container, or None if there have been none."""
         sandbox = self.sandboxes.get(self.key_of(pod))
         runs = sandbox.containers.get(name) if sandbox and sandbox.uid == uid_of(pod) else None
@@ -246,7 +247,7 @@ class ProgramKubelet(PodKubelet):
 
     def _simulate(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
         """Return the state of a container without a program, after stopping one that it has had."""
-        runs = self.program_container(pod, container.name)
+        runs = self.runs_of(pod, container.name)
         if runs and runs.running:
             return runs.stop(grace_period(pod), self.clock.now())
         if sandbox := self.sandboxes.get(self.key_of(pod)):
@@ -255,7 +256,7 @@ class ProgramKubelet(PodKubelet):
 
     @override
     def stop_container(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
-        if runs := self.program_container(pod, container.name):
+        if runs := self.runs_of(pod, container.name):
             return runs.stop(grace_period(pod), self.clock.now())
         return super().stop_container(pod, container, behavior)
 
@@ -276,14 +277,14 @@ class ProgramKubelet(PodKubelet):
             self.queue.add_after(self.key_of(pod), _RETRY_SECONDS)
             return "CreateContainerConfigError", str(error)
         target = Target(spec, sandbox.address, sandbox.connect, partial(self._run_action, pod, container))
-        on_change = partial(self._on_change, pod, container)
+        on_change = partial(self._on_change, pod)
         context = Context(target, grace_period(pod), self.clock, self.skip_delays, on_change, partial(self.warn, pod))
         process = Process(launch, context)
         if self.restarts.supervised is not None and container.restarts_after(0):
             self.restarts.supervised.append(process)
         return process
 
-    def _on_change(self, pod: JsonObject, container: Container, process: Process) -> None:
+    def _on_change(self, pod: JsonObject, process: Process) -> None:
         self.queue.add(self.key_of(pod))
         if process.exit_code is None:
             return
@@ -304,7 +305,7 @@ class ProgramKubelet(PodKubelet):
 
     @override
     def follow_log(self, pod: JsonObject, container: Container, *, previous: bool) -> Iterator[list[LogEntry]]:
-        runs = self.program_container(pod, container.name)
+        runs = self.runs_of(pod, container.name)
         if runs is None or runs.current is None:
             return super().follow_log(pod, container, previous=previous)
         if previous and container.state.name != "waiting" and runs.previous:
@@ -315,7 +316,7 @@ class ProgramKubelet(PodKubelet):
     def exec_handler(self, pod: JsonObject, container: Container, command: Sequence[str]) -> ExecHandler | None:
         if handler := super().exec_handler(pod, container, command):
             return handler
-        runs = self.program_container(pod, container.name)
+        runs = self.runs_of(pod, container.name)
         return runs.current.execute if runs and runs.current and self.sandboxes.is_isolated else None
 
     @override

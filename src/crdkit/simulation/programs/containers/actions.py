@@ -57,6 +57,19 @@ async def perform(handler: JsonObject, target: Target, timeout_seconds: float | 
         return Failure(f"timed out after {timeout_seconds}s")
 
 
+def port_of(handler: JsonObject, container: JsonObject) -> int | str:
+    """Return the port that an HTTP, TCP or gRPC action connects to, or its name if the container has no such port."""
+    named_ports = {port.get("name"): port["containerPort"] for port in container.get("ports", ())}
+    wanted = _network_action(handler)["port"]
+    port: int | str = named_ports.get(wanted, wanted)
+    return port
+
+
+def _network_action(handler: JsonObject) -> JsonObject:
+    action: JsonObject = handler.get("httpGet") or handler.get("tcpSocket") or handler["grpc"]
+    return action
+
+
 class _Capture:
     """A stream that keeps the beginning of what is written to it."""
 
@@ -79,9 +92,8 @@ async def _execute(command: Sequence[str], target: Target) -> Failure | None:
 
 
 async def _connect(handler: JsonObject, target: Target) -> Failure | None:
-    action = handler.get("httpGet") or handler.get("tcpSocket") or handler["grpc"]
-    named_ports = {port.get("name"): port["containerPort"] for port in target.container.get("ports", ())}
-    port = named_ports.get(action["port"], action["port"])
+    action = _network_action(handler)
+    port = port_of(handler, target.container)
     if not isinstance(port, int):
         return Failure(f"the container has no port named {port}", is_permanent=True)
     host = action.get("host") or target.address

@@ -46,7 +46,7 @@ class Launch(NamedTuple):
 
     start: Callable[[int], Awaitable[RunningProgram]]
     """Starts the program with its output on a file descriptor. Raises `OSError`."""
-    read_termination_message: Callable[[], bytes] = bytes
+    read_termination_message: Callable[[], bytes]
 
 
 class Context(NamedTuple):

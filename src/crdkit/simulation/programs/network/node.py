@@ -141,7 +141,7 @@ class Node:
             raise OSError(f"--exec-allow {route.name}:{route.port} cannot be set up: {error.strerror}") from error
 
 
-async def isolation_error(directory: Path) -> str:
+async def container_support_error(directory: Path) -> str:
     """Return why this machine cannot give pods a network and containers, or an empty string if it can."""
     try:
         async with AsyncExitStack() as cleanup:

@@ -34,8 +34,6 @@ _MAX_TERMINATION_MESSAGE_BYTES: Final = 4096
 class IsolatedSandbox(Sandbox):
     """A sandbox made of Linux namespaces, whose network is linked to that of a ``node``."""
 
-    is_isolated = True
-
     def __init__(self, pod: JsonObject, address: str, parent: Path, node: Node) -> None:
         super().__init__(pod, address, parent)
         self._node = node

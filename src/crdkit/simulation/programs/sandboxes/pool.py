@@ -13,7 +13,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.informers import Informers
 from crdkit.simulation.objects import MAX_PROGRAMS
 from crdkit.simulation.programs.containers.process import Process
-from crdkit.simulation.programs.network.node import Node, isolation_error
+from crdkit.simulation.programs.network.node import Node, container_support_error
 from crdkit.simulation.programs.options import Programs
 from crdkit.simulation.programs.sandboxes.isolated import IsolatedSandbox
 from crdkit.simulation.programs.sandboxes.sandbox import Sandbox
@@ -57,7 +57,7 @@ class SandboxPool:
         if self._programs.limitation is not None:
             return
         self._programs.limitation = ""
-        if error := await isolation_error(self.directory):
+        if error := await container_support_error(self.directory):
             self._programs.limitation = f"{_LIMITATION} (the error was: {error})"
             logger.warning("crdkit: %s", self._programs.limitation)
 

@@ -8,7 +8,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
-from typing import ClassVar, NamedTuple
+from typing import NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.simulation.objects import name_of, uid_of
@@ -38,9 +38,6 @@ class Sandbox(ABC):
 
     Call `open` before starting a program, and `close` in any case.
     """
-
-    is_isolated: ClassVar[bool]
-    """Whether programs have a network and mounts of their own, which commands and the proxy need."""
 
     def __init__(self, pod: JsonObject, address: str, parent: Path) -> None:
         self.uid = uid_of(pod)

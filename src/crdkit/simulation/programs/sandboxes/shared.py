@@ -20,6 +20,7 @@ from crdkit.apiserver.kubeconfig import encode_kubeconfig
 from crdkit.simulation.informers import Informers
 from crdkit.simulation.kubelet.pod_status import containers_of
 from crdkit.simulation.objects import SERVICE, namespace_of, uid_of
+from crdkit.simulation.programs.containers.actions import port_of
 from crdkit.simulation.programs.containers.process import Launch
 from crdkit.simulation.programs.sandboxes.sandbox import Invocation, Sandbox
 from crdkit.simulation.programs.sandboxes.variables import PROBES, with_machine_variables
@@ -46,8 +47,6 @@ class Machine(NamedTuple):
 
 class SharedSandbox(Sandbox):
     """A sandbox without namespaces. The pods of one ``workload`` would compete for ports, so only the newest runs."""
-
-    is_isolated = False
 
     def __init__(self, pod: JsonObject, address: str, parent: Path, machine: Machine) -> None:
         super().__init__(pod, address, parent)
@@ -123,7 +122,7 @@ class SharedSandbox(Sandbox):
         variables["KUBECONFIG"] = str(self._write_kubeconfig(invocation))
         variables["TMPDIR"] = str(self._link_temporary_volumes(invocation))
         command = isolated(invocation.directory, [*invocation.program, *arguments], variables, ())
-        return Launch(partial(_start, command, self._parent))
+        return Launch(partial(_start, command, self._parent), read_termination_message=lambda: b"")
 
     def _write_kubeconfig(self, invocation: Invocation) -> Path:
         """Return the path of a kubeconfig with the ServiceAccount's credentials. It exists if the pod has those."""
@@ -161,10 +160,10 @@ def rewrite(text: str, mounts: Sequence[Mount]) -> str:
 
 def _check_probed_ports_are_free(container: JsonObject) -> None:
     """Raise `ValueError` if another process of the machine would pass the probes of a container."""
-    named_ports = {port.get("name"): port["containerPort"] for port in container.get("ports", ())}
     for probe in (container[field] for field in PROBES if field in container):
-        action = probe.get("httpGet") or probe.get("tcpSocket") or probe.get("grpc") or {"port": ""}
-        port = named_ports.get(action["port"], action["port"])
+        if "exec" in probe:
+            continue
+        port = port_of(probe, container)
         with socket.socket() as client:
             client.settimeout(0.1)
             if isinstance(port, int) and client.connect_ex((LOOPBACK, port)) == 0:

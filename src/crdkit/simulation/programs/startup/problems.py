@@ -97,7 +97,7 @@ def _scheduling_problems(kubelet: ProgramKubelet, pod: JsonObject) -> Iterator[P
 def _problems_of(kubelet: ProgramKubelet, pod: JsonObject) -> Iterator[Problem]:
     yield from _scheduling_problems(kubelet, pod)
     for container in containers_of(pod):
-        runs = kubelet.program_container(pod, container.name)
+        runs = kubelet.runs_of(pod, container.name)
         if runs and runs.running:
             yield from _running_problems(kubelet, pod, container, runs.running)
             if runs.previous and _may_exit_again(runs.previous, runs.running, kubelet.clock.now()):
