@@ -133,6 +133,18 @@ def test_rule_takes_precedence_over_the_command_of_a_probe(cluster: Server) -> N
     assert cluster.wait_for("Pod", "app", "Ready")["status"]["phase"] == "Running"
 
 
+def test_unexpected_error_in_a_probe_is_logged(
+    cluster: Server, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    async def perform(*_: object) -> None:
+        raise KeyError("planted")
+
+    monkeypatch.setattr("crdkit.simulation.programs.containers.actions.perform", perform)
+    cluster.apply(pod(shell(FOREVER, readinessProbe={"tcpSocket": {"port": 80}})))
+    wait_until(lambda: "planted" in caplog.text)
+    assert container_status(cluster, bool)["ready"] is False
+
+
 def test_failed_post_start_hook_stops_the_program(cluster: Server) -> None:
     cluster.apply(pod(shell(FOREVER, lifecycle={"postStart": {"exec": {"command": ["false"]}}})))
     found = container_status(cluster, lambda status: status["state"]["terminated"])

@@ -59,10 +59,9 @@ async def perform(handler: JsonObject, target: Target, timeout_seconds: float | 
 
 def port_of(handler: JsonObject, container: JsonObject) -> int | str:
     """Return the port that an HTTP, TCP or gRPC action connects to, or its name if the container has no such port."""
-    named_ports = {port.get("name"): port["containerPort"] for port in container.get("ports", ())}
-    wanted = _network_action(handler)["port"]
-    port: int | str = named_ports.get(wanted, wanted)
-    return port
+    named_ports: dict[object, int] = {port.get("name"): port["containerPort"] for port in container.get("ports", ())}
+    wanted: int | str = _network_action(handler)["port"]
+    return named_ports.get(wanted, wanted)
 
 
 def _network_action(handler: JsonObject) -> JsonObject:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import os
 import signal
 from collections.abc import Awaitable, Callable, Coroutine
@@ -18,6 +19,8 @@ from crdkit.simulation.programs.containers.output import Output
 from crdkit.simulation.programs.containers.probes import Prober
 from crdkit.simulation.supervision import pipes
 from crdkit.simulation.supervision.runtime import KILLED, RunningContainer
+
+logger = logging.getLogger(__name__)
 
 MAX_COMMANDS: Final = 32
 """The most commands that run beside one program at a time."""
@@ -174,7 +177,13 @@ class Process:
         return message.decode(errors="replace")
 
     def _start_helper(self, work: Coroutine[Any, Any, None]) -> None:
-        self._helpers.append(asyncio.create_task(work))
+        task = asyncio.create_task(work)
+        task.add_done_callback(self._log_failure)
+        self._helpers.append(task)
+
+    def _log_failure(self, task: asyncio.Task[None]) -> None:
+        if not task.cancelled() and (error := task.exception()):
+            logger.error("a probe or hook of the container %s has stopped", self.container["name"], exc_info=error)
 
     def _cancel_kill_timer(self) -> None:
         if self._kill_timer is not None:
