@@ -83,6 +83,16 @@ def test_copies_of_a_random_value_must_agree() -> None:
     assert len(inconsistencies([(expected, state("z", "z")), (expected, state("w", "w"))])) == 2
 
 
+def test_a_random_name_that_is_part_of_a_uid_leaves_the_uid_alone() -> None:
+    def child(name: str) -> dict:
+        return kite(name, {"uid": UID(3), "ownerReferences": [{"apiVersion": "v1", "name": "a", "uid": UID(1)}]})
+
+    masks = Masks(prefixes={"0-"})
+    expected = state_of([child("0-x")], masks)
+    actual = state_of([child("0-0")], masks)
+    assert actual.get("Kite default/0-*") == expected.get("Kite default/0-*") != {}
+
+
 def test_random_names_are_counted() -> None:
     references = [[kite(worker=f"a-{each}"), kite(f"a-{each}"), kite("a-db")] for each in ("x1", "y2", "z3")]
     assert compare(references, [kite(worker="a-w4"), kite("a-w4"), kite("a-db")]) == []

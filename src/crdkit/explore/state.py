@@ -159,7 +159,8 @@ class State:
                 self.names.update([key] if is_compared else ())
             if stable != name:
                 renames[name] = stable
-        self._renames = sorted(renames.items(), key=lambda pair: -len(pair[0]))
+        longest_first = sorted(renames, key=len, reverse=True)
+        self._renames = [(self._without_identifiers(name), renames[name]) for name in longest_first]
 
     def group(self, name: str) -> list[Fields]:
         """Return the fields of each object with a label. There is at most one unless the name is random."""
@@ -190,6 +191,10 @@ class State:
                 lines += [f"the kopf handler {each} has not finished for {name}" for each in handlers]
         return lines
 
+    def _without_identifiers(self, text: str) -> str:
+        """Replace the UIDs and addresses in a text with their placeholders."""
+        return _IDENTIFIER.sub(lambda match: self._snapshot.identifiers.get(match[0], match[0]), text)
+
     def _order(self, name: str, fields: Fields) -> list[tuple[Path, str]]:
         return sorted(item for item in fields.items() if (name, item[0]) not in self.masks.values)
 
@@ -199,10 +204,10 @@ class State:
                 obj = obj | {"status": None}
             elif obj["kind"] == "Pod":
                 obj = obj | {"status": {"phase": obj.get("status", {}).get("phase")}}
-        text, identifiers = json.encode(obj).decode(), self._snapshot.identifiers
+        # Identifiers come first, because a short name such as "a-3" can be part of a UID by chance.
+        text = self._without_identifiers(json.encode(obj).decode())
         for old, new in self._renames:
             text = text.replace(old, new)
-        text = _IDENTIFIER.sub(lambda match: identifiers.get(match[0], match[0]), text)
         text = _TOKEN_VOLUME.sub("kube-api-access-*", text)
         generation, is_ignored = obj["metadata"].get("generation"), self.masks.is_ignored
         fields = _flatten(json.decode(text.encode()), ())

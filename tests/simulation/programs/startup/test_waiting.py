@@ -300,7 +300,7 @@ def test_init_containers_run_again_after_a_reset(own_server: Server) -> None:
         (shell(FOREVER), {"serviceAccountName": "a"}, ["Deployment default/app cannot create pods", '"a" not found']),
         (shell(FOREVER), {"nodeSelector": {"a": "b"}}, ["is not scheduled: 0/1 nodes", "Add a Node"]),
         (shell(FOREVER), {"initContainers": [shell(FOREVER, "a")]}, ["a has not finished", "'shell:1#a=true'"]),
-        (shell(FOREVER, readinessProbe={"exec": {"command": ["/check"]}}), {}, ["cannot run 'check'", "on PATH"]),
+        (shell(FOREVER, readinessProbe={"exec": {"command": ["/is-up"]}}), {}, ["cannot run 'is-up'", "on PATH"]),
         (
             python(SERVE_HOSTNAME.replace('""', '"127.0.0.1"'), **LISTENS),
             {},
