@@ -16,7 +16,7 @@ from typing_extensions import override
 from crdkit.apimachinery.meta.records import record
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.loading import Manifests
-from crdkit.checkers.manifests.renderers import kustomize
+from crdkit.checkers.manifests.renderers.kustomize import builds as kustomize
 from crdkit.checkers.report import baseline, formats
 from crdkit.checkers.report.findings import Finding, Report, Severity
 from crdkit.checkers.report.progress import Progress

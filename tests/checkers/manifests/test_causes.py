@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.checkers.manifests import causes
-from crdkit.checkers.manifests.renderers.releases import parse_values
+from crdkit.checkers.manifests.renderers.helm.releases import parse_values
 
 VALUES = b"""\
 timeout: 70000

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from crdkit.checkers.manifests.renderers.helm_template import ONLY_AS_INSTALL
+from crdkit.checkers.manifests.renderers.helm.template import ONLY_AS_INSTALL
 from crdkit.checkers.report.findings import Report, Subject
 from crdkit.checkers.validate.coverage import as_errors
 

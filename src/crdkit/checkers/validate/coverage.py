@@ -11,7 +11,7 @@ from typing import Final
 
 from crdkit.checkers.manifests import documents, exclusions, files
 from crdkit.checkers.manifests.documents import Document, DocumentSyntaxError, Input
-from crdkit.checkers.manifests.renderers.helm_template import ONLY_AS_INSTALL
+from crdkit.checkers.manifests.renderers.helm.template import ONLY_AS_INSTALL
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 
 _TOLERATED: Final = ("--ignore-kind", "cases for crdkit test", ONLY_AS_INSTALL)

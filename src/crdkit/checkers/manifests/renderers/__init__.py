@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from crdkit.checkers.manifests.renderers.argo import Applications
+from crdkit.checkers.manifests.renderers.argo.applications import Applications
 from crdkit.checkers.manifests.renderers.base import Renderer
-from crdkit.checkers.manifests.renderers.flux import Flux
-from crdkit.checkers.manifests.renderers.helm import Helm
-from crdkit.checkers.manifests.renderers.helm_release import HelmReleases
-from crdkit.checkers.manifests.renderers.kustomize import Kustomize
+from crdkit.checkers.manifests.renderers.flux.helm_releases import HelmReleases
+from crdkit.checkers.manifests.renderers.flux.kustomizations import Flux
+from crdkit.checkers.manifests.renderers.helm.standalone import Helm
+from crdkit.checkers.manifests.renderers.kustomize.builds import Kustomize
 from crdkit.checkers.manifests.renderers.other_tools import OtherTools
 from crdkit.checkers.manifests.renderers.plain import Plain
 

@@ -23,8 +23,9 @@ from crdkit.checkers.manifests import causes, documents, files, variables
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, display_name, group_kind
 from crdkit.checkers.manifests.origin import NO_OVERLAY, Origin, Overlay, Substitution, Tool
-from crdkit.checkers.manifests.renderers import kustomize, repositories
+from crdkit.checkers.manifests.renderers import repositories
 from crdkit.checkers.manifests.renderers.base import Build, Incomplete, Renderer, failure
+from crdkit.checkers.manifests.renderers.kustomize import builds as kustomize
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.manifests.variables import OTHERS, UNKNOWN, substitute_all
 

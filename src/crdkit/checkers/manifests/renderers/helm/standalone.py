@@ -18,8 +18,8 @@ from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.origin import Origin, Substitution, Tool
 from crdkit.checkers.manifests.renderers.base import Build, Renderer, failed_build
-from crdkit.checkers.manifests.renderers.charts import CHART, Chart
-from crdkit.checkers.manifests.renderers.helm_template import Release, Rendering, is_in_crds_directory
+from crdkit.checkers.manifests.renderers.helm.charts import CHART, Chart
+from crdkit.checkers.manifests.renderers.helm.template import Release, Rendering, is_in_crds_directory
 from crdkit.checkers.manifests.tree import Tree, at_start_of
 
 _RELEASE_KIND: Final = re.compile(rb"kind\"?: *+[\"']?(?:Application|HelmRelease)\b")

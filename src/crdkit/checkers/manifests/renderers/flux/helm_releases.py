@@ -22,10 +22,12 @@ from crdkit.checkers.manifests.documents import Document, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, object_key
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.origin import Origin, Substitution, Tool
-from crdkit.checkers.manifests.renderers import charts, flux, kustomize
 from crdkit.checkers.manifests.renderers.base import Build, Incomplete
-from crdkit.checkers.manifests.renderers.helm_template import Release, is_in_crds_directory
-from crdkit.checkers.manifests.renderers.releases import Releases, embedded, parse_values
+from crdkit.checkers.manifests.renderers.flux import kustomizations as flux
+from crdkit.checkers.manifests.renderers.helm import charts
+from crdkit.checkers.manifests.renderers.helm.releases import Releases, embedded, parse_values
+from crdkit.checkers.manifests.renderers.helm.template import Release, is_in_crds_directory
+from crdkit.checkers.manifests.renderers.kustomize import builds as kustomize
 from crdkit.checkers.manifests.variables import UNKNOWN
 
 _MAX_NAME: Final = 53

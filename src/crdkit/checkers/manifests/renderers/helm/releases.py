@@ -20,7 +20,7 @@ from crdkit.checkers.manifests.documents import Document, DocumentError, Input, 
 from crdkit.checkers.manifests.identity import GroupKind, display_name, group_kind
 from crdkit.checkers.manifests.origin import Origin, Substitution, Tool
 from crdkit.checkers.manifests.renderers.base import Build, Incomplete, Renderer, failure
-from crdkit.checkers.manifests.renderers.helm_template import Release, Rendering
+from crdkit.checkers.manifests.renderers.helm.template import Release, Rendering
 from crdkit.checkers.manifests.tree import Tree
 
 _MAX_NESTED: Final = 1000

@@ -21,10 +21,13 @@ from crdkit.checkers.manifests import files, sources
 from crdkit.checkers.manifests.documents import Document, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.manifests.origin import Origin, Substitution, Tool
-from crdkit.checkers.manifests.renderers import charts, flux, kustomize, plain, repositories
+from crdkit.checkers.manifests.renderers import plain, repositories
 from crdkit.checkers.manifests.renderers.base import Build, Incomplete
-from crdkit.checkers.manifests.renderers.helm_template import Release
-from crdkit.checkers.manifests.renderers.releases import Releases, embedded, in_namespace, parse_values
+from crdkit.checkers.manifests.renderers.flux import kustomizations as flux
+from crdkit.checkers.manifests.renderers.helm import charts
+from crdkit.checkers.manifests.renderers.helm.releases import Releases, embedded, in_namespace, parse_values
+from crdkit.checkers.manifests.renderers.helm.template import Release
+from crdkit.checkers.manifests.renderers.kustomize import builds as kustomize
 from crdkit.checkers.manifests.tree import Tree
 
 _OWN_CLUSTER: Final = ("in-cluster", "https://kubernetes.default.svc")

@@ -15,7 +15,7 @@ from urllib.parse import unquote, urljoin, urlsplit
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.checkers.manifests import causes, documents
-from crdkit.checkers.manifests.renderers.charts import Chart
+from crdkit.checkers.manifests.renderers.helm.charts import Chart
 
 _NAMES: Final = ("values.schema.json", ".tgz")
 _REFERENCES: Final = ("$ref", "$dynamicRef", "$recursiveRef", "$schema", "$id", "id")

@@ -18,9 +18,10 @@ from crdkit.checkers.manifests import causes, documents, variables
 from crdkit.checkers.manifests.documents import Document, DocumentError
 from crdkit.checkers.manifests.identity import builtin_groups, defined_kind, group_kind, object_key, served_versions
 from crdkit.checkers.manifests.origin import Substitution
-from crdkit.checkers.manifests.renderers import chart_schemas, programs
+from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.manifests.renderers.base import Incomplete
-from crdkit.checkers.manifests.renderers.charts import CHART, Chart
+from crdkit.checkers.manifests.renderers.helm import schemas as chart_schemas
+from crdkit.checkers.manifests.renderers.helm.charts import CHART, Chart
 from crdkit.checkers.manifests.tree import Tree
 
 ONLY_AS_INSTALL: Final = "rendered as an install, not an upgrade"

@@ -1,0 +1,1 @@
+"""Renders what Argo CD Applications and ApplicationSets deploy."""

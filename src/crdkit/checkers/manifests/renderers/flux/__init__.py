@@ -1,0 +1,1 @@
+"""Renders what Flux Kustomizations and HelmReleases deploy."""
