@@ -1,4 +1,4 @@
-"""Estimates from its text which fields a CEL rule of a CRD or an admission policy reads."""
+"""Finds the CEL rule of a CRD or an admission policy that has caused an error, and the fields that it depends on."""
 
 from __future__ import annotations
 
@@ -7,12 +7,10 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import items_at
 from crdkit.checkers.dry_run.result import ValidationError
 
-_WORD: Final = re.compile(r"[A-Za-z0-9]++")
-_PRESENCE_TEST: Final = re.compile(r"\bhas\([\w. ]*+\)")
-_ANY_KEY: Final = re.compile(r"\[ *+\??[A-Za-z]|\( *+\w++ *+, *+\w++ *+,")
-"""An index that is not a constant, or a macro that binds the keys and values of a map."""
+_PATH_WORD: Final = re.compile(r"[A-Za-z0-9]++")
 
 
 class Rule(NamedTuple):
@@ -25,24 +23,43 @@ class Rule(NamedTuple):
     """The end of the message of an error that the rule causes, unless it is ``is_computed``."""
     is_computed: bool
     field_path: str = ""
-    """Where a rule of a CRD reports its errors, relative to ``location``."""
+    """Where the rule's errors are reported, relative to ``location``."""
     marker: str = ""
     """Text that all errors of a policy have."""
+    variables: tuple[tuple[str, str], ...] = ()
+    """The name and expression of each variable of a policy."""
+    conditions: tuple[str, ...] = ()
+    """The expressions that decide whether a policy applies."""
 
     def is_at(self, error: ValidationError, path: Sequence[str | int]) -> bool:
         """Return whether the rule runs on a value that contains ``path``, and would report that where ``error`` is."""
         start = path[: len(self.location)]
-        if len(start) < len(self.location) or any(a not in ("*", b) for a, b in zip(self.location, start, strict=True)):
+        if len(start) < len(self.location) or self.marker not in error.message:
             return False
-        reported, own = _WORD.findall(error.path.removeprefix("<nil>")), _WORD.findall(" ".join(map(str, start)))
-        return self.marker in error.message and reported in (own, own + _WORD.findall(self.field_path))
+        if any(expected not in ("*", part) for expected, part in zip(self.location, start, strict=True)):
+            return False
+        reported = _PATH_WORD.findall(error.path.removeprefix("<nil>"))
+        own = _PATH_WORD.findall(" ".join(map(str, start)))
+        return reported in (own, own + _PATH_WORD.findall(self.field_path))
+
+    def is_named_in(self, error: ValidationError) -> bool:
+        """Return whether an error has the rule's message, or quotes the rule because it could not be evaluated."""
+        if error.message.endswith(f": {self.message}"):
+            return True
+        return f"'{self.message}'" in error.message or f"'{self.expression}'" in error.message
 
     def reads(self, path: Sequence[str | int], *, is_present: bool) -> bool:
-        """Return whether the rule names every field on the way to a value. ``has()`` counts only for an absent one."""
-        text = _PRESENCE_TEST.sub("", self.expression) if is_present else self.expression
-        words, rest = set(_WORD.findall(text)), path[len(self.location) :]
-        unnamed = [name for name in rest if isinstance(name, str) and not words.issuperset(_WORD.findall(name))]
-        return len(unnamed) <= len(_ANY_KEY.findall(text))
+        """Return whether the rule may read the value at a path. ``has()`` counts only for an absent one."""
+        from crdkit.checkers.validate import cel_reads  # noqa: PLC0415 (start-up time)
+
+        reads = cel_reads.find((self.expression, *self.conditions), self.variables)
+        return reads.includes(path[len(self.location) :], is_present=is_present)
+
+
+def possible_causes(error: ValidationError, rules: Sequence[Rule]) -> list[Rule]:
+    """Return the rules that an error names, or else those whose messages are computed."""
+    named = [rule for rule in rules if rule.is_named_in(error)]
+    return named or [rule for rule in rules if rule.is_computed]
 
 
 def may_depend_on(
@@ -50,15 +67,14 @@ def may_depend_on(
 ) -> bool:
     """Return whether an error may come from one of the ``rules`` that reads the value at ``path``."""
     nearby = [rule for rule in rules if rule.is_at(error, path)]
-    named = [it for it in nearby if error.message.endswith(f": {it.message}") or f"'{it.message}'" in error.message]
-    return any(it.reads(path, is_present=is_present) for it in named or [it for it in nearby if it.is_computed])
+    return any(rule.reads(path, is_present=is_present) for rule in possible_causes(error, nearby))
 
 
 def schema_rules(schema: Json, location: tuple[str, ...] = ()) -> Iterator[Rule]:
     """Yield the validation rules in a valid CRD schema."""
     if not isinstance(schema, dict):
         return
-    for rule in schema.get("x-kubernetes-validations") or ():
+    for rule in items_at(schema, "x-kubernetes-validations"):
         is_computed = bool(rule.get("messageExpression")) or rule.get("reason") == "FieldValueDuplicate"
         message = (rule.get("message") or rule["rule"]).strip()
         yield Rule(location, rule["rule"], message, is_computed, rule.get("fieldPath", ""))
@@ -69,11 +85,12 @@ def schema_rules(schema: Json, location: tuple[str, ...] = ()) -> Iterator[Rule]
 
 
 def policy_rules(policy: JsonObject) -> Iterator[Rule]:
-    """Yield the validations of a valid ValidatingAdmissionPolicy, each with the variables that it uses."""
-    spec, marker = policy["spec"], f"ValidatingAdmissionPolicy '{policy['metadata']['name']}'"
-    for validation in spec.get("validations") or ():
-        text = validation["expression"]
-        for variable in reversed(spec.get("variables") or ()):  # A variable can use only earlier ones.
-            text += f" {variable['expression']}" if f"variables.{variable['name']}" in text else ""
-        message = (validation.get("message") or validation["expression"]).strip()
-        yield Rule((), text, message, bool(validation.get("messageExpression")), marker=marker)
+    """Yield the validations of a valid ValidatingAdmissionPolicy."""
+    marker = f"ValidatingAdmissionPolicy '{policy['metadata']['name']}'"
+    variables = tuple((variable["name"], variable["expression"]) for variable in items_at(policy, "spec", "variables"))
+    conditions = tuple(condition["expression"] for condition in items_at(policy, "spec", "matchConditions"))
+    for validation in items_at(policy, "spec", "validations"):
+        expression = validation["expression"]
+        message = (validation.get("message") or expression).strip()
+        is_computed = bool(validation.get("messageExpression"))
+        yield Rule((), expression, message, is_computed, marker=marker, variables=variables, conditions=conditions)

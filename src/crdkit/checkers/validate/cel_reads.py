@@ -1,0 +1,205 @@
+"""Finds the fields of an object that a CEL expression may read, from its syntax tree.
+
+The result errs on the side of reading: a value that is compared or passed to a function is read with all its fields.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterable, Mapping, Sequence
+from functools import lru_cache
+from typing import Final, NamedTuple, TypeAlias
+
+from crdkit.cel import ast, macros
+from crdkit.cel.openapi.escaping import unescape
+from crdkit.cel.parser.parser import parse
+
+
+class _Wildcard(enum.Enum):
+    ANY_INDEX = enum.auto()
+    ANY_INDEX_OR_KEY = enum.auto()
+
+
+_Pattern: TypeAlias = tuple[str | _Wildcard, ...]
+
+
+class _Reference(NamedTuple):
+    """A part of the object that an expression may evaluate to, inside ``depth`` lists that the expression builds."""
+
+    pattern: _Pattern
+    depth: int = 0
+
+
+_References: TypeAlias = frozenset[_Reference]
+_Scope: TypeAlias = Mapping[str, _References]
+
+_NOTHING: Final[_References] = frozenset()
+_OBJECT: Final = frozenset({_Reference(())})
+_NAMESPACE: Final = frozenset({_Reference(("metadata", "namespace"))})
+_ROOTS: Final = {
+    **dict.fromkeys(("self", "oldSelf", "object", "oldObject"), _OBJECT),
+    "namespaceObject": _NAMESPACE,
+    "request.namespace": _NAMESPACE,
+    "request.name": frozenset({_Reference(("metadata", "name"))}),
+}
+_MACROS: Final = {macro.key: macro for macro in (*macros.STANDARD, *macros.OPTIONAL, *macros.TWO_VARIABLES)}
+_PASS_THROUGH: Final = ("dyn", "of", "optional.of", "or", "orValue", "value")
+"""The functions that return one of their operands without looking into it."""
+_MAX_REFERENCES: Final = 64
+"""Each variable of a policy can double the number of references."""
+
+
+class Reads:
+    """The fields whose values an expression may read, and those for which it matters only whether they are set."""
+
+    def __init__(self) -> None:
+        self.values: set[_Pattern] = set()
+        self.presence: set[_Pattern] = set()
+
+    def includes(self, path: Sequence[str | int], *, is_present: bool) -> bool:
+        """Return whether the result may depend on the field at ``path``. ``has()`` counts only for an absent one."""
+        if any(_overlaps(pattern, path) for pattern in self.values):
+            return True
+        for pattern in self.presence:
+            is_inside_field = len(pattern) > len(path)
+            is_absent_field = len(pattern) == len(path) and not is_present
+            if (is_inside_field or is_absent_field) and _overlaps(pattern, path):
+                return True
+        return False
+
+
+@lru_cache(maxsize=1024)
+def find(expressions: tuple[str, ...], variables: tuple[tuple[str, str], ...] = ()) -> Reads:
+    """Return what valid expressions read of ``self`` or ``object``. Raises `CompileError` for a syntax error.
+
+    ``variables`` has the name and expression of each variable of an admission policy. Unused ones do not count.
+    """
+    analysis = _Analysis(dict(variables))
+    for expression in expressions:
+        analysis.read_values(analysis.visit(parse(expression, _MACROS).root, _ROOTS))
+    return analysis.reads
+
+
+def _overlaps(pattern: _Pattern, path: Sequence[str | int]) -> bool:
+    """Return whether a pattern matches a path, one of its ancestors or one of its descendants."""
+    for expected, part in zip(pattern, path, strict=False):
+        is_index = expected is _Wildcard.ANY_INDEX and isinstance(part, int)
+        if not is_index and expected not in (part, _Wildcard.ANY_INDEX_OR_KEY):
+            return False
+    return True
+
+
+class _Analysis:
+    """Follows the parts of an object through expressions, and records in ``reads`` how they are used."""
+
+    def __init__(self, variables: dict[str, str]) -> None:
+        self.reads = Reads()
+        self._unvisited_variables = variables
+        self._variables: dict[str, _References] = {}
+
+    def visit(self, node: ast.Node, scope: _Scope) -> _References:
+        """Record what a node reads, and return the parts of the object that it may evaluate to."""
+        references = self._evaluate(node, scope)
+        if len(references) > _MAX_REFERENCES:
+            self.read_values(references)
+            return _NOTHING
+        return references
+
+    def read_values(self, references: Iterable[_Reference]) -> None:
+        """Record that some parts of the object are read with everything below them."""
+        self.reads.values.update(reference.pattern for reference in references)
+
+    def _evaluate(self, node: ast.Node, scope: _Scope) -> _References:
+        if isinstance(node, ast.Ident):
+            return scope.get(node.name.removeprefix("."), _NOTHING)
+        if isinstance(node, ast.Select):
+            selected = self._select(node.operand, node.field, scope)
+            return _NOTHING if node.test_only else selected
+        if isinstance(node, ast.Call):
+            return self._call(node, scope)
+        if isinstance(node, ast.Comprehension):
+            return self._loop(node, scope)
+        references = self._visit_all(ast.children(node), scope)
+        if isinstance(node, ast.ListLiteral):
+            return frozenset(_Reference(pattern, depth + 1) for pattern, depth in references)
+        self.read_values(references)
+        return _NOTHING
+
+    def _visit_all(self, nodes: Iterable[ast.Node], scope: _Scope) -> _References:
+        return _NOTHING.union(*(self.visit(node, scope) for node in nodes))
+
+    def _select(self, operand: ast.Node, field: str, scope: _Scope) -> _References:
+        if isinstance(operand, ast.Ident) and operand.name not in scope:
+            if operand.name == "variables":
+                return self._variable(field)
+            if operand.name == "request":
+                return _ROOTS.get(f"request.{field}", _NOTHING)
+        parents = self.visit(operand, scope)
+        # The names of properties are escaped, but the keys of maps are not.
+        return self._children(parents, field) | self._children(parents, unescape(field) or field)
+
+    def _variable(self, name: str) -> _References:
+        if name in self._unvisited_variables:
+            expression = self._unvisited_variables.pop(name)
+            self._variables[name] = self.visit(parse(expression, _MACROS).root, _ROOTS)
+        return self._variables.get(name, _NOTHING)
+
+    def _children(self, parents: _References, step: str | _Wildcard) -> _References:
+        """Return the fields or items that ``step`` selects, and record that their presence matters."""
+        children = set()
+        for pattern, depth in parents:
+            if depth:
+                children.add(_Reference(pattern, depth - 1))
+            else:
+                children.add(_Reference((*pattern, step)))
+                self.reads.presence.add((*pattern, step))
+        return frozenset(children)
+
+    def _read_size(self, references: _References) -> None:
+        """Record that a string is read, or which items or keys a list or map has, but not their values."""
+        self._children(references, _Wildcard.ANY_INDEX_OR_KEY)
+
+    def _call(self, node: ast.Call, scope: _Scope) -> _References:
+        operands = node.operands()
+        if node.function in ("_[_]", "_[?_]", "_?._"):
+            container, key = operands
+            if isinstance(key, ast.Literal) and isinstance(key.value, str):
+                return self._select(container, key.value, scope)
+            self.read_values(self.visit(key, scope))
+            return self._children(self.visit(container, scope), _Wildcard.ANY_INDEX_OR_KEY)
+        if node.function == "_?_:_":
+            self.read_values(self.visit(operands[0], scope))
+            return self._visit_all(operands[1:], scope)
+        if node.function == "@in":
+            self.read_values(self.visit(operands[0], scope))
+            self.read_values(self._loop_values(self.visit(operands[1], scope)))
+            return _NOTHING
+        references = self._visit_all(operands, scope)
+        if node.function in _PASS_THROUGH:
+            return references
+        if node.function == "_+_":  # The sum of two lists has the items of both.
+            self._read_size(references)
+            return references
+        if node.function == "size":
+            self._read_size(references)
+        elif node.function != "hasValue":
+            self.read_values(references)
+        return _NOTHING
+
+    def _loop_values(self, containers: _References) -> _References:
+        """Return what ``in`` or a macro with one variable goes through: the items of a list, but a map's keys."""
+        self._read_size(containers)
+        return self._children(containers, _Wildcard.ANY_INDEX)
+
+    def _loop(self, node: ast.Comprehension, scope: _Scope) -> _References:
+        containers = self.visit(node.range, scope)
+        initial = self.visit(node.init, scope)
+        inner = {**scope, node.accumulator: initial}
+        if node.second_variable:
+            inner[node.variable] = _NOTHING
+            inner[node.second_variable] = self._children(containers, _Wildcard.ANY_INDEX_OR_KEY)
+        else:
+            inner[node.variable] = self._loop_values(containers)
+        self.read_values(self.visit(node.condition, inner))
+        accumulated = initial | self.visit(node.step, inner)
+        return self.visit(node.result, {**scope, node.accumulator: accumulated})
