@@ -85,8 +85,8 @@ def _check_identity(
 ) -> Iterator[FieldError]:
     """Yield the errors in generateName, name, namespace and generation."""
     if prefix := metadata.get("generateName"):
-        # A random suffix will follow, so a trailing dash is allowed.
-        masked = prefix[:-1] + "a" if prefix.endswith("-") and len(prefix) > 1 else prefix
+        # A random suffix will follow, so a trailing dash is allowed. kube-apiserver also skips what precedes it.
+        masked = prefix[:-2] + "a" if prefix.endswith("-") and len(prefix) > 1 else prefix
         for message in name_check(masked):
             yield errors.invalid(path / "generateName", prefix, message)
     if name := metadata.get("name"):
