@@ -135,6 +135,7 @@ def test_the_object_that_a_manifest_updates(new: str, old: str, expected: str) -
         ({"x": [HOST_POD], "y": [STRICT]}, {}, []),
         ({"x": [HOST_POD], "-y": [STRICT]}, {}, []),
         ({"x": [obj("Pod", "a"), obj("Secret", "a", metadata={"namespace": "shop"})], "y": [B, STRICT]}, {}, []),
+        ({"x": [obj("Job", "a", "batch/v1", metadata={"namespace": "shop"})], "y": [B, STRICT]}, {}, ["y"]),
         ({"x": [A], "y": [B, BINDING]}, {}, ["y"]),
         ({"x": [CRD], "y": [B, BINDING]}, {}, []),
         ({"x": [A], "y": [B, POLICY]}, {}, []),

@@ -68,6 +68,7 @@ class Deployer:
     force_conflicts: bool = False
     annotates: bool = True
     """Whether client-side apply records the manifest in an annotation, which limits its size and needs its name."""
+    user: User = _ADMIN
 
 
 DEFAULT_DEPLOYER: Final = Deployer()
@@ -113,6 +114,10 @@ class TargetCluster:
         if key not in self._resources:
             self._resources[key] = self._registry.find_kind(*key[:2])
         return self._resources[key]
+
+    def contains(self, resource: Resource, manifest: JsonObject) -> bool:
+        """Return whether an object with a manifest's namespace and name is stored."""
+        return self._stored(resource, manifest) is not None
 
     def crd_problems(self, name: str) -> list[str]:
         """Return the messages of the conditions that keep a stored CRD from being served."""
@@ -223,7 +228,8 @@ class TargetCluster:
         key = object_key(manifest, namespaced=info.namespaced)
         query = Query(fieldManager=[deployer.field_manager], fieldValidation=["Warn"])
         query.update({"dryRun": ["All"]} if dry_run else {})
-        request = Request("create", info.group, info.version, info.plural, "", key.namespace, query=query, user=_ADMIN)
+        request = Request("create", info.group, info.version, info.plural, "", key.namespace, query=query)
+        request.user = deployer.user
         request.content_type = "application/json"
         is_exported = string_at(manifest, "metadata", "resourceVersion")
         body = without_metadata(manifest, "resourceVersion") if is_exported else manifest

@@ -149,7 +149,8 @@ class Search:
         """Leave out the fields that no guess fits, if that lets the server run more of its checks."""
         if best.result.code == 403 and not self._certain_errors(best):  # A guessed class is missing, for example.
             words = best.result.message.replace('"', " ").split()
-            named = [path for path, guess in best.guesses.items() if guess in words]
+            # A null leaves out a field, but in a list it is an empty item.
+            named = [path for path, guess in best.guesses.items() if guess in words and isinstance(path[-1], str)]
             best = await self._try(best.guesses | dict.fromkeys(named))
         if not (unfit := [path for path, errors in best.blamed.items() if any(_is_about(it, path) for it in errors)]):
             return best

@@ -16,12 +16,13 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.files import relative_path
-from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.checkers.manifests.origin import NO_OVERLAY, Overlay
-from crdkit.checkers.validate import updates
+from crdkit.checkers.validate import updates, workloads
 from crdkit.checkers.validate.plan import Role, Stage, Step, grouped
 
 _PERMISSIVE_KINDS: Final = ("CustomResourceDefinition", "PriorityClass", "RuntimeClass")
+_KINDS_WITH_PODS: Final = (GroupKind("", "Pod"), *workloads.CONTROLLERS)
 
 
 class Contents(NamedTuple):
@@ -183,7 +184,7 @@ def unapplied(all_contents: Sequence[Contents]) -> list[str]:
     for checked, existing, borrowed in all_contents if restrictions else ():
         ordinary = [step.key for step in checked if not step.is_context]
         present = {*borrowed, *(step.key for step in (*checked, *existing))}
-        with_pods = {key.namespace for key in ordinary if key.group_kind.kind == "Pod"}
+        with_pods = {key.namespace for key in ordinary if key.group_kind in _KINDS_WITH_PODS}
         for rule in restrictions if ordinary else ():
             if rule.key not in present and (rule.stage is Stage.BINDING or rule.key.name in with_pods):
                 files.add(rule.subject.file)

@@ -41,6 +41,7 @@ from crdkit.checkers.validate import (
     json_schemas,
     overlays,
     placeholders,
+    pods,
     rule_reads,
     unknown_kinds,
     updates,
@@ -207,6 +208,7 @@ class _Validator:
         self._unusable_crds: dict[GroupKind, str] = {}
         self._policies: list[tuple[Step, JsonObject]] = []
         self._stored_policies: list[JsonObject] = []
+        self._pods = pods.PodCheck(cluster, steps, self._stored_policies)
         # An old manifest was deployed by the same field manager, but what is checked about deploying does not apply.
         is_server_side = settings.deployer.method is Method.SERVER_SIDE
         self._earlier = settings.deployer if is_server_side else DEFAULT_DEPLOYER
@@ -247,7 +249,8 @@ class _Validator:
             report.findings.append(_not_an_update(step, problem))
 
         async def send(manifest: JsonObject, *, final: bool) -> ValidationResult:
-            return await self._apply(step, manifest, settings.deployer, report, store=store and final)
+            result = await self._apply(step, manifest, settings.deployer, report, store=store and final)
+            return result if settings.store else await self._pods.check(manifest, result)
 
         if settings.store:
             outcome = placeholders.Outcome(await send(step.document.value, final=True))
@@ -292,6 +295,7 @@ class _Validator:
             yield from rule_reads.schema_rules(self._cluster.schema(resource))
         for policy in self._stored_policies:
             yield from rule_reads.policy_rules(policy)
+        yield from self._pods.rules(step.document.value)
 
     def _is_too_large_to_apply(self, step: Step) -> bool:
         """Return whether the user has not said how an object is deployed, and ``kubectl apply`` would fail."""

@@ -43,7 +43,7 @@ class ServiceAccount(AdmissionPlugin):
             detail = f"error looking up service account {namespace}/{name}: serviceaccount {fmt.quote(name)} not found"
             raise rejection(ctx, new, detail)
         if spec.get("automountServiceAccountToken", account.get("automountServiceAccountToken", True)):
-            _mount_token(spec)
+            mount_token(spec)
         if "imagePullSecrets" in account:
             spec.setdefault("imagePullSecrets", account["imagePullSecrets"])
 
@@ -65,7 +65,8 @@ class ServiceAccount(AdmissionPlugin):
             unsubscribe()
 
 
-def _mount_token(spec: JsonObject) -> None:
+def mount_token(spec: JsonObject, volume_name: str = "") -> None:
+    """Mount a ServiceAccount's token in the containers of a pod. The name of a new volume is random by default."""
     containers = [
         container
         for container in all_containers(spec)
@@ -74,7 +75,7 @@ def _mount_token(spec: JsonObject) -> None:
     volumes = spec.get("volumes", ())
     name = next((volume["name"] for volume in volumes if volume["name"].startswith(_VOLUME_PREFIX)), None)
     if containers and name is None:
-        name = generate_name(_VOLUME_PREFIX)
+        name = volume_name or generate_name(_VOLUME_PREFIX)
         spec["volumes"] = [*volumes, _token_volume(name)]
     for container in containers:
         container.setdefault("volumeMounts", []).append({"name": name, "readOnly": True, "mountPath": _MOUNT_PATH})

@@ -1,0 +1,189 @@
+"""Tries each workload with one pod, because the API server accepts workloads whose pods it would reject."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Final
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import items_at, string_at, value_at
+from crdkit.apiserver.auth.user import AUTHENTICATED, service_account_user
+from crdkit.apiserver.registry.resource import Resource
+from crdkit.apiserver.resources.admission_plugins.service_account import mount_token
+from crdkit.checkers.dry_run.cluster import Deployer, Method, TargetCluster
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
+from crdkit.checkers.manifests import variables
+from crdkit.checkers.manifests.identity import GroupKind, group_kind
+from crdkit.checkers.validate import rule_reads, workloads
+from crdkit.checkers.validate.plan import Stage, Step
+
+_LIMIT_RANGE: Final = GroupKind("", "LimitRange")
+_TOKEN_VOLUME: Final = "kube-api-access-xxxxx"  # noqa: S105 (the name of a volume)
+_SET_BY_OTHER_OBJECTS: Final = {
+    "serviceAccountName": ("imagePullSecrets",),
+    "priorityClassName": ("priority", "preemptionPolicy"),
+    "runtimeClassName": ("overhead", "nodeSelector", "tolerations"),
+}
+"""The fields of a pod's spec that name another object, each with the fields that admission fills in from it."""
+
+
+class PodCheck:
+    """Creates the first pod of workloads in a cluster, as a dry run.
+
+    ``steps`` is all that is applied to the cluster. ``policies`` has its ValidatingAdmissionPolicies, and may grow.
+    """
+
+    def __init__(self, cluster: TargetCluster, steps: Sequence[Step], policies: Sequence[JsonObject]) -> None:
+        self._cluster = cluster
+        self._policies = policies
+        self._context = [step for step in steps if step.is_context]
+
+    async def check(self, manifest: JsonObject, result: ValidationResult) -> ValidationResult:
+        """Return the response to a manifest, with errors or warnings added if it is a workload whose pod is rejected.
+
+        A rejection is only a warning if the workload has no pods at present, or if it may be due to a made-up value.
+        """
+        if result.object is None or group_kind(manifest) not in workloads.CONTROLLERS:
+            return result
+        workload = result.object
+        if not string_at(manifest, "metadata", "name"):
+            name = workloads.generated_name(workload["metadata"]["generateName"])
+            workload = workload | {"metadata": workload["metadata"] | {"name": name}}
+        pod = _with_service_account(workloads.first_pod(workload), mounts_token=True)
+        response = await self._create(workload, pod)
+        if response.accepted:
+            return result
+        if workloads.is_idle(workload):
+            summary = "if it is started, its pods cannot be created"
+        elif await self._is_uncertain(workload, pod, response):
+            summary = "its pods may be rejected"
+        else:
+            errors = [_on_workload(workload, error, "its pods cannot be created") for error in response.errors]
+            return replace(result, code=response.code, object=None, errors=errors, message=response.message)
+        warnings = [str(_on_workload(workload, error, summary)) for error in response.errors]
+        return replace(result, warnings=[*result.warnings, *warnings])
+
+    def rules(self, manifest: JsonObject) -> Iterator[rule_reads.Rule]:
+        """Yield the validations of the policies, with the paths at which a workload has what they read in its pod."""
+        kind = group_kind(manifest)
+        if kind not in workloads.CONTROLLERS:
+            return
+        template = workloads.template_path(kind.kind)
+        for rule in self._policy_rules():
+            yield rule._replace(location=template)
+            yield rule._replace(field_path=".".join(template))  # The name and namespace come from the workload itself.
+
+    async def _create(self, workload: JsonObject, pod: JsonObject) -> ValidationResult:
+        """Send a pod as the workload's controller, with a stand-in for each class that only the real cluster has."""
+        stand_ins = [obj for obj in _classes(pod["spec"]) if not self._cluster.contains(self._resource(obj), obj)]
+        for obj in stand_ins:
+            await self._cluster.restore(self._resource(obj), obj)
+        account = service_account_user("kube-system", workloads.CONTROLLERS[group_kind(workload)])
+        controller = Deployer(Method.CREATE, "kube-controller-manager", user=account.with_group(AUTHENTICATED))
+        response = await self._cluster.apply(self._resource(pod), pod, controller, dry_run=True)
+        for obj in stand_ins:
+            await self._cluster.forget(self._resource(obj), obj)
+        return response
+
+    def _resource(self, obj: JsonObject) -> Resource:
+        resource = self._cluster.find(obj)
+        assert resource is not None  # Pods and their classes cannot be turned off.
+        return resource
+
+    async def _is_uncertain(self, workload: JsonObject, pod: JsonObject, response: ValidationResult) -> bool:
+        """Return whether the real cluster may accept a pod that was rejected here."""
+        if all(self._depends_on_cluster(error, pod) for error in response.errors):
+            return True
+        may_be_about_limits = all(not error.path or ".resources" in error.path for error in response.errors)
+        if may_be_about_limits and self._has_unknown_limits(pod["metadata"]["namespace"]):
+            return True
+        # The hash may happen to be short, and the ServiceAccount may turn its token off.
+        other_pod = _with_service_account(workloads.first_pod(workload, workloads.SHORT_HASH), mounts_token=False)
+        other_response = await self._create(workload, other_pod)
+        return other_response.accepted
+
+    def _depends_on_cluster(self, error: ValidationError, pod: JsonObject) -> bool:
+        """Return whether an error comes from a policy that needs something which the input does not determine."""
+        rules = [rule for rule in self._policy_rules() if rule.marker in error.message]
+        if not rules:
+            return False
+        causes = rule_reads.possible_causes(error, rules)
+        if not causes:  # No validation ran, because the policy's parameters are missing, for example.
+            return True
+        if any(step.stage in (Stage.PARAM, Stage.POLICY) and _has_variables(step) for step in self._context):
+            return True
+        for reference, fields in _SET_BY_OTHER_OBJECTS.items():
+            paths = [("spec", field) for field in fields if reference in pod["spec"]]
+            if any(rule.reads(path, is_present=False) for rule in causes for path in paths):
+                return True
+        return False
+
+    def _has_unknown_limits(self, namespace: str) -> bool:
+        limit_ranges = [step for step in self._context if step.key.group_kind == _LIMIT_RANGE]
+        return any(step.key.namespace == namespace and _has_variables(step) for step in limit_ranges)
+
+    def _policy_rules(self) -> Iterator[rule_reads.Rule]:
+        for policy in self._policies:
+            yield from rule_reads.policy_rules(policy)
+
+
+def _has_variables(step: Step) -> bool:
+    return variables.VARIABLE.search(json.encode(step.document.value).decode()) is not None
+
+
+def _with_service_account(pod: JsonObject, *, mounts_token: bool) -> JsonObject:
+    """Do to a pod what the ServiceAccount plugin would do, if the account existed, and return the pod."""
+    spec = pod["spec"]
+    spec.setdefault("serviceAccountName", "default")
+    if spec.get("automountServiceAccountToken", mounts_token):
+        mount_token(spec, _TOKEN_VOLUME)
+    return pod
+
+
+def _classes(spec: JsonObject) -> Iterator[JsonObject]:
+    """Yield a PriorityClass and a RuntimeClass that fit a pod's spec, if it names such classes."""
+    if name := spec.get("priorityClassName"):
+        yield {
+            "apiVersion": "scheduling.k8s.io/v1",
+            "kind": "PriorityClass",
+            "metadata": {"name": name},
+            "value": spec.get("priority", 0),
+            "preemptionPolicy": spec.get("preemptionPolicy"),
+        }
+    if name := spec.get("runtimeClassName"):
+        runtime_class = {"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": name}}
+        if "overhead" in spec:
+            runtime_class["overhead"] = {"podFixed": spec["overhead"]}
+        yield runtime_class
+
+
+def _on_workload(workload: JsonObject, error: ValidationError, summary: str) -> ValidationError:
+    """Turn an error of a pod into one of its workload, at the field that it comes from."""
+    template = ".".join(workloads.template_path(workload["kind"]))
+    if not error.path:
+        return ValidationError(template, f"{summary}: {error.message}", error.reason)
+    if source := _source_outside_template(workload, error.path):
+        return ValidationError(source, f"{summary}: {error}", error.reason)
+    return ValidationError(f"{template}.{error.path}", f"{summary}: {error.message}", error.reason)
+
+
+def _source_outside_template(workload: JsonObject, path: str) -> str:
+    """Return the field of a workload from which its controller derives an invalid field of the pod, or else ""."""
+    # The template's own labels and host name were validated with the workload.
+    if path in ("metadata.name", "metadata.generateName", "metadata.labels", "spec.hostname"):
+        return "metadata.name"
+    if workload["kind"] != "StatefulSet":
+        return ""
+    if path == "spec.subdomain":
+        return "spec.serviceName"
+    own_volumes = [volume["name"] for volume in items_at(workload, "spec", "template", "spec", "volumes")]
+    position = len(own_volumes)
+    for index, claim in enumerate(items_at(workload, "spec", "volumeClaimTemplates")):
+        if value_at(claim, "metadata", "name") in own_volumes:
+            continue
+        if path.startswith(f"spec.volumes[{position}]"):
+            return f"spec.volumeClaimTemplates[{index}].metadata.name"
+        position += 1
+    return ""
