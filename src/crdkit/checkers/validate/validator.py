@@ -37,6 +37,7 @@ from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 from crdkit.checkers.validate import (
     batches,
     crd_cache,
+    gate_hints,
     guesses,
     json_schemas,
     overlays,
@@ -209,6 +210,7 @@ class _Validator:
         self._policies: list[tuple[Step, JsonObject]] = []
         self._stored_policies: list[JsonObject] = []
         self._pods = pods.PodCheck(cluster, steps, self._stored_policies)
+        self._gate_hints = gate_hints.GateHints(settings.kube)
         # An old manifest was deployed by the same field manager, but what is checked about deploying does not apply.
         is_server_side = settings.deployer.method is Method.SERVER_SIDE
         self._earlier = settings.deployer if is_server_side else DEFAULT_DEPLOYER
@@ -223,6 +225,7 @@ class _Validator:
         for step, policy in self._policies:  # last, because CRDs are created after policies
             for path, message in self._cluster.policy_mistakes(policy):
                 self._report.findings.append(_finding(step, path, f"{path}: type checking: {message}"))
+        self._report.findings += await self._gate_hints.findings()
 
     async def _run_step(self, step: Step) -> None:
         is_skipped = _is_skipped(step, self._settings)
@@ -260,6 +263,8 @@ class _Validator:
         if step.previous and (resource := self._cluster.find(step.previous.value)):
             await self._cluster.forget(resource, step.previous.value)
         self._record(step, outcome, report)
+        if report is self._report and not settings.store:
+            self._gate_hints.add(step, outcome.result)
 
     async def _check_kept(self, step: Step, old: Document, report: Report) -> None:
         """Check a CRD as a create, and leave the existing one in place for the other objects, as Helm does."""

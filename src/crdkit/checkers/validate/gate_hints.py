@@ -1,0 +1,143 @@
+"""Names the feature gates for lack of which the server rejects a field of a built-in object, or drops it.
+
+The object is sent again to servers that have more gates on, so no list of gated fields or messages is needed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Iterable, Iterator
+from contextlib import AsyncExitStack
+from typing import Final, TypeAlias
+
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.scheme.feature_gates import is_enabled, known_gates
+from crdkit.checkers.dry_run.cluster import TargetCluster, start_cluster
+from crdkit.checkers.dry_run.crd import is_crd
+from crdkit.checkers.dry_run.result import ValidationResult
+from crdkit.checkers.manifests.identity import builtin_groups
+from crdkit.checkers.report.findings import Finding, Severity
+from crdkit.checkers.validate.plan import Step
+
+_Gates: TypeAlias = tuple[str, ...]
+_NOT_STORED_AS_SENT: Final = ("metadata", "status", "stringData")
+
+
+class GateHints:
+    """Collects the objects that have invalid or dropped fields in ``kube``, and finds the gates that would help."""
+
+    def __init__(self, kube: KubeVersion) -> None:
+        self._kube = kube
+        self._suspects: list[tuple[Step, list[str], bool]] = []
+        """Each object with the paths of its faulty fields, and whether it was accepted without them."""
+        self._clusters: dict[frozenset[str], TargetCluster] = {}
+        self._running = AsyncExitStack()
+
+    def add(self, step: Step, result: ValidationResult) -> None:
+        """Remember an object if it is built in and the server's response shows invalid or dropped fields."""
+        manifest = step.document.value
+        if step.key.group_kind.group not in builtin_groups() or is_crd(manifest):
+            return
+        if paths := _faulty_fields(manifest, result):
+            self._suspects.append((step, paths, result.accepted))
+
+    async def findings(self) -> list[Finding]:
+        """Return a note for each invalid field and a warning for each dropped field that feature gates account for."""
+        findings = []
+        async with self._running:
+            for step, paths, is_dropped in self._suspects:
+                for path, gates in (await self._gates_by_field(step.document.value, paths)).items():
+                    flag = "--feature-gates=" + ",".join(f"{gate}=true" for gate in gates)
+                    problem = "a value is dropped" if is_dropped else "rejected"
+                    message = f"{problem} because a feature gate is off (if the cluster enables it, pass {flag})"
+                    severity = Severity.WARNING if is_dropped else Severity.NOTE
+                    findings.append(Finding(step.subject, step.document.line(path), severity, path, message))
+        return findings
+
+    async def _gates_by_field(self, manifest: JsonObject, paths: list[str]) -> dict[str, list[str]]:
+        responses: dict[_Gates, ValidationResult] = {}
+
+        async def send(gates: _Gates) -> ValidationResult:
+            if gates not in responses:
+                responses[gates] = await self._send(manifest, gates)
+            return responses[gates]
+
+        found = {}
+        disabled = self._disabled_gates()
+        for path in paths:
+
+            async def is_enough(gates: _Gates, path: str = path) -> bool:
+                response = await send(gates)
+                # A rejection hides which fields would be dropped.
+                is_comparable = response.accepted or (response.code == 422 and not (await send(())).accepted)
+                return is_comparable and path not in _faulty_fields(manifest, response)
+
+            # These servers have no policies and no existing objects, so a fault may vanish without any gate.
+            if await is_enough(disabled) and path in _faulty_fields(manifest, await send(())):
+                found[path] = self._with_required(await _smallest_set((), disabled, is_enough))
+        return found
+
+    async def _send(self, manifest: JsonObject, gates: _Gates) -> ValidationResult:
+        """Create an object as a dry run in an empty cluster in which some more gates are on."""
+        flipped = self._kube.flipped_gates.symmetric_difference(gates)
+        if flipped not in self._clusters:
+            kube = self._kube._replace(flipped_gates=flipped)
+            self._clusters[flipped] = await self._running.enter_async_context(start_cluster(kube))
+        cluster = self._clusters[flipped]
+        resource = cluster.find(manifest)
+        if resource is None:
+            return ValidationResult(404)
+        return await cluster.apply(resource, manifest, dry_run=True)
+
+    def _disabled_gates(self) -> _Gates:
+        """Return the gates that are off and can be turned on."""
+        unlocked = [name for name, gate in known_gates(self._kube).items() if not gate.locked]
+        return tuple(name for name in unlocked if not is_enabled(name, self._kube))
+
+    def _with_required(self, gates: Iterable[str]) -> list[str]:
+        """Return some gates and the disabled ones that they depend on, without which the server would not start."""
+        disabled = self._disabled_gates()
+        result = list(gates)
+        for name in result:  # The list grows.
+            required = known_gates(self._kube)[name].requires
+            result += [other for other in required if other in disabled and other not in result]
+        return result
+
+
+async def _smallest_set(given: _Gates, candidates: _Gates, is_enough: Callable[[_Gates], Awaitable[bool]]) -> _Gates:
+    """Return the candidates that are needed besides the ``given`` gates, by bisection. All together must be enough."""
+    if len(candidates) == 1:
+        return candidates
+    first = candidates[: len(candidates) // 2]
+    second = candidates[len(first) :]
+    for half in (first, second):
+        if await is_enough(given + half):
+            return await _smallest_set(given, half, is_enough)
+    needed = await _smallest_set(given + second, first, is_enough)
+    return needed + await _smallest_set(given + needed, second, is_enough)
+
+
+def _faulty_fields(manifest: JsonObject, result: ValidationResult) -> list[str]:
+    """Return the paths of a rejected manifest's invalid fields, or of the known fields that an accepted one lost."""
+    if result.object is None:
+        return list(dict.fromkeys(error.path for error in result.errors if error.path and result.code == 422))
+    content = {name: value for name, value in manifest.items() if name not in _NOT_STORED_AS_SENT}
+    paths = [path.removeprefix(".") for path in _dropped(content, result.object, "")]
+    return [path for path in paths if path not in result.unknown_fields]
+
+
+def _dropped(sent: Json, stored: Json, path: str) -> Iterator[str]:
+    """Yield the paths of the missing fields and the shortened lists. Empty values are omitted with any gates."""
+    if isinstance(sent, dict) and isinstance(stored, dict):
+        for name, value in sent.items():
+            if name in stored:
+                if value != stored[name]:
+                    yield from _dropped(value, stored[name], f"{path}.{name}")
+            elif value:
+                yield f"{path}.{name}"
+    elif isinstance(sent, list) and isinstance(stored, list):
+        if len(stored) < len(sent):
+            yield path
+            return
+        for index, item in enumerate(sent):
+            yield from _dropped(item, stored[index], f"{path}[{index}]")
