@@ -22,7 +22,8 @@ def hints(value: dict[str, Any], kube: KubeVersion = V1_34, old: Any = None) -> 
     against = placed("old.yaml", old) if old else ()
     found = []
     for finding in validate(placed("a.yaml", value), Settings(kube), against=against).findings:
-        if gates := finding.message.partition("--feature-gates=")[2]:
+        _, flag, gates = finding.message.partition("--feature-gates=")
+        if flag:
             found.append((str(finding.severity), finding.field, gates.removesuffix(")")))
     return found
 

@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import deep_copy, string_at
+from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at, value_at
 from crdkit.checkers.manifests.documents import Document, Input
 from crdkit.checkers.manifests.identity import GroupKind, group_kind
 
@@ -21,17 +21,18 @@ _VERSION_FIELDS: Final = ("name", "served", "deprecated", "deprecationWarning", 
 
 
 def _object(*required: str, **optional: JsonObject) -> JsonObject:
-    schema = {"type": "object", "properties": dict.fromkeys(required, _STRING) | optional}
-    return schema | {"required": list(required)} if required else schema
+    schema: JsonObject = {"type": "object", "properties": dict.fromkeys(required, _STRING) | optional}
+    if required:
+        schema["required"] = list(required)
+    return schema
 
 
 def _enum(*values: str) -> JsonObject:
     return _STRING | {"enum": list(values)}
 
 
-_SELECTOR: Final = _object(matchLabels={"type": "object", "additionalProperties": _STRING}) | {
-    "required": ["matchLabels"]
-}
+_LABELS: Final = {"type": "object", "additionalProperties": _STRING}
+_SELECTOR: Final = _object(matchLabels=_LABELS) | {"required": ["matchLabels"]}
 _COMPOSITION: Final = {
     "compositionRef": _object("name"),
     "compositionSelector": _SELECTOR,
@@ -64,22 +65,27 @@ def with_derived_crds(inputs: Iterable[Input]) -> Iterator[Input]:
         yield item
         file, document = item
         if isinstance(document, Document) and group_kind(document.value) == _XRD:
-            yield from (Input(file, replace(document, value=crd, duplicates=())) for crd in _crds(document.value))
+            for crd in _crds(document.value):
+                yield Input(file, replace(document, value=crd, duplicates=()))
 
 
 def _crds(xrd: JsonObject) -> Iterator[JsonObject]:
     spec = _mapping(xrd, "spec")
-    scope = string_at(spec, "scope") or ("LegacyCluster" if xrd["apiVersion"].endswith("/v1") else "Namespaced")
-    is_legacy = scope == "LegacyCluster"
+    scope = string_at(spec, "scope")
+    if not scope:
+        scope = "LegacyCluster" if xrd["apiVersion"].endswith("/v1") else "Namespaced"
     name = string_at(xrd, "metadata", "name")
-    yield _crd(spec, name, "names", "Cluster" if is_legacy else scope, _LEGACY if is_legacy else _MODERN)
-    if is_legacy and "claimNames" in spec:
+    if scope != "LegacyCluster":
+        yield _crd(spec, name, "names", scope, _MODERN)
+        return
+    yield _crd(spec, name, "names", "Cluster", _LEGACY)
+    if "claimNames" in spec:
         name = f"{string_at(spec, 'claimNames', 'plural')}.{string_at(spec, 'group')}"
         yield _crd(spec, name, "claimNames", "Namespaced", _CLAIM)
 
 
 def _crd(spec: JsonObject, name: str, names_field: str, scope: str, added: JsonObject) -> JsonObject:
-    versions = spec["versions"] if isinstance(spec.get("versions"), list) else []
+    versions = items_at(spec, "versions")
     derived = {"group": spec.get("group"), "names": spec.get(names_field), "scope": scope}
     derived["versions"] = [_version(version, added) for version in versions if isinstance(version, dict)]
     if "conversion" in spec:
@@ -95,15 +101,15 @@ def _version(version: JsonObject, added: JsonObject) -> JsonObject:
     for name, fields in (("spec", added), ("status", _STATUS)):
         part = _mapping(given, "properties", name)
         properties[name] = part | {"type": "object", "properties": _mapping(part, "properties") | fields}
-    kept = {name: given[name] for name in ("description", "x-kubernetes-validations") if name in given}
-    return {name: version[name] for name in _VERSION_FIELDS if name in version} | {
-        "storage": version.get("referenceable", False),
-        "subresources": {"status": {}},
-        "schema": {"openAPIV3Schema": kept | {"type": "object", "required": ["spec"], "properties": properties}},
-    }
+    schema: JsonObject = {name: given[name] for name in ("description", "x-kubernetes-validations") if name in given}
+    schema |= {"type": "object", "required": ["spec"], "properties": properties}
+    derived: JsonObject = {name: version[name] for name in _VERSION_FIELDS if name in version}
+    derived["storage"] = version.get("referenceable", False)
+    derived["subresources"] = {"status": {}}
+    derived["schema"] = {"openAPIV3Schema": schema}
+    return derived
 
 
 def _mapping(value: Json, *path: str) -> JsonObject:
-    for name in path:
-        value = value.get(name) if isinstance(value, dict) else None
-    return value if isinstance(value, dict) else {}
+    found = value_at(value, *path)
+    return found if isinstance(found, dict) else {}

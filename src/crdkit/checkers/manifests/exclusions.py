@@ -29,21 +29,35 @@ class Exclusions(NamedTuple):
         if not self.patterns:
             return lambda _: False
         current = self.working_directory.resolve()
-        base = current if named.is_relative_to(current) and current.is_relative_to(root) else root
+        base = root
+        if named.is_relative_to(current) and current.is_relative_to(root):
+            base = current
         if self.apply_to_named:
             return _matcher(self.patterns, base, current)
-        whole = (named, named / "*") if named != base else ()
-        matches = _matcher(
-            [it for it in self.patterns if not any(map(_matcher([it], base, current), whole))], base, current
-        )
+        patterns = []
+        for pattern in self.patterns:
+            if named != base:
+                matches_pattern = _matcher([pattern], base, current)
+                if matches_pattern(named) or matches_pattern(named / "*"):  # It would exclude all of the named path.
+                    continue
+            patterns.append(pattern)
+        matches = _matcher(patterns, base, current)
         inside = named if named.exists() else base  # A glob pattern does not exist.
         return lambda path: path.is_relative_to(inside) and matches(path)
 
 
 def test_directory(file: str) -> str:
     """Return the outermost directory in a file's path that is named like one of tests or examples, or else ""."""
-    parts = Path(os.path.relpath(file) if Path(file).is_absolute() else file).parts[:-1]
-    return next(("/".join(parts[:end]) for end, it in enumerate(parts, 1) if _TEST_DIRECTORY.fullmatch(it)), "")
+    directories = Path(_without_root(file)).parts[:-1]
+    for count, name in enumerate(directories, 1):
+        if _TEST_DIRECTORY.fullmatch(name):
+            return "/".join(directories[:count])
+    return ""
+
+
+def _without_root(path: str) -> str:
+    """Make an absolute path relative to the working directory."""
+    return os.path.relpath(path) if Path(path).is_absolute() else path
 
 
 def _matcher(patterns: Iterable[str], base: Path, current: Path) -> Callable[[Path], bool]:
@@ -51,17 +65,38 @@ def _matcher(patterns: Iterable[str], base: Path, current: Path) -> Callable[[Pa
 
     lines = []
     for pattern in patterns:
-        negation, text = ("!", pattern[1:]) if pattern.startswith("!") else ("", pattern)
-        # A pattern may also be a path, as a shell completes it.
-        place = current / (os.path.relpath(text) if Path(text).is_absolute() else text)
-        lines.append(f"{negation}/{_relative(place, base)}{'/' * text.endswith('/')}")
-        if not text.startswith(("./", "../")):
-            lines.append(negation + (text if text.startswith("/") else f"**/{text}"))
+        lines += _gitignore_lines(pattern, base, current)
     try:
         spec = GitIgnoreSpec.from_lines(lines)
     except (ValueError, re.error) as error:
         raise NoInput(f"--exclude: {error}") from error
-    return lambda path: path != base and spec.match_file(_relative(path, base) + "/" * path.is_dir())
+
+    def matches(path: Path) -> bool:
+        if path == base:
+            return False
+        name = _relative(path, base)
+        if path.is_dir():
+            name += "/"
+        return spec.match_file(name)
+
+    return matches
+
+
+def _gitignore_lines(pattern: str, base: Path, current: Path) -> list[str]:
+    """Return the lines for a pattern in a ``.gitignore`` file in ``base``."""
+    text = pattern.removeprefix("!")
+    # A pattern may also be a path, as a shell completes it.
+    as_path = "/" + _relative(current / _without_root(text), base)
+    if text.endswith("/"):
+        as_path += "/"
+    lines = [as_path]
+    if text.startswith("/"):
+        lines.append(text)
+    elif not text.startswith(("./", "../")):
+        lines.append(f"**/{text}")
+    if pattern.startswith("!"):
+        return [f"!{line}" for line in lines]
+    return lines
 
 
 def _relative(path: Path, base: Path) -> str:

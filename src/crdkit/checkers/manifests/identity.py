@@ -6,7 +6,7 @@ from functools import cache
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import string_at
+from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 from crdkit.apimachinery.scheme.kinds import all_kinds
 
@@ -52,9 +52,9 @@ def defined_kind(crd: JsonObject) -> GroupKind:
 
 def served_versions(crd: JsonObject) -> list[str]:
     """Return the apiVersions that a CRD serves."""
-    versions = spec.get("versions") if isinstance(spec := crd.get("spec"), dict) else None
-    served = [it for it in versions if isinstance(it, dict) and it.get("served")] if isinstance(versions, list) else []
-    return [f"{defined_kind(crd).group}/{version.get('name')}" for version in served]
+    group = defined_kind(crd).group
+    versions = [version for version in items_at(crd, "spec", "versions") if isinstance(version, dict)]
+    return [f"{group}/{version.get('name')}" for version in versions if version.get("served")]
 
 
 def object_key(value: JsonObject, *, namespaced: bool = True) -> ObjectKey:
@@ -65,12 +65,18 @@ def object_key(value: JsonObject, *, namespaced: bool = True) -> ObjectKey:
 
 def display_name(value: JsonObject, *, namespaced: bool = False) -> str:
     """Return an object's name for reports (``CronTab default/nightly``), or "" if it has neither kind nor name."""
-    kind, name = string_at(value, "kind"), string_at(value, "metadata", "name")
+    kind = string_at(value, "kind")
+    name = string_at(value, "metadata", "name")
     if not (kind or name):
         return ""
-    kind, name = kind or "object", name or f"{string_at(value, 'metadata', 'generateName')}*"
-    namespace = string_at(value, "metadata", "namespace") or (DEFAULT_NAMESPACE if namespaced else "")
-    return f"{kind} {namespace}/{name}" if namespace else f"{kind} {name}"
+    if not name:
+        name = string_at(value, "metadata", "generateName") + "*"
+    namespace = string_at(value, "metadata", "namespace")
+    if namespaced and not namespace:
+        namespace = DEFAULT_NAMESPACE
+    if namespace:
+        name = f"{namespace}/{name}"
+    return f"{kind or 'object'} {name}"
 
 
 def is_installed(manifest: JsonObject) -> bool:
@@ -81,4 +87,7 @@ def is_installed(manifest: JsonObject) -> bool:
 
 def needs_operator(manifest: JsonObject, kube: KubeVersion) -> bool:
     """Return whether a manifest is a custom resource, other than the certificates and kopf peering of an operator."""
-    return group_kind(manifest).group not in {"cert-manager.io", "kopf.dev", *(kind.group for kind in all_kinds(kube))}
+    group = group_kind(manifest).group
+    if group in ("cert-manager.io", "kopf.dev"):
+        return False
+    return all(kind.group != group for kind in all_kinds(kube))

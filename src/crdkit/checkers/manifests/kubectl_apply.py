@@ -21,7 +21,9 @@ def created(manifest: Json) -> Json:
     """Return the object that a manifest creates, which has none of its null fields."""
     if isinstance(manifest, dict):
         return {name: created(value) for name, value in manifest.items() if value is not None}
-    return [created(item) for item in manifest] if isinstance(manifest, list) else manifest
+    if isinstance(manifest, list):
+        return [created(item) for item in manifest]
+    return manifest
 
 
 def updated(
@@ -34,7 +36,8 @@ def updated(
     """
     merge = _Merge({}, ())
     if type_name := find_type_name(manifest["apiVersion"], manifest["kind"], kube):
-        merge = _Merge(merge_keys(type_name, kube) if merge_lists else {}, retain_keys(type_name, kube))
+        keys = merge_keys(type_name, kube) if merge_lists else {}
+        merge = _Merge(keys, retain_keys(type_name, kube))
     result = merge.maps(live, previous, manifest, "")
     return result | {"metadata": {"resourceVersion": live["metadata"]["resourceVersion"]} | result["metadata"]}
 
@@ -42,10 +45,14 @@ def updated(
 def annotated(manifest: JsonObject, namespace: str) -> JsonObject:
     """Return a shallow copy of a manifest with the annotation in which kubectl records it."""
     meta = manifest.get("metadata")
-    if not isinstance(meta, dict) or not isinstance(given := meta.get("annotations") or {}, dict):
+    if not isinstance(meta, dict):
+        return manifest
+    given = meta.get("annotations") or {}
+    if not isinstance(given, dict):
         return manifest
     annotations = {name: text for name, text in given.items() if name != last_applied.ANNOTATION}
-    meta = meta | {"namespace": namespace} if namespace else meta
+    if namespace:
+        meta = meta | {"namespace": namespace}
     text = fmt.to_json(manifest | {"metadata": meta | {"annotations": annotations}}) + "\n"
     return manifest | {"metadata": meta | {"annotations": annotations | {last_applied.ANNOTATION: text}}}
 
@@ -66,7 +73,8 @@ class _Merge(NamedTuple):
     retained: Collection[str]
 
     def maps(self, live: JsonObject, previous: Json, desired: JsonObject, path: str) -> JsonObject:
-        previous = previous if isinstance(previous, dict) else {}
+        if not isinstance(previous, dict):
+            previous = {}
         is_union = path in self.retained and desired  # Setting one member removes the others, even defaults.
         result = {name: value for name, value in live.items() if not is_union or name in desired}
         for name in previous | desired:
@@ -83,15 +91,33 @@ class _Merge(NamedTuple):
         if isinstance(desired, dict) and isinstance(live, dict) and path not in self.keys:
             return self.maps(live, previous, desired, path)
         if isinstance(desired, list) and isinstance(live, list) and path in self.keys:
-            old, last, new = (_by_merge_key(items, self.keys[path]) for items in (live, previous, desired))
-            if len(old) == len(live) and len(new) == len(desired):  # Items cannot be matched by a repeated key.
-                merged = [
-                    self.maps(old[key], last.get(key), item, path) if key in old and isinstance(item, dict) else item
-                    for key, item in new.items()
-                ]
-                return merged + [item for key, item in old.items() if key not in last and key not in new]
+            return self._lists(live, previous, desired, path)
         return created(desired)
+
+    def _lists(self, live: list[Json], previous: Json, desired: list[Json], path: str) -> Json:
+        live_items = _by_merge_key(live, self.keys[path])
+        previous_items = _by_merge_key(previous, self.keys[path])
+        desired_items = _by_merge_key(desired, self.keys[path])
+        if len(live_items) < len(live) or len(desired_items) < len(desired):
+            return created(desired)  # Items cannot be matched by a repeated key.
+        merged = []
+        for key, item in desired_items.items():
+            if key in live_items and isinstance(item, dict):
+                merged.append(self.maps(live_items[key], previous_items.get(key), item, path))
+            else:
+                merged.append(item)
+        for key, item in live_items.items():
+            if key not in previous_items and key not in desired_items:
+                merged.append(item)
+        return merged
 
 
 def _by_merge_key(items: Json, key: str) -> dict[str, Json]:
-    return {repr(it.get(key) if isinstance(it, dict) else it): it for it in (items if isinstance(items, list) else ())}
+    """Return the items of a list by the value of their field ``key``, or by their own value if they are scalars."""
+    if not isinstance(items, list):
+        return {}
+    by_key = {}
+    for item in items:
+        value = item.get(key) if isinstance(item, dict) else item
+        by_key[repr(value)] = item
+    return by_key

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from crdkit.apimachinery.gocompat.yaml.scalars import resolve
 
@@ -14,6 +14,14 @@ _APPLIED_FIELD: Final = re.compile(r"\s\.([^\s:]+):")
 _LIST_KEYS: Final = re.compile(r"\[(\w+=[^\]]*)\]")
 
 
+class _Position(NamedTuple):
+    """A YAML node, the line of its key or list item, and the part of a field path that is left to follow from it."""
+
+    line: int
+    node: Any
+    rest: str
+
+
 def find(root: Any, path: str) -> int:
     """Return the 0-based line of a path such as ``spec.ports[1].name`` or ``properties[spec]`` under a YAML node.
 
@@ -21,46 +29,56 @@ def find(root: Any, path: str) -> int:
     """
     if root is None:
         return 0
-    node, line, rest = root, int(root.start_mark.line), path
-    while rest:
-        step = _item(node, rest) if isinstance(node.value, list) and node.id == "sequence" else _field(node, rest)
-        if step is None:
+    position = _Position(int(root.start_mark.line), root, path)
+    while position.rest:
+        if position.node.id == "sequence":
+            child = _item(position.node, position.rest)
+        else:
+            child = _field(position.node, position.rest)
+        if child is None:
             break
-        line, node, rest = step
-    return line
+        position = child
+    return position.line
 
 
-def _item(node: Any, rest: str) -> tuple[int, Any, str] | None:
+def _item(node: Any, rest: str) -> _Position | None:
     """Find the item of a YAML list that the field path ``rest`` starts with, such as ``[1]`` or ``[name="a"]``.
 
-    Returns the item's line, its node and the remaining path, or None unless exactly one item matches. The paths in
-    JSON decoding errors have no indexes, so they can be followed only through a list of one item.
+    Returns None unless exactly one item matches. The paths in JSON decoding errors have no indexes, so they can be
+    followed only through a list of one item.
     """
     items = node.value
     if match := _INDEX.match(rest):
-        items = items[int(match[1]) : int(match[1]) + 1]
+        index = int(match[1])
+        items = items[index : index + 1]
     elif match := _LIST_KEYS.match(rest):
         name, _, value = match[1].partition(",")[0].partition("=")
-        items = [item for item in items if (key := _field(item, name)) and key[1].value == value.strip('"')]
+        items = [item for item in items if _has_field(item, name, value.strip('"'))]
     if len(items) != 1:
         return None
-    return int(items[0].start_mark.line), items[0], rest[match.end() :] if match else rest
+    if match:
+        rest = rest[match.end() :]
+    return _Position(int(items[0].start_mark.line), items[0], rest)
 
 
-def _field(node: Any, rest: str) -> tuple[int, Any, str] | None:
+def _has_field(node: Any, name: str, value: str) -> bool:
+    field = _field(node, name)
+    return field is not None and field.node.value == value
+
+
+def _field(node: Any, rest: str) -> _Position | None:
     """Follow the first field name of the path ``rest`` into a YAML mapping.
 
-    Returns the key's line, its value node and the remaining path, or None if no key matches. Since keys may contain
-    dots, the longest matching key wins.
+    Returns None if no key matches. Since keys may contain dots, the longest matching key wins.
     """
     if node.id != "mapping":
         return None
     rest = rest.removeprefix(".")
-    best: tuple[int, Any, str] | None = None
+    best: _Position | None = None
     for key, value in node.value:
         after = _after(_key_name(key), rest)
-        if after is not None and (best is None or len(after) <= len(best[2])):
-            best = int(key.start_mark.line), value, after
+        if after is not None and (best is None or len(after) <= len(best.rest)):
+            best = _Position(int(key.start_mark.line), value, after)
     return best
 
 
@@ -70,8 +88,12 @@ def _key_name(key: Any) -> str:
     Under YAML 1.1, an unquoted ``y`` gives "true" and ``010`` gives "8".
     """
     name = str(key.value)
-    is_unquoted = key.id == "scalar" and not key.style
-    return str(value).lower() if is_unquoted and isinstance(value := resolve(name), int) else name
+    if key.id != "scalar" or key.style:
+        return name
+    value = resolve(name)
+    if isinstance(value, int):
+        return str(value).lower()
+    return name
 
 
 def _after(name: str, rest: str) -> str | None:
@@ -99,6 +121,7 @@ def error_path(path: str, message: str) -> str:
         return named[1]
     if field := _STRUCT_FIELD.search(message):
         # The metadata of a custom resource is decoded on its own, so the path starts there.
-        is_relative = field[1] == "ObjectMeta" and "metadata." not in field[2]
-        return f"metadata.{field[2]}" if is_relative else field[2]
+        if field[1] == "ObjectMeta" and "metadata." not in field[2]:
+            return f"metadata.{field[2]}"
+        return field[2]
     return ""

@@ -22,7 +22,9 @@ _inherited: list[Callable[[], Any]] = []
 
 def available_cores() -> int:
     """Return the number of CPUs that this process may use."""
-    return len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count() or 1
+    if sys.platform == "linux":
+        return len(os.sched_getaffinity(0))
+    return os.cpu_count() or 1
 
 
 def can_fork() -> bool:
@@ -41,7 +43,8 @@ def run_all(
     results: list[_Result] = []
     started = time.monotonic()
     for done, task in enumerate(tasks):
-        spent, left = time.monotonic() - started, len(tasks) - done
+        spent = time.monotonic() - started
+        left = len(tasks) - done
         is_slow = spent > _SAMPLE_SECONDS and spent * left > _WORTH_FORKING_SECONDS * done
         if (at_once or is_slow) and min(jobs, left) > 1 and can_fork():
             return results + _run_forked(tasks[done:], jobs, progress)

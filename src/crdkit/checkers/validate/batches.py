@@ -23,12 +23,14 @@ def divide(clusters: Sequence[Contents], jobs: int) -> list[list[Step]]:
 
     The findings do not depend on ``jobs``, which only makes the batches smaller.
     """
-    size = max(_MIN_BATCH, sum(_weight(contents.checked) for contents in clusters) // (jobs * _BATCHES_PER_JOB))
-    batches = [
-        in_order([*part, *_needed(part, contents)])
-        for contents in clusters
-        for part in (_parts(contents.checked, size) if jobs > 1 else [contents.checked])
-    ]
+    total_weight = sum(_weight(contents.checked) for contents in clusters)
+    size = max(_MIN_BATCH, total_weight // (jobs * _BATCHES_PER_JOB))
+    batches = []
+    for contents in clusters:
+        parts = [contents.checked]
+        if jobs > 1:
+            parts = list(_parts(contents.checked, size))
+        batches += [in_order([*part, *_needed(part, contents)]) for part in parts]
     return sorted(batches, key=lambda batch: -_weight(batch))
 
 
@@ -53,23 +55,25 @@ def _needed(part: list[Step], contents: Contents) -> Iterator[Step]:
     numbers = {step.subject.number for step in part}
     own = {step.key: step for step in contents.checked if step.is_context}
     replaced = contents.borrowed.keys() - own.keys()
-    others = [
-        step._replace(role=Role.CONTEXT) if step.role is Role.CHECKED else step
-        for step in (contents.borrowed | own).values()
-        if step.subject.number not in numbers
-    ]
+    others = []
+    for step in (contents.borrowed | own).values():
+        if step.subject.number not in numbers:
+            role = Role.CONTEXT if step.role is Role.CHECKED else step.role
+            others.append(step._replace(role=role))
     others += [step for step in contents.existing if step.key not in replaced]
     kinds = {step.key.group_kind for step in part}
     groups = {_api_group(step) for step in part if is_crd(step.document.value)}  # The names of CRDs can conflict.
     # Type checking needs the CRDs of the groups that a policy mentions. The policy may still be malformed here.
     policies = b"".join(json.encode(step.document.value) for step in part if step.stage is Stage.POLICY)
     for step in others:
-        if (
-            not _is_ordinary_crd(step)
-            or defined_kind(step.document.value) in kinds
-            or (_api_group(step) in groups and step.key not in replaced)
-            or (policies and _api_group(step).encode() in policies)
-        ):
+        if not _is_ordinary_crd(step):
+            yield step
+            continue
+        group = _api_group(step)
+        is_used = defined_kind(step.document.value) in kinds
+        may_conflict = group in groups and step.key not in replaced
+        is_in_policy = bool(policies) and group.encode() in policies
+        if is_used or may_conflict or is_in_policy:
             yield step
 
 
@@ -79,7 +83,9 @@ def _is_ordinary_crd(step: Step) -> bool:
 
 
 def _api_group(step: Step) -> str:
-    return (defined_kind(step.document.value) if is_crd(step.document.value) else step.key.group_kind).group
+    if is_crd(step.document.value):
+        return defined_kind(step.document.value).group
+    return step.key.group_kind.group
 
 
 def _weight(steps: Iterable[Step]) -> int:

@@ -20,9 +20,13 @@ from crdkit.checkers.validate import crd_cache, json_schemas
 
 CACHE_SECONDS: Final = 24 * 60 * 60
 _PLACEHOLDER: Final = re.compile(r"\{\{ *\.(\w+) *\}\}|\{(\w+)\}")
-_ALIASES: Final = {"Group": "group", "Kind": "kind", "ResourceKind": "kind"} | dict.fromkeys(
-    ("Version", "ResourceAPIVersion"), "version"
-)
+_ALIASES: Final = {
+    "Group": "group",
+    "Kind": "kind",
+    "ResourceKind": "kind",
+    "Version": "version",
+    "ResourceAPIVersion": "version",
+}
 """The placeholders of kubeconform and flux-schema."""
 _SAFE_NAME: Final = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]{0,252}")
 
@@ -53,23 +57,26 @@ class Catalog:
 
     def _locate(self, kind: GroupKind, version: str) -> str:
         values = {"group": kind.group, "kind": kind.kind.lower(), "version": version}
-        values["GroupPrefix"] = prefix = kind.group.partition(".")[0]
+        prefix = kind.group.partition(".")[0]
+        values["GroupPrefix"] = prefix
         values["KindSuffix"] = f"-{prefix}-{version}"
 
         def expand(match: re.Match[str]) -> str:
             name = match[1] or match[2]
-            if _ALIASES.get(name, name) not in values:
+            name = _ALIASES.get(name, name)
+            if name not in values:
                 raise NoInput(
                     f"unknown placeholder {match[0]} in {self._template}; use {{group}}, {{kind}} or {{version}}"
                 )
-            return values[_ALIASES.get(name, name)]
+            return values[name]
 
         return _PLACEHOLDER.sub(expand, self._template)
 
 
 def _find(kind: GroupKind, locations: Mapping[str, str], contents: Mapping[str, bytes]) -> list[Input]:
     """Return the first CRD for a kind in the files for its versions, or else one made of their JSON Schemas."""
-    schemas, found = {}, list[Input]()
+    schemas = {}
+    schema_file = ""
     for version, location in locations.items():
         for item in crossplane.with_derived_crds(_parse(contents[location], location)):
             if not isinstance(item.document, Document):
@@ -78,14 +85,19 @@ def _find(kind: GroupKind, locations: Mapping[str, str], contents: Mapping[str, 
             if is_crd(value) and str(defined_kind(value)).lower() == str(kind).lower():
                 return [item]
             if "apiVersion" not in value and value.keys() & {"properties", "type"}:
-                schemas[version], found = value, [item]
-    return [Input(file, Document(file, json_schemas.to_crd(kind, schemas), Source(b"", 1))) for file, _ in found]
+                schemas[version] = value
+                schema_file = item.file
+    if not schemas:
+        return []
+    return [Input(schema_file, Document(schema_file, json_schemas.to_crd(kind, schemas), Source(b"", 1)))]
 
 
 def _parse(data: bytes, location: str) -> list[Input]:
-    with contextlib.suppress(json.JsonError):  # A JSON Schema needs no line numbers.
-        if location.endswith(".json") and isinstance(value := json.decode(data), dict) and "kind" not in value:
-            return [Input(location, Document(location, value, Source(b"", 1)))]
+    if location.endswith(".json"):
+        with contextlib.suppress(json.JsonError):  # The parser below reports it with a line number.
+            value = json.decode(data)
+            if isinstance(value, dict) and "kind" not in value:  # A JSON Schema needs no line numbers.
+                return [Input(location, Document(location, value, Source(b"", 1)))]
     return documents.parse(data, location)
 
 

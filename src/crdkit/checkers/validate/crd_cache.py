@@ -47,17 +47,27 @@ def validated(name: str, content: bytes, kube: KubeVersion, parse: Callable[[], 
 
     ``name`` says where the content is from. The result is cached for as long as the content stays the same.
     """
-    path = path_for(f"{kube} {sorted(kube.flipped_gates)} {Path.cwd()} {name}") if len(content) >= _MIN_BYTES else None
+    if len(content) < _MIN_BYTES:
+        return _validate_crds(parse(), kube)
+    path = path_for(f"{kube} {sorted(kube.flipped_gates)} {Path.cwd()} {name}")
     digest = hashlib.sha256(_installation() + content).hexdigest().encode()
     with contextlib.suppress(OSError, json.JsonError):  # A missing or damaged file is replaced below.
-        if path and (cached := path.read_bytes()).startswith(digest):
+        cached = path.read_bytes()
+        if cached.startswith(digest):
             entries = json.decode(cached[len(digest) :])
             return [Input(file, Document(file, crd, Source(b"", line), is_stored=True)) for file, line, crd in entries]
-    inputs = [_validate(item, kube) for item in parse() if not isinstance(item[1], Document) or is_crd(item[1].value)]
+    inputs = _validate_crds(parse(), kube)
     stored = [document for _, document in inputs if isinstance(document, Document) and document.is_stored]
-    if path and len(stored) == len(inputs):
-        write(path, digest + json.encode([[it.file, it.source.first_line, it.value] for it in stored]))
+    if len(stored) == len(inputs):
+        entries = [[document.file, document.source.first_line, document.value] for document in stored]
+        write(path, digest + json.encode(entries))
     return inputs
+
+
+def _validate_crds(inputs: list[Input], kube: KubeVersion) -> list[Input]:
+    """Return the CRDs and syntax errors among some inputs, with each valid CRD as a server stores it."""
+    relevant = [item for item in inputs if not isinstance(item.document, Document) or is_crd(item.document.value)]
+    return [_validate(item, kube) for item in relevant]
 
 
 @cache
@@ -81,17 +91,19 @@ def _validate(item: Input, kube: KubeVersion) -> Input:
         crd = CRD.from_manifest(manifest | {"metadata": metadata}, kube)
     except InvalidCRD:
         return item
-    return Input(
-        file, replace(document, value=crd.stored.raw, source=Source(b"", document.source.first_line), is_stored=True)
-    )
+    source = Source(b"", document.source.first_line)
+    return Input(file, replace(document, value=crd.stored.raw, source=source, is_stored=True))
 
 
 def _drop_descriptions(schema: Json) -> None:
-    if isinstance(schema, dict):
-        schema.pop("description", None)
-        properties = schema["properties"].values() if isinstance(schema.get("properties"), dict) else ()
-        for child in (*properties, schema.get("items"), schema.get("additionalProperties")):
+    if not isinstance(schema, dict):
+        return
+    schema.pop("description", None)
+    if isinstance(schema.get("properties"), dict):
+        for child in schema["properties"].values():
             _drop_descriptions(child)
+    _drop_descriptions(schema.get("items"))
+    _drop_descriptions(schema.get("additionalProperties"))
 
 
 def without_placeholder_ca(manifest: JsonObject) -> JsonObject:

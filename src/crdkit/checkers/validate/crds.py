@@ -34,7 +34,8 @@ def check_crds(
 
     ``advance`` is called once per document, to show progress.
     """
-    report, valid = Report(), []
+    report = Report()
+    valid = []
     for number, (file, document) in enumerate(inputs):
         advance()
         if isinstance(document, DocumentError):
@@ -44,8 +45,10 @@ def check_crds(
         if not is_crd(document.value):
             report.skip(subject, "not a CRD")
             continue
-        is_served = document.value["apiVersion"] == CUSTOM_RESOURCE_DEFINITION.api_version
-        result = validate_crd(document.value, kube) if is_served else not_served(document.value, {})
+        if document.value["apiVersion"] == CUSTOM_RESOURCE_DEFINITION.api_version:
+            result = validate_crd(document.value, kube)
+        else:
+            result = not_served(document.value, {})
         report.checked.append(subject)
         report.findings += result_findings(document, subject, result)
         if result.accepted:

@@ -5,6 +5,7 @@ An error is left out if it is in an unknown field, if a guess changes it, or if 
 
 from __future__ import annotations
 
+import enum
 import re
 from collections.abc import Callable, Iterable
 from dataclasses import replace
@@ -20,13 +21,25 @@ from crdkit.checkers.validate.rule_reads import Rule, may_depend_on
 
 _Path: TypeAlias = tuple[str | int, ...]
 _CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
+_QUOTED_WORD: Final = re.compile(r'"([\w./-]++)"')
 _TEXTS: Final = ("a", "0", "1", "1000", "1s", "10.0.0.1", "e30=", "{}")
+_DATA_TEXTS: Final = ("e30=", "10.0.0.1", "1s", "1000", "1", "0", "a")
+"""The guesses for ``data``, which in a Secret must be base64."""
 _SCALARS: Final = (1, 0, 1000, True, False)
 _KEY: Final = "unknown-key"
 _GAP: Final = "\udc00"  # No decoded string has a lone surrogate.
 _MAX_SEARCHED: Final = 40
 """The number of unknown values for which more than one guess is tried."""
-_ALL_CHECKS_RAN, _RULES_DID_NOT_RUN, _NOT_DECODED = range(3)
+_FIRST_UNIQUE_NUMBER: Final = 30_000
+"""Numbers from here on are valid as ports and as node ports."""
+
+
+class _Progress(enum.IntEnum):
+    """How far the server got with an object, best first. A bad guess can keep it from finding other errors."""
+
+    ALL_CHECKS_RAN = enum.auto()
+    RULES_DID_NOT_RUN = enum.auto()
+    NOT_DECODED = enum.auto()
 
 
 class Send(Protocol):
@@ -52,29 +65,29 @@ class _Trial(NamedTuple):
     blamed: dict[_Path, list[ValidationError]]
 
     @property
-    def depth(self) -> int:
-        """How early the server stopped. A bad guess can keep it from finding other errors."""
+    def progress(self) -> _Progress:
+        """How far the server got."""
         if self.result.code in (400, 500):
-            return _NOT_DECODED
-        is_cut_short = any(RULES_NOT_CHECKED in error.message for error in self.result.errors)
-        return _RULES_DID_NOT_RUN if is_cut_short else _ALL_CHECKS_RAN
+            return _Progress.NOT_DECODED
+        if any(RULES_NOT_CHECKED in error.message for error in self.result.errors):
+            return _Progress.RULES_DID_NOT_RUN
+        return _Progress.ALL_CHECKS_RAN
 
     @property
     def other_errors(self) -> list[ValidationError]:
         """The errors that are not blamed on a guess."""
-        return [error for error in self.result.errors if not any(error in errors for errors in self.blamed.values())]
+        blamed = [error for errors in self.blamed.values() for error in errors]
+        return [error for error in self.result.errors if error not in blamed]
+
+    @property
+    def faults(self) -> tuple[object, ...]:
+        """A summary that is equal for two trials if neither can have stopped earlier than the other."""
+        nulls = [guess is None for guess in self.guesses.values()]
+        return self.progress, set(self.blamed), len(self.other_errors), nulls
 
     def rank(self, path: _Path) -> tuple[int, ...]:
         """Return a key that is lower for a better guess at ``path``. A null is a last resort."""
-        return self.depth, self.guesses[path] is None, path in self.blamed, len(self.blamed), len(self.other_errors)
-
-    def is_like(self, other: _Trial) -> bool:
-        """Return whether two trials have the same faults, so that neither can have stopped earlier than the other."""
-        left, right = (
-            (it.depth, it.blamed.keys(), len(it.other_errors), [guess is None for guess in it.guesses.values()])
-            for it in (self, other)
-        )
-        return left == right
+        return self.progress, self.guesses[path] is None, path in self.blamed, len(self.blamed), len(self.other_errors)
 
 
 class Search:
@@ -83,17 +96,21 @@ class Search:
     def __init__(
         self, manifest: JsonObject, names: frozenset[str], target: Target, *, is_encrypted: bool = False
     ) -> None:
-        self._names, self._target = names, target
+        self._names = names
+        self._target = target
         self._manifest: JsonObject = self._with_guessed_keys(manifest)
         self._known = dict(scalars(self._manifest))
         self._unknown: dict[_Path, list[str]] = {}
         """The known text around the unknown parts of each value."""
         for path, value in list(self._known.items()):
-            if isinstance(value, str) and path not in (("apiVersion",), ("kind",)):
-                marked = _GAP if is_encrypted and _CIPHERTEXT.fullmatch(value) else self._guess(value, _GAP)
-                if _GAP in marked:
-                    self._unknown[path] = marked.split(_GAP)
-                    del self._known[path]
+            if not isinstance(value, str) or path in (("apiVersion",), ("kind",)):
+                continue
+            marked = self._guess(value, _GAP)
+            if is_encrypted and _CIPHERTEXT.fullmatch(value):
+                marked = _GAP
+            if _GAP in marked:
+                self._unknown[path] = marked.split(_GAP)
+                del self._known[path]
         self._rules: list[Rule] = []
         self._trials: list[_Trial] = []
         self.fields = list(map(field_path, self._unknown))
@@ -101,12 +118,14 @@ class Search:
 
     async def run(self) -> ValidationResult:
         """Return the response to the best guesses, with only the errors that do not depend on them."""
-        self._rules, existing = list(self._target.rules()), dict(scalars(self._target.existing))
+        self._rules = list(self._target.rules())
+        existing = dict(scalars(self._target.existing))
         candidates = {path: self._candidates(path, existing) for path in self._unknown}
         best = await self._try({path: guesses[0] for path, guesses in candidates.items()})
-        if best.depth == _NOT_DECODED:  # A null can be decoded as any type.
-            best = await self._try({path: it if _is_text(it) else None for path, it in best.guesses.items()})
-            if best.depth == _NOT_DECODED:
+        if best.progress is _Progress.NOT_DECODED:  # A null can be decoded as any type.
+            untyped = [path for path, guess in best.guesses.items() if not _is_text(guess)]
+            best = await self._try(best.guesses | dict.fromkeys(untyped))
+            if best.progress is _Progress.NOT_DECODED:
                 return best.result
         for path in list(candidates)[:_MAX_SEARCHED] * 2:  # Twice, because the best guess can depend on later fields.
             best = await self._improved(best, path, candidates[path])
@@ -118,21 +137,29 @@ class Search:
 
     def _candidates(self, path: _Path, existing: dict[_Path, Json]) -> list[Json]:
         """Return the values to try in a field: its present one, typical ones, and those of fields that it may match."""
-        texts = _TEXTS[::-1][1:] if path[0] == "data" else _TEXTS  # A Secret's data must be base64.
-        parts, unique = self._unknown[path], 30_000 + self.fields.index(field_path(path))
-        related = [it for at, it in self._known.items() if at[-1] == path[-1] or at[:-1] == path[:-1]]
-        return [
-            *self._fitting(path, [existing[path]] if path in existing else []),
-            *(text.join(parts) if any(parts) else text for text in texts),
-            *self._fitting(path, [*_SCALARS, unique, *related[:_MAX_SEARCHED]]),
-        ]
+        candidates: list[Json] = []
+        if path in existing:
+            candidates += self._fitting(path, [existing[path]])
+        parts = self._unknown[path]
+        texts = _DATA_TEXTS if path[0] == "data" else _TEXTS
+        for text in texts:
+            candidates.append(text.join(parts) if any(parts) else text)
+        unique_number = _FIRST_UNIQUE_NUMBER + self.fields.index(field_path(path))
+        related = []
+        for other, value in self._known.items():
+            has_same_name = other[-1] == path[-1]
+            is_sibling = other[:-1] == path[:-1]
+            if has_same_name or is_sibling:
+                related.append(value)
+        return candidates + self._fitting(path, [*_SCALARS, unique_number, *related[:_MAX_SEARCHED]])
 
     def _fitting(self, path: _Path, values: Iterable[Json]) -> list[Json]:
         """Return the values that have the known start and end of an unknown one."""
-        start, *_, end = parts = self._unknown[path]
+        parts = self._unknown[path]
         if not any(parts):
             return [value for value in values if not _is_text(value)]
-        return [it for it in values if isinstance(it, str) and it.startswith(start) and it.endswith(end)]
+        strings = [value for value in values if isinstance(value, str)]
+        return [string for string in strings if string.startswith(parts[0]) and string.endswith(parts[-1])]
 
     async def _improved(self, best: _Trial, path: _Path, guesses: list[Json]) -> _Trial:
         """Try the guesses for one field until the object is accepted with one of them, and return the best trial."""
@@ -140,9 +167,11 @@ class Search:
             if best.result.accepted and best.guesses[path] is not None:
                 break
             trial = await self._try(best.guesses | {path: guess})
-            best = trial if trial.rank(path) < best.rank(path) else best
-            named = self._fitting(path, dict.fromkeys(re.findall(r'"([\w./-]++)"', trial.result.message)))
-            guesses += [value for value in named if value not in guesses][: max(0, 2 * _MAX_SEARCHED - len(guesses))]
+            if trial.rank(path) < best.rank(path):
+                best = trial
+            for value in self._fitting(path, _QUOTED_WORD.findall(trial.result.message)):
+                if value not in guesses and len(guesses) < 2 * _MAX_SEARCHED:
+                    guesses.append(value)
         return best
 
     async def _without_unguessable(self, best: _Trial) -> _Trial:
@@ -152,29 +181,41 @@ class Search:
             # A null leaves out a field, but in a list it is an empty item.
             named = [path for path, guess in best.guesses.items() if guess in words and isinstance(path[-1], str)]
             best = await self._try(best.guesses | dict.fromkeys(named))
-        if not (unfit := [path for path, errors in best.blamed.items() if any(_is_about(it, path) for it in errors)]):
+        unfit = []
+        for path, errors in best.blamed.items():
+            if any(_is_about(error, path) for error in errors):
+                unfit.append(path)
+        if not unfit:
             return best
         trial = await self._try(best.guesses | dict.fromkeys(unfit))
         reaches_policies = not best.other_errors and not any(error.path for error in trial.result.errors)
-        return trial if trial.depth < best.depth or (trial.depth == best.depth and reaches_policies) else best
+        if trial.progress < best.progress or (trial.progress is best.progress and reaches_policies):
+            return trial
+        return best
 
     def _certain_errors(self, best: _Trial) -> list[ValidationError]:
-        alike = (set(map(_identity, trial.result.errors)) for trial in self._trials if trial.is_like(best))
-        constant = set.intersection(*alike)
-        errors = [error for error in best.other_errors if _identity(error) in constant and _KEY not in str(error)]
-        return [] if all(RULES_NOT_CHECKED in error.message for error in errors) else errors
+        """Return the errors of a trial that all comparable trials have too, and that no guess is blamed for."""
+        errors = [error for error in best.other_errors if _KEY not in str(error)]
+        faults = best.faults
+        for trial in self._trials:
+            if trial.faults == faults:
+                identities = {_identity(error) for error in trial.result.errors}
+                errors = [error for error in errors if _identity(error) in identities]
+        if all(RULES_NOT_CHECKED in error.message for error in errors):
+            return []
+        return errors
 
     async def _try(self, guesses: dict[_Path, Json]) -> _Trial:
         result = await self._target.send(self._filled(guesses), final=False)
         blamed: dict[_Path, list[ValidationError]] = {}
         for error in result.errors:
             for path, guess in guesses.items():
-                if _is_about(error, path, guess) or may_depend_on(
-                    error, path, self._rules, is_present=guess is not None
-                ):
+                is_present = guess is not None
+                if _is_about(error, path, guess) or may_depend_on(error, path, self._rules, is_present=is_present):
                     blamed.setdefault(path, []).append(error)
-        self._trials.append(_Trial(guesses, result, blamed))
-        return self._trials[-1]
+        trial = _Trial(guesses, result, blamed)
+        self._trials.append(trial)
+        return trial
 
     def _filled(self, guesses: dict[_Path, Json]) -> JsonObject:
         result: JsonObject = deep_copy(self._manifest)
@@ -191,7 +232,9 @@ class Search:
     def _with_guessed_keys(self, value: Json) -> Json:
         if isinstance(value, dict):
             return {self._guess(key, _KEY): self._with_guessed_keys(item) for key, item in value.items()}
-        return [self._with_guessed_keys(item) for item in value] if isinstance(value, list) else value
+        if isinstance(value, list):
+            return [self._with_guessed_keys(item) for item in value]
+        return value
 
 
 def _is_text(guess: Json) -> bool:
@@ -207,13 +250,18 @@ def _is_about(error: ValidationError, path: _Path, guess: Json = None) -> bool:
         return False
     own = ".".join(map(str, path)).replace("stringData.", "data.", 1) + "."
     reported = re.sub(r"\]?\.|\]?\[", ".", lines.error_path(error.path, error.message)).removesuffix("]") + "."
-    is_inside = reported.startswith(own) if guess is None else reported == own  # A longer key can start like this one.
-    return is_inside or (own.startswith(reported) and f'Invalid value: "{guess}"' in error.message)
+    if reported == own:
+        return True
+    if guess is None and reported.startswith(own):  # Below a scalar, this would be a longer key that starts alike.
+        return True
+    return own.startswith(reported) and f'Invalid value: "{guess}"' in error.message
 
 
 def _identity(error: ValidationError) -> tuple[str, str]:
     """Return the path and the message of an error, without a list or object that it prints, which may have a guess."""
     value = error.message.partition(" value: ")[2]
     is_composite = not value.startswith('"') and any(bracket in value.partition(":")[0] for bracket in "{[")
-    end = max(error.message.rfind("}: "), error.message.rfind("]: ")) if is_composite else -1
+    if not is_composite:
+        return error.path, error.message
+    end = max(error.message.rfind("}: "), error.message.rfind("]: "))
     return error.path, error.message[end + 1 :]

@@ -52,24 +52,14 @@ def _structural(schema: Json) -> Json:
     if not isinstance(schema, dict):
         return schema
     node = {keyword: value for keyword, value in schema.items() if keyword not in _ANNOTATIONS}
-    types = node["type"] if isinstance(node.get("type"), list) else [node["type"]] if "type" in node else []
-    if "null" in types:
-        node["nullable"], types = True, [name for name in types if name != "null"]
-    for keyword in ("oneOf", "anyOf"):
-        if _is_int_or_string(node.get(keyword)):
-            del node[keyword]
-            node[_INT_OR_STRING] = True
-    node.pop("type", None)
-    if len(types) == 1 and not node.get(_INT_OR_STRING):
-        node["type"] = types[0]
-    is_closed = node.get("additionalProperties") is False and node.pop("additionalProperties") is False
+    _restore_type(node)
+    is_closed = node.get("additionalProperties") is False
+    if is_closed:
+        del node["additionalProperties"]
+    may_be_object = node.get("type", "object") == "object" and _INT_OR_STRING not in node
     if isinstance(node.get("properties"), dict):
         node["properties"] = {name: _structural(child) for name, child in node["properties"].items()}
-    elif (
-        not is_closed
-        and node.get("type", "object") == "object"
-        and not node.keys() & {_INT_OR_STRING, "additionalProperties"}
-    ):
+    elif may_be_object and not is_closed and "additionalProperties" not in node:
         node[_PRESERVE] = True
     for keyword in node.keys() & {"items", "additionalProperties"}:
         node[keyword] = _structural(node[keyword])
@@ -78,11 +68,34 @@ def _structural(schema: Json) -> Json:
     return node
 
 
+def _restore_type(node: JsonObject) -> None:
+    """Replace a schema's list of types, or its alternatives for int-or-string, with the keywords of a CRD."""
+    types = node.pop("type", [])
+    if not isinstance(types, list):
+        types = [types]
+    if "null" in types:
+        node["nullable"] = True
+        types = [name for name in types if name != "null"]
+    for keyword in ("oneOf", "anyOf"):
+        if _is_int_or_string(node.get(keyword)):
+            del node[keyword]
+            node[_INT_OR_STRING] = True
+    if len(types) == 1 and not node.get(_INT_OR_STRING):
+        node["type"] = types[0]
+
+
 def _is_int_or_string(alternatives: Json) -> bool:
-    if not isinstance(alternatives, list) or not all(isinstance(it, dict) and len(it) == 1 for it in alternatives):
+    if not isinstance(alternatives, list):
         return False
-    types = [it.get("type") for it in alternatives]
-    return {str(it[0] if isinstance(it, list) and it else it) for it in types} - {"null"} == {"integer", "string"}
+    types = set()
+    for alternative in alternatives:
+        if not isinstance(alternative, dict) or len(alternative) != 1:
+            return False
+        type_name = alternative.get("type")
+        if isinstance(type_name, list) and type_name:
+            type_name = type_name[0]
+        types.add(str(type_name))
+    return types - {"null"} == {"integer", "string"}
 
 
 def _opened(value: Json) -> Json:

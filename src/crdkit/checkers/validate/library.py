@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
-from typing import Final
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import KIND, is_crd
@@ -25,6 +25,15 @@ _FIELD: Final = re.compile(rb"""(kind|group)["']?\s*+:\s*+["']?([\w.-]++)""")
 _MARKERS: Final = (KIND.encode(), crossplane.KIND.encode())
 
 
+class _Part(NamedTuple):
+    """The text of a YAML document that may be a CRD, its place, and the kinds that it mentions."""
+
+    file: str
+    text: bytes
+    line: int
+    kinds: set[str]
+
+
 class _Collection:
     """CRDs in files, which are given as ``(name, content)``, and in ``inputs`` that are already parsed.
 
@@ -32,20 +41,23 @@ class _Collection:
     """
 
     def __init__(self, contents: Sequence[tuple[str, bytes]], inputs: Sequence[Input]) -> None:
-        self._contents, self._inputs = contents, inputs
+        self._contents = contents
+        self._inputs = inputs
         self._parsed: dict[tuple[str, int, KubeVersion], list[Input]] = {}
 
     @cached_property
-    def _index(self) -> dict[str, list[tuple[str, bytes, int, set[str]]]]:
-        """The file, text, first line and mentioned kinds of each document that may define an API group."""
-        index: dict[str, list[tuple[str, bytes, int, set[str]]]] = {}
+    def _index(self) -> dict[str, list[_Part]]:
+        """The documents that may define each API group."""
+        index: dict[str, list[_Part]] = {}
         for file, data in self._contents:
-            for part, line in documents.split(data):
-                fields = {(name, value.decode()) for name, value in _FIELD.findall(part)}
+            for text, line in documents.split(data):
+                fields = {(name, value.decode()) for name, value in _FIELD.findall(text)}
                 kinds = {value for name, value in fields if name == b"kind"}
-                for name, group in fields if kinds & {KIND, crossplane.KIND} else ():
+                if kinds.isdisjoint({KIND, crossplane.KIND}):
+                    continue
+                for name, group in fields:
                     if name == b"group":
-                        index.setdefault(group, []).append((file, part, line, kinds))
+                        index.setdefault(group, []).append(_Part(file, text, line, kinds))
         return index
 
     def find(self, kind: GroupKind, _versions: Collection[str], kube: KubeVersion) -> list[Input]:
@@ -54,13 +66,17 @@ class _Collection:
     def search(self, group: str, kube: KubeVersion, kind: str = "") -> Iterator[Input]:
         """Yield the CRDs of a group whose text mentions a kind, and the syntax errors of such documents."""
         candidates = list(self._inputs)
-        for file, part, line, kinds in self._index.get(group, ()):
-            if not kind or kind in kinds:
-                if (key := (file, line, kube)) not in self._parsed:
-                    parse = partial(_parse, part, file, line)
-                    self._parsed[key] = crd_cache.validated(f"{file}:{line}", part, kube, parse)
-                candidates += self._parsed[key]
+        for part in self._index.get(group, ()):
+            if not kind or kind in part.kinds:
+                candidates += self._parse_once(part, kube)
         return (item for item in candidates if not isinstance(item.document, Document) or _group(item) == group)
+
+    def _parse_once(self, part: _Part, kube: KubeVersion) -> list[Input]:
+        key = (part.file, part.line, kube)
+        if key not in self._parsed:
+            parse = partial(_parse, part)
+            self._parsed[key] = crd_cache.validated(f"{part.file}:{part.line}", part.text, kube, parse)
+        return self._parsed[key]
 
 
 class CRDLibrary:
@@ -75,8 +91,10 @@ class CRDLibrary:
         self._options = options or ReadOptions()
         self._places: list[catalog.Catalog | _Collection] = []
         for location in locations:
-            is_template = catalog.is_template(location)
-            self._places += [catalog.Catalog(location)] if is_template else _collect(location, self._options)
+            if catalog.is_template(location):
+                self._places.append(catalog.Catalog(location))
+            else:
+                self._places += _collect(location, self._options)
         self._collections = [place for place in self._places if isinstance(place, _Collection)]
         self.has_catalog = len(self._collections) < len(self._places)
 
@@ -86,48 +104,68 @@ class CRDLibrary:
         For a kind without one, the list has clues for the error message instead: the group's other CRDs, in case the
         kind is misspelled, and the syntax errors of YAML documents that mention the group.
         """
-        for collection in self._collections if wanted else ():
+        if not wanted or not self._places:
+            return []
+        for collection in self._collections:
             list(collection.search("", kube))  # This builds the index once, instead of in each process.
-        tasks = [partial(self._find, kind, wanted[kind], kube) for kind in sorted(wanted)] if self._places else []
-        found = [pair for pairs in parallel.run_all(tasks, self._options.jobs) for pair in pairs]
-        return list({_identity(item): (item, from_catalog) for item, from_catalog in found}.values())
+        tasks = [partial(self._find, kind, wanted[kind], kube) for kind in sorted(wanted)]
+        distinct = {}
+        for found in parallel.run_all(tasks, self._options.jobs):
+            for item, from_catalog in found:
+                distinct[_identity(item)] = (item, from_catalog)
+        return list(distinct.values())
 
     def _find(self, kind: GroupKind, versions: Collection[str], kube: KubeVersion) -> list[tuple[Input, bool]]:
-        first: list[tuple[Input, bool]] = []
+        fallback: list[tuple[Input, bool]] = []
         for place in self._places:
             items = place.find(kind, versions, kube)
-            found = [(item, isinstance(place, catalog.Catalog)) for item in items]
-            served = {name for document in documents.objects(items) for name in served_versions(document.value)}
-            is_usable = all(it.is_stored for it in documents.objects(items))
-            is_usable &= served.issuperset(f"{kind.group}/{version}" for version in versions)
-            if is_usable or (items and isinstance(place, _Collection)):
+            is_catalog = isinstance(place, catalog.Catalog)
+            found = [(item, is_catalog) for item in items]
+            if _is_usable(items, kind, versions) or (items and not is_catalog):
                 return found
-            first = first or found
-        return first or [
-            (item, False) for collection in self._collections for item in collection.search(kind.group, kube)
-        ]
+            if not fallback:
+                fallback = found
+        if not fallback:
+            for collection in self._collections:
+                fallback += [(item, False) for item in collection.search(kind.group, kube)]
+        return fallback
 
     def apis(self, groups: set[str]) -> Iterator[str]:
         """Yield ``group/version/Kind`` for the CRDs of some groups. Those in catalogs do not count as installed."""
-        kube = self._options.kube
-        found = (item for place in self._collections for group in groups for item in place.search(group, kube))
-        for document in documents.objects(found):
-            yield from (f"{name}/{defined_kind(document.value).kind}" for name in served_versions(document.value))
+        for collection in self._collections:
+            for group in groups:
+                for document in documents.objects(collection.search(group, self._options.kube)):
+                    kind = defined_kind(document.value).kind
+                    yield from (f"{api_version}/{kind}" for api_version in served_versions(document.value))
 
 
-def _parse(part: bytes, file: str, line: int) -> list[Input]:
-    return list(crossplane.with_derived_crds(documents.parse(part, file, line)))
+def _is_usable(items: Sequence[Input], kind: GroupKind, versions: Collection[str]) -> bool:
+    """Return whether the CRDs for a kind are valid and serve all the versions in use."""
+    served = set()
+    for document in documents.objects(items):
+        if not document.is_stored:
+            return False
+        served.update(served_versions(document.value))
+    return all(f"{kind.group}/{version}" in served for version in versions)
+
+
+def _parse(part: _Part) -> list[Input]:
+    return list(crossplane.with_derived_crds(documents.parse(part.text, part.file, part.line)))
 
 
 def _collect(location: str, options: ReadOptions) -> list[_Collection]:
     """Return the CRDs that the kustomizations and charts at a location render, then those in its files."""
-    is_revision, contents, inputs = git.is_revision_path(location), [], []
+    is_revision = git.is_revision_path(location)
+    inputs = []
     if is_revision or (options.render and not sources.is_remote(location) and _needs_rendering(location)):
         found = loading.load([location], replace(options, exclude=(), helm_values=())).distinct()
         inputs = [item for item in found if not isinstance(item.document, Document) or _defines(item)]
+    contents = []
     if not is_revision:
-        texts = ((name, documents.to_utf8(data)) for name, data in sources.fetch(location))
-        contents = [(name, data) for name, data in texts if any(marker in data for marker in _MARKERS)]
+        for name, data in sources.fetch(location):
+            text = documents.to_utf8(data)
+            if any(marker in text for marker in _MARKERS):
+                contents.append((name, text))
     if not (contents or inputs or location.startswith(sources.CLUSTER)):
         raise NoInput(f"no CRDs in {location}")
     return [_Collection((), inputs), _Collection(contents, ())]
@@ -139,13 +177,17 @@ def _needs_rendering(location: str) -> bool:
 
 def _defines(item: Input) -> GroupKind | None:
     document = item.document
-    return defined_kind(document.value) if isinstance(document, Document) and is_crd(document.value) else None
+    if isinstance(document, Document) and is_crd(document.value):
+        return defined_kind(document.value)
+    return None
 
 
 def _group(item: Input) -> str | None:
-    return kind.group if (kind := _defines(item)) else None
+    kind = _defines(item)
+    return kind.group if kind else None
 
 
 def _identity(item: Input) -> tuple[str, int, GroupKind | None]:
-    document = item.document
-    return item.file, document.source.first_line if isinstance(document, Document) else document.line, _defines(item)
+    if isinstance(item.document, Document):
+        return item.file, item.document.source.first_line, _defines(item)
+    return item.file, item.document.line, None

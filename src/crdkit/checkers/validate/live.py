@@ -18,8 +18,10 @@ if TYPE_CHECKING:
 
 _CLUSTER_CONTEXT: Final = {
     "admissionregistration.k8s.io/v1": (
-        *("ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"),
-        *("MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding"),
+        "ValidatingAdmissionPolicy",
+        "ValidatingAdmissionPolicyBinding",
+        "MutatingAdmissionPolicy",
+        "MutatingAdmissionPolicyBinding",
     ),
     "networking.k8s.io/v1": ("IngressClass",),
     "node.k8s.io/v1": ("RuntimeClass",),
@@ -35,22 +37,33 @@ def read_existing(source: str, inputs: Sequence[Input]) -> list[Input]:
     """
     with sources.connect(source, "objects") as client:
         found = list(_relevant(_Reader(client), [document.value for document in documents.objects(inputs)]))
-    named = {f"{source}/{'/'.join(filter(None, map(str, object_key(obj))))}": obj for obj in found}
-    return [item for name, obj in named.items() for item in documents.parse(json.encode(obj), name)]
+    by_name = {_file_name(source, obj): obj for obj in found}
+    existing = []
+    for name, obj in by_name.items():
+        existing += documents.parse(json.encode(obj), name)
+    return existing
+
+
+def _file_name(source: str, obj: JsonObject) -> str:
+    """Return what reports show in place of a file, such as ``cluster:/Deployment.apps/default/web``."""
+    parts = [str(part) for part in object_key(obj)]
+    return f"{source}/" + "/".join(part for part in parts if part)
 
 
 def _relevant(reader: _Reader, manifests: Sequence[JsonObject]) -> Iterator[JsonObject]:
     for manifest in manifests:
-        if (key := object_key(manifest)).name:
+        key = object_key(manifest)
+        if key.name:
             yield from reader.read(string_at(manifest, "apiVersion"), key.group_kind.kind, key.namespace, key.name)
     for namespace in sorted({object_key(manifest).namespace for manifest in manifests}):
         yield from reader.read("v1", "Namespace", name=namespace)
         yield from reader.read("v1", "LimitRange", namespace)
     for api_version, kinds in _CLUSTER_CONTEXT.items():
-        for obj in (obj for kind in kinds for obj in reader.read(api_version, kind)):
-            yield obj
-            if params := obj.get("spec", {}).get("paramKind"):
-                yield from reader.read(params["apiVersion"], params["kind"])
+        for kind in kinds:
+            for obj in reader.read(api_version, kind):
+                yield obj
+                if params := obj.get("spec", {}).get("paramKind"):
+                    yield from reader.read(params["apiVersion"], params["kind"])
 
 
 class _Reader:
@@ -62,22 +75,33 @@ class _Reader:
 
     def read(self, api_version: str, kind: str, namespace: str = "", name: str = "") -> list[JsonObject]:
         """Return the named object, or all of a kind. The list is empty if the object or the kind does not exist."""
-        prefix = f"/{'apis' if '/' in api_version else 'api'}/{quote(api_version)}"
-        if api_version not in self._resources:
-            self._resources[api_version] = self._get(prefix).get("resources") or []
-        for resource in self._resources[api_version]:
+        root = "apis" if "/" in api_version else "api"
+        path = f"/{root}/{quote(api_version)}"
+        resource = self._find_resource(path, kind)
+        if resource is None:
+            return []
+        if namespace and resource["namespaced"]:
+            path += f"/namespaces/{quote(namespace, safe='')}"
+        path += f"/{resource['name']}"
+        found = [self._get(f"{path}/{quote(name, safe='')}")] if name else self._client.list(path)
+        return [{"apiVersion": api_version, "kind": kind} | obj for obj in found if obj]
+
+    def _find_resource(self, discovery_path: str, kind: str) -> JsonObject | None:
+        """Return the entry for a kind in the discovery document of an API version, if its objects can be read."""
+        if discovery_path not in self._resources:
+            self._resources[discovery_path] = self._get(discovery_path).get("resources") or []
+        for resource in self._resources[discovery_path]:
             if resource["kind"] == kind and "/" not in resource["name"] and "get" in resource["verbs"]:
-                scope = f"/namespaces/{quote(namespace, safe='')}" if namespace and resource["namespaced"] else ""
-                path = f"{prefix}{scope}/{resource['name']}"
-                found = [self._get(f"{path}/{quote(name, safe='')}")] if name else self._client.list(path)
-                return [{"apiVersion": api_version, "kind": kind} | obj for obj in found if obj]
-        return []
+                return resource
+        return None
 
     def _get(self, path: str) -> JsonObject:
         from crdkit.checkers.remote.client import ApiError  # noqa: PLC0415 (most runs read only files)
 
+        if {".", ".."} & set(path.split("/")):
+            return {}
         try:
-            return {} if {".", ".."} & set(path.split("/")) else self._client.call("GET", path)
+            return self._client.call("GET", path)
         except ApiError as error:
             if error.code != 404:
                 raise

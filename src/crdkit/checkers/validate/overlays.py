@@ -9,10 +9,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
+from itertools import chain
 from pathlib import PurePath
 from typing import Final, NamedTuple
 
-from crdkit.apimachinery.meta.values import string_at
+from crdkit.apimachinery.meta.values import string_at, value_at
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.files import relative_path
@@ -42,18 +43,25 @@ def assign(steps: Sequence[Step]) -> list[Step]:
     the overlay that has taken the place of its own.
     """
     directories = _rival_directories([step for step in steps if step.role is Role.CHECKED])
-
-    def own_overlay(step: Step) -> Overlay:
-        parents = PurePath(step.document.file).parents if directories and step.overlay == NO_OVERLAY else ()
-        return next((Overlay(relative_path(str(it))) for it in parents if it in directories), step.overlay)
-
-    new = {own_overlay(step) for step in steps if step.role is Role.CHECKED}
+    new = {_own_overlay(step, directories) for step in steps if step.role is Role.CHECKED}
     old = {step.overlay for step in steps if step.role is not Role.CHECKED} - {NO_OVERLAY}
     successors = {overlay: _successor(overlay, old, new) for overlay in old}
-    return [
-        _moved(step, own_overlay(step) if step.role is Role.CHECKED else successors.get(step.overlay, NO_OVERLAY))
-        for step in steps
-    ]
+    assigned = []
+    for step in steps:
+        if step.role is Role.CHECKED:
+            overlay = _own_overlay(step, directories)
+        else:
+            overlay = successors.get(step.overlay, NO_OVERLAY)
+        assigned.append(_moved(step, overlay))
+    return assigned
+
+
+def _own_overlay(step: Step, rival_directories: Collection[PurePath]) -> Overlay:
+    if rival_directories and step.overlay == NO_OVERLAY:
+        for parent in PurePath(step.document.file).parents:
+            if parent in rival_directories:
+                return Overlay(relative_path(str(parent)))
+    return step.overlay
 
 
 def _moved(step: Step, overlay: Overlay) -> Step:
@@ -80,11 +88,14 @@ def _successor(overlay: Overlay, old: Collection[Overlay], new: set[Overlay]) ->
 
     if overlay in new:
         return overlay
-    added = [it for it in sorted(new.difference(old)) if it._replace(path=overlay.path) == overlay]
-    if common_ending(best := max(added, key=common_ending, default=NO_OVERLAY)):
+    added = [other for other in sorted(new.difference(old)) if other._replace(path=overlay.path) == overlay]
+    best = max(added, key=common_ending, default=NO_OVERLAY)
+    if common_ending(best):
         return best
-    has_other_values = any(it.path == overlay.path for it in new)
-    return NO_OVERLAY if len(old) == 1 and not has_other_values else overlay  # One describes the cluster of all input.
+    has_other_values = any(other.path == overlay.path for other in new)
+    if len(old) == 1 and not has_other_values:  # A single overlay describes the cluster of all input.
+        return NO_OVERLAY
+    return overlay
 
 
 def clusters(steps: Sequence[Step]) -> Iterator[Contents]:
@@ -92,59 +103,76 @@ def clusters(steps: Sequence[Step]) -> Iterator[Contents]:
     old = [step for step in steps if step.role is not Role.CHECKED]
     checked = grouped([step for step in steps if step.role is Role.CHECKED], lambda step: step.overlay)
     existing = grouped(old, lambda step: step.overlay)
-    context = [step for step in (*old, *(step for own in checked.values() for step in own)) if step.is_context]
-    candidates, shared = grouped(context, lambda step: step.key), _shared_context(checked)
+    context = [step for step in chain(old, *checked.values()) if step.is_context]
+    candidates = grouped(context, lambda step: step.key)
+    shared = _shared_context(checked)
     steps_by_key = grouped(steps, lambda step: step.key)
-    checked = {overlay: _with_predecessors(own, steps_by_key) for overlay, own in checked.items()}
     for members in _overlays_by_cluster(checked, existing):
+        own_new = []
+        for member in members:
+            own_new += [step._replace(previous=_previous(step, steps_by_key[step.key])) for step in checked[member]]
         first = members[0]
-        own_old = existing.get(NO_OVERLAY, []) + (existing.get(first, []) if first != NO_OVERLAY else [])
+        own_old = list(existing.get(NO_OVERLAY, []))
+        if first != NO_OVERLAY:
+            own_old += existing.get(first, [])
         borrowed = _agreed_context(candidates, {step.key for step in own_old}, is_plain=first.is_plain) | shared
-        yield Contents(
-            [step for member in members for step in checked[member]],
-            [step for step in own_old if step.is_context],
-            {key: step._replace(is_disputed=_is_disputed(step, candidates[key])) for key, step in borrowed.items()},
-        )
+        borrowed = {
+            key: step._replace(is_disputed=_is_disputed(step, candidates[key])) for key, step in borrowed.items()
+        }
+        yield Contents(own_new, [step for step in own_old if step.is_context], borrowed)
 
 
-def _with_predecessors(steps: Sequence[Step], by_key: dict[ObjectKey, list[Step]]) -> list[Step]:
-    """Give each ordinary object the one that it updates: that of its own overlay, or else one that it can reach."""
+def _previous(step: Step, namesakes: Sequence[Step]) -> Document | None:
+    """Return the object that an ordinary one updates: that of its own overlay, or else one that it can reach.
 
-    def is_reachable(step: Step, old: Step) -> bool:
-        old_name, name = (it.document.origin.label.partition(" in ")[0] for it in (old, step))
-        is_gone = not any(it.role is Role.CHECKED and it.overlay == old.overlay for it in by_key[step.key])
-        is_same_release = is_gone and old_name == name != "" and old.overlay.variant == step.overlay.variant
-        return step.overlay.is_plain or old.overlay == NO_OVERLAY or is_same_release
+    ``namesakes`` has all steps with the object's key.
+    """
+    if step.is_context or not step.key.name:
+        return None
+    old = [other for other in namesakes if other.role is Role.EXISTING]
+    new = [other for other in namesakes if other.role is Role.CHECKED]
+    candidates = [other for other in old if other.overlay == step.overlay]
+    if candidates:
+        new = [other for other in new if other.overlay == step.overlay]
+    else:
+        candidates = [other for other in old if _is_reachable(step, other, new)]
+    found = updates.predecessor(step, candidates, new)
+    return found.document if found else None
 
-    def previous(step: Step) -> Document | None:
-        old = [it for it in by_key[step.key] if it.role is Role.EXISTING and step.key.name and not step.is_context]
-        own = [it for it in old if it.overlay == step.overlay]
-        new = (it for it in by_key[step.key] if it.role is Role.CHECKED and (not own or it.overlay == step.overlay))
-        found = updates.predecessor(step, own or [it for it in old if is_reachable(step, it)], new)
-        return found.document if found else None
 
-    return [step._replace(previous=previous(step)) for step in steps]
+def _is_reachable(step: Step, old: Step, new: Sequence[Step]) -> bool:
+    """Return whether a step may update an object of another overlay. ``new`` has the checked steps with its key."""
+    if step.overlay.is_plain or old.overlay == NO_OVERLAY:
+        return True
+    if any(other.overlay == old.overlay for other in new):
+        return False
+    release = _release_name(step)
+    return release != "" and release == _release_name(old) and old.overlay.variant == step.overlay.variant
+
+
+def _release_name(step: Step) -> str:
+    return step.document.origin.label.partition(" in ")[0]
 
 
 def _overlays_by_cluster(checked: dict[Overlay, list[Step]], existing: Collection[Overlay]) -> list[list[Overlay]]:
     """Group the overlays. Those without context or history of their own share a cluster, which saves time."""
 
     def cluster(overlay: Overlay) -> tuple[bool, Overlay | None]:
-        is_distinct = overlay == NO_OVERLAY or overlay in existing or any(step.is_context for step in checked[overlay])
-        return overlay.is_plain, overlay if is_distinct else None
+        if overlay == NO_OVERLAY or overlay in existing or any(step.is_context for step in checked[overlay]):
+            return overlay.is_plain, overlay
+        return overlay.is_plain, None
 
     return list(grouped(checked, cluster).values())
 
 
 def _shared_context(checked: dict[Overlay, list[Step]]) -> dict[ObjectKey, Step]:
     """Return the context for all clusters: that of overlays that have nothing else, and that of plain manifests."""
-    meant_for_others = [
-        step
-        for overlay, own in checked.items()
-        if not overlay.is_plain and all(step.is_context for step in own)
-        for step in own
-    ]
-    return {step.key: step for step in (*meant_for_others, *checked.get(NO_OVERLAY, ())) if step.is_context}
+    steps = []
+    for overlay, own in checked.items():
+        if not overlay.is_plain and all(step.is_context for step in own):
+            steps += own
+    steps += checked.get(NO_OVERLAY, [])
+    return {step.key: step for step in steps if step.is_context}
 
 
 def _agreed_context(
@@ -159,18 +187,19 @@ def _agreed_context(
             continue
         if key.group_kind.kind in _PERMISSIVE_KINDS:
             found[key] = (deployed or steps)[-1]
-        elif is_plain and (chosen := new or deployed) and _agree(chosen):
+            continue
+        chosen = new or deployed
+        if is_plain and chosen and _agree(chosen):
             found[key] = chosen[-1]
     return found
 
 
 def _is_disputed(step: Step, others: Sequence[Step]) -> bool:
-    def versions(crd: Step) -> object:
-        return spec.get("versions") if isinstance(spec := crd.document.value.get("spec"), dict) else None
-
-    rivals = (it for it in others if it.role is Role.CHECKED and not it.overlay.is_left_out)
-    is_borrowed_crd = is_crd(step.document.value) and step.overlay != NO_OVERLAY
-    return is_borrowed_crd and any(versions(rival) != versions(step) for rival in rivals)
+    if not is_crd(step.document.value) or step.overlay == NO_OVERLAY:
+        return False
+    versions = value_at(step.document.value, "spec", "versions")
+    rivals = [other for other in others if other.role is Role.CHECKED and not other.overlay.is_left_out]
+    return any(value_at(rival.document.value, "spec", "versions") != versions for rival in rivals)
 
 
 def _agree(steps: Sequence[Step]) -> bool:
@@ -179,15 +208,20 @@ def _agree(steps: Sequence[Step]) -> bool:
 
 def unapplied(all_contents: Sequence[Contents]) -> list[str]:
     """Return the files whose policies or Pod Security levels some objects are not checked against."""
-    files = set()
     restrictions = [step for contents in all_contents for step in contents.checked if _is_restriction(step)]
-    for checked, existing, borrowed in all_contents if restrictions else ():
+    if not restrictions:
+        return []
+    files = set()
+    for checked, existing, borrowed in all_contents:
         ordinary = [step.key for step in checked if not step.is_context]
-        present = {*borrowed, *(step.key for step in (*checked, *existing))}
-        with_pods = {key.namespace for key in ordinary if key.group_kind in _KINDS_WITH_PODS}
-        for rule in restrictions if ordinary else ():
-            if rule.key not in present and (rule.stage is Stage.BINDING or rule.key.name in with_pods):
-                files.add(rule.subject.file)
+        if not ordinary:
+            continue
+        present = {step.key for step in chain(checked, existing)}.union(borrowed)
+        namespaces_with_pods = {key.namespace for key in ordinary if key.group_kind in _KINDS_WITH_PODS}
+        for restriction in restrictions:
+            is_relevant = restriction.stage is Stage.BINDING or restriction.key.name in namespaces_with_pods
+            if is_relevant and restriction.key not in present:
+                files.add(restriction.subject.file)
     return sorted(files)
 
 

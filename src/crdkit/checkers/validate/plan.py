@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Final, NamedTuple, TypeVar
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import string_at
+from crdkit.apimachinery.meta.values import string_at, value_at
 from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.checkers.dry_run.cluster import without_metadata
@@ -124,7 +124,8 @@ class Plan:
             self.kinds.setdefault(GroupKind(kind.group, kind.kind), []).append(kind.api_version)
             self._namespaced[GroupKind(kind.group, kind.kind)] = kind.namespaced
         self._learn_kinds([*against, *inputs])
-        items = [*((Role.CHECKED, item) for item in inputs), *((Role.EXISTING, item) for item in against)]
+        items = [(Role.CHECKED, item) for item in inputs]
+        items += [(Role.EXISTING, item) for item in against]
         items += self._library_crds(library, [*inputs, *against], kube)
         for kind in all_kinds(max(SUPPORTED)):  # A kind that is too new is an error, not a matter of a missing CRD.
             self.kinds.setdefault(GroupKind(kind.group, kind.kind), [])
@@ -138,7 +139,8 @@ class Plan:
 
     def _learn_kinds(self, items: Sequence[Input]) -> None:
         for crd in filter(is_crd, _values(items)):
-            if (kind := defined_kind(crd)).kind:
+            kind = defined_kind(crd)
+            if kind.kind:
                 self.kinds[kind] = served_versions(crd)
                 self._namespaced[kind] = crd["spec"].get("scope") != "Cluster"
 
@@ -150,18 +152,22 @@ class Plan:
         missing: dict[GroupKind, set[str]] = {}
         for value in _values(items):
             for path in ((), ("spec", "paramKind")):
-                if (kind := group_kind(value, *path)) not in self.kinds and "." in kind.group:
-                    missing.setdefault(kind, set()).add(string_at(value, *path, "apiVersion").rpartition("/")[2])
+                kind = group_kind(value, *path)
+                if kind not in self.kinds and "." in kind.group:
+                    version = string_at(value, *path, "apiVersion").rpartition("/")[2]
+                    missing.setdefault(kind, set()).add(version)
         found = library.find_all(missing, kube)
-        given_kinds, given_scopes = dict(self.kinds), dict(self._namespaced)
+        given_kinds = dict(self.kinds)
+        given_scopes = dict(self._namespaced)
         self._learn_kinds([item for item, _ in found])
         self.kinds |= given_kinds
         self._namespaced |= given_scopes
-        return [
-            (Role.CATALOG if from_catalog else Role.EXISTING, item)
-            for item, from_catalog in found
-            if all(defined_kind(crd) in missing for crd in _values([item]))
-        ]
+        crds = []
+        for item, from_catalog in found:
+            if all(defined_kind(crd) in missing for crd in _values([item])):
+                role = Role.CATALOG if from_catalog else Role.EXISTING
+                crds.append((role, item))
+        return crds
 
     def _add_step(self, document: Document, role: Role, file: str, number: int) -> None:
         kind = group_kind(document.value)
@@ -199,21 +205,28 @@ def _params_first(steps: list[Step]) -> Iterator[Step]:
     """
     references = list(_param_references(steps))
     params = {step.key for step in steps if any(_is_param(step, kind, ref) for kind, ref in references)}
-    kinds, namespaces = {kind for kind, _ in references}, {ObjectKey(_NAMESPACE, "", key.namespace) for key in params}
+    kinds = {kind for kind, _ in references}
+    namespaces = {ObjectKey(_NAMESPACE, "", key.namespace) for key in params}
     for step in steps:
         if step.key in namespaces or (is_crd(step.document.value) and defined_kind(step.document.value) in kinds):
             yield step._replace(stage=Stage.PARAM_DEPENDENCY)
+        elif step.key in params:
+            yield step._replace(stage=Stage.PARAM)
         else:
-            yield step._replace(stage=Stage.PARAM) if step.key in params else step
+            yield step
 
 
 def _param_references(steps: list[Step]) -> Iterator[tuple[GroupKind, JsonObject]]:
     """Yield the paramKind and paramRef of each policy binding that has them."""
     policies = [step for step in steps if step.stage is Stage.POLICY]
-    for binding in (step.document.value for step in steps if step.stage is Stage.BINDING):
+    bindings = [step.document.value for step in steps if step.stage is Stage.BINDING]
+    for binding in bindings:
         name = string_at(binding, "spec", "policyName")
+        ref = value_at(binding, "spec", "paramRef")
+        if not name or not isinstance(ref, dict):
+            continue
         for policy in policies:
-            if name and policy.key.name == name and isinstance(ref := binding["spec"].get("paramRef"), dict):
+            if policy.key.name == name:
                 yield group_kind(policy.document.value, "spec", "paramKind"), ref
 
 
@@ -223,14 +236,11 @@ def _is_param(step: Step, kind: GroupKind, ref: JsonObject) -> bool:
     ``kind`` is the policy's paramKind, and ``ref`` is its binding's paramRef. Any matchExpressions in the paramRef's
     selector are assumed to match.
     """
-    selector = ref.get("selector")
-    labels = selector.get("matchLabels") if isinstance(selector, dict) else None
-    return (
-        step.key.group_kind == kind
-        and string_at(ref, "name") in ("", step.key.name)
-        and string_at(ref, "namespace") in ("", step.key.namespace)
-        and all(
-            string_at(step.document.value, "metadata", "labels", name) == value
-            for name, value in (labels.items() if isinstance(labels, dict) else ())
-        )
-    )
+    if step.key.group_kind != kind:
+        return False
+    if string_at(ref, "name") not in ("", step.key.name) or string_at(ref, "namespace") not in ("", step.key.namespace):
+        return False
+    labels = value_at(ref, "selector", "matchLabels")
+    if not isinstance(labels, dict):
+        return True
+    return all(string_at(step.document.value, "metadata", "labels", name) == value for name, value in labels.items())

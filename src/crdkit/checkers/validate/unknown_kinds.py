@@ -27,7 +27,8 @@ def may_have_crd(obj: JsonObject, known: KnownKinds) -> bool:
     Its API group must contain a dot, as ``example.com`` does, and not be built in. Its kind must not be ``known`` in
     that group, even in another case. Other kinds of the group may be, since separate products share groups.
     """
-    group, kind = wanted = group_kind(obj)
+    wanted = group_kind(obj)
+    group, kind = wanted
     if wanted in known or not kind or "." not in group or group in builtin_groups():
         return False
     return all(other.group != group or other.kind.lower() != kind.lower() for other in known)
@@ -37,19 +38,29 @@ def likely_mistake(obj: JsonObject, known: KnownKinds) -> tuple[str, str] | None
     """Return a field and a hint if an object without a CRD resembles the ``known`` kinds, or else None."""
     wanted = group_kind(obj)
     if any(other.group == wanted.group for other in known):
-        return "kind", _suggest(obj, known)[1] or "other kinds of this group have one"
+        _, hint = _suggest(obj, known)
+        return "kind", hint or "other kinds of this group have one"
     groups = [group for group, kind in known if kind == wanted.kind]
     similar = get_close_matches(wanted.group, groups, cutoff=0.9)
-    return ("apiVersion", f"did you mean the group {similar[0]}?") if similar else None
+    if not similar:
+        return None
+    return "apiVersion", f"did you mean the group {similar[0]}?"
 
 
 def is_newer(obj: JsonObject, api_versions: Sequence[str]) -> bool:
     """Return whether an object's version was released after all of some others, as ``v2alpha1`` is after ``v1``."""
-    own, *others = (_VERSION.search(name) for name in (string_at(obj, "apiVersion"), *api_versions))
-    return bool(own and others) and all(own and other and _age(own) > _age(other) for other in others)
+    own = _release_order(string_at(obj, "apiVersion"))
+    if own is None or not api_versions:
+        return False
+    others = [_release_order(api_version) for api_version in api_versions]
+    return all(other is not None and own > other for other in others)
 
 
-def _age(version: re.Match[str]) -> tuple[int, str, int]:
+def _release_order(api_version: str) -> tuple[int, str, int] | None:
+    """Return a key that sorts versions by the time of their release, or None for an unconventional version."""
+    version = _VERSION.search(api_version)
+    if version is None:
+        return None
     return int(version[1]), version[2] or "stable", int(version[3] or 0)
 
 
@@ -58,14 +69,20 @@ def not_served(obj: JsonObject, known: KnownKinds, kube: KubeVersion | None = No
 
     The message may include a hint such as ``did you mean apps/v1?``, or the options that turn the API on in ``kube``.
     """
-    api_version, kind = string_at(obj, "apiVersion"), string_at(obj, "kind")
-    if kind and api_version:
-        path, hint = _suggest(obj, known)
-        if flags := _enabling_flags(api_version, kind, kube) if kube else "":
-            hint = f"{hint} if the cluster enables it, pass {flags}".strip()
-        message = f'no matches for kind "{kind}" in version "{api_version}"' + (f" ({hint})" if hint else "")
+    api_version = string_at(obj, "apiVersion")
+    kind = string_at(obj, "kind")
+    path = ""
+    if not kind:
+        message = "Object 'Kind' is missing"
+    elif not api_version:
+        message = "Object 'apiVersion' is missing"
     else:
-        path, message = "", f"Object '{'apiVersion' if kind else 'Kind'}' is missing"
+        message = f'no matches for kind "{kind}" in version "{api_version}"'
+        path, hint = _suggest(obj, known)
+        if kube and (flags := _enabling_flags(api_version, kind, kube)):
+            hint = f"{hint} if the cluster enables it, pass {flags}".strip()
+        if hint:
+            message += f" ({hint})"
     return ValidationResult(404, None, [ValidationError(path, message, "NotFound")], message=message)
 
 
@@ -89,11 +106,16 @@ def _suggest(obj: JsonObject, known: KnownKinds) -> tuple[str, str]:
     if is_crd(obj) and obj["apiVersion"].endswith("/v1beta1"):
         return "apiVersion", "run crdkit versions upgrade-v1beta1 to convert it to v1"
     wanted = group_kind(obj)
-    elsewhere = [version for other, versions in known.items() if other.kind == wanted.kind for version in versions]
+    elsewhere: list[str] = []
+    for other, api_versions in known.items():
+        if other.kind == wanted.kind:
+            elsewhere += api_versions
     if versions := known.get(wanted, elsewhere):
         return "apiVersion", f"did you mean {' or '.join(versions)}?"
     siblings = {kind.lower(): kind for group, kind in known if group == wanted.group}
     if wanted in known or not siblings:
         return "apiVersion", ""
     matches = get_close_matches(wanted.kind.lower(), siblings)
-    return "kind", f"did you mean {siblings[matches[0]]}?" if matches else ""
+    if not matches:
+        return "kind", ""
+    return "kind", f"did you mean {siblings[matches[0]]}?"

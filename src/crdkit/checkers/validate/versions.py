@@ -24,14 +24,19 @@ def combine(reports: Mapping[KubeVersion, Report]) -> Report:
         same = _common_subjects(report, numbers)
         combined.skip_reasons |= {same[subject]: reason for subject, reason in report.skip_reasons.items()}
         combined.partial |= {same[subject]: reason for subject, reason in report.partial.items()}
-        combined.checked = list(dict.fromkeys([*combined.checked, *map(same.__getitem__, report.checked)]))
+        checked = [same[subject] for subject in report.checked]
+        combined.checked = list(dict.fromkeys([*combined.checked, *checked]))
         combined.hints = list(dict.fromkeys([*combined.hints, *report.hints]))
-        combined.files |= {file: reason for file, reason in report.files.items() if combined.files.get(file) != ""}
+        for file, reason in report.files.items():
+            if combined.files.get(file) != "":  # A file that one version has used does not count as skipped.
+                combined.files[file] = reason
         for finding in dict.fromkeys(report.findings):
             versions_of.setdefault(replace(finding, subject=same[finding.subject]), []).append(str(kube))
     for finding, versions in versions_of.items():
-        suffix = "" if len(versions) == len(reports) else f" (Kubernetes {', '.join(versions)})"
-        combined.findings.append(replace(finding, message=finding.message + suffix))
+        message = finding.message
+        if len(versions) != len(reports):
+            message += f" (Kubernetes {', '.join(versions)})"
+        combined.findings.append(replace(finding, message=message))
     return combined
 
 
@@ -42,6 +47,7 @@ def _common_subjects(report: Report, numbers: dict[tuple[str, str, int], int]) -
     same = {}
     for subject in sorted(subjects, key=lambda subject: (subject.number, subject.file)):
         seen[subject.file, subject.name] += 1
-        number = numbers.setdefault((subject.file, subject.name, seen[subject.file, subject.name]), len(numbers))
+        occurrence = seen[subject.file, subject.name]
+        number = numbers.setdefault((subject.file, subject.name, occurrence), len(numbers))
         same[subject] = replace(subject, number=number)
     return same
