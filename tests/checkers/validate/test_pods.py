@@ -139,12 +139,13 @@ def test_workload_without_pods_gets_a_warning() -> None:
         ("1Gi", "1Gi", []),
         ("1Gi", "2Gi", [f"{TEMPLATE}.spec.containers[0].resources.requests"]),
         ("1Gi", "${X}Gi", []),
+        ("1Gi", "${X}", []),
         ("${X}", "2Gi", ["warning"]),
     ],
 )
 def test_limit_range(maximum: str, request_: str, expected: list[str]) -> None:
     value = workload("Deployment", pod=container(resources={"requests": {"memory": request_}}))
-    assert verdicts(limit_range(max={"memory": maximum}), value) == expected
+    assert verdicts(limit_range(min={"memory": "64Mi"}, max={"memory": maximum}), value) == expected
 
 
 @pytest.mark.parametrize(
@@ -170,6 +171,10 @@ def test_policy_on_pods(expression: str, value: dict[str, Any], expected: list[s
     assert verdicts(*pod_policy(expression), value) == expected
 
 
+def test_unknown_object_may_satisfy_pod_security() -> None:
+    assert verdicts(namespace("restricted"), workload("Job", pod=container(securityContext="${X}"))) == []
+
+
 def test_parameters_of_a_policy_may_exist_in_the_cluster() -> None:
     rules, binding = pod_policy("false", paramKind={"apiVersion": "v1", "kind": "ConfigMap"})
     binding["spec"]["paramRef"] = {"name": "a", "namespace": "default", "parameterNotFoundAction": "Deny"}
@@ -181,6 +186,7 @@ def test_parameters_of_a_policy_may_exist_in_the_cluster() -> None:
     ("pod", "expected"),
     [
         (HOST | container(image="${X}", env=[{"name": "A", "value": "${Y}"}]), [TEMPLATE]),
+        (HOST | {"priorityClassName": "${X}"}, [TEMPLATE]),
         ({"hostNetwork": "${X}"}, []),
         (container(securityContext={"capabilities": {"add": ["${X}"]}}), []),
         ({"securityContext": {"sysctls": [{"name": "${X}", "value": "1"}]}}, []),

@@ -26,6 +26,7 @@ _TEXTS: Final = ("a", "0", "1", "1000", "1s", "10.0.0.1", "e30=", "{}")
 _DATA_TEXTS: Final = ("e30=", "10.0.0.1", "1s", "1000", "1", "0", "a")
 """The guesses for ``data``, which in a Secret must be base64."""
 _SCALARS: Final = (1, 0, 1000, True, False)
+_CLASS_FIELDS: Final = ("priorityClassName", "runtimeClassName")
 _KEY: Final = "unknown-key"
 _GAP: Final = "\udc00"  # No decoded string has a lone surrogate.
 _MAX_SEARCHED: Final = 40
@@ -178,8 +179,7 @@ class Search:
         """Leave out the fields that no guess fits, if that lets the server run more of its checks."""
         if best.result.code == 403 and not self._certain_errors(best):  # A guessed class is missing, for example.
             words = best.result.message.replace('"', " ").split()
-            # A null leaves out a field, but in a list it is an empty item.
-            named = [path for path, guess in best.guesses.items() if guess in words and isinstance(path[-1], str)]
+            named = [path for path, guess in best.guesses.items() if guess in words]
             best = await self._try(best.guesses | dict.fromkeys(named))
         unfit = []
         for path, errors in best.blamed.items():
@@ -195,6 +195,9 @@ class Search:
 
     def _certain_errors(self, best: _Trial) -> list[ValidationError]:
         """Return the errors of a trial that all comparable trials have too, and that no guess is blamed for."""
+        omitted = [path for path, guess in best.guesses.items() if guess is None and path[-1] not in _CLASS_FIELDS]
+        if omitted and best.result.code == 403:  # Admission plugins name no field, and may require an omitted one.
+            return []
         errors = [error for error in best.other_errors if _KEY not in str(error)]
         faults = best.faults
         for trial in self._trials:
