@@ -77,6 +77,12 @@ fuzz: $(STAMP) ## Send mutated requests for five minutes; pass options as FUZZ="
 differential: $(STAMP) tools ## Send random requests to crdkit and a real kube-apiserver; pass options as DIFFERENTIAL="--seed 1"
 	$(BIN)/python -m tests.differential $(DIFFERENTIAL)
 
+.PHONY: differential-gitops
+differential-gitops: $(STAMP) ## Give small repositories to crdkit, Argo CD, Flux and Helm; pass options as GITOPS="--record flux"
+	scripts/install-tools '$(TOOLS)' gitops
+	PATH='$(TOOLS)/gitops/bin':"$$PATH" unshare --map-root-user --net \
+		sh -c 'ip link set lo up && $(BIN)/python -m tests.gitops $(GITOPS)'
+
 soak: $(STAMP) tools ## Run the long memory, watch, failover and power-loss tests (about an hour)
 	CRDKIT_SOAK=long $(BIN)/pytest -s tests/soak tests/e2e/test_two_servers.py tests/e2e/test_migration_takeover.py tests/e2e/history
 

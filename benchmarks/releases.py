@@ -1,4 +1,4 @@
-"""CPU time of ``crdkit validate`` on a repository of HelmReleases, beside that of their ``helm template`` calls."""
+"""CPU time of ``crdkit validate`` on a Flux repository: with an empty cache, a second time, and on a pull request."""
 
 from __future__ import annotations
 
@@ -8,55 +8,77 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import threading
 from collections.abc import Iterator
 from functools import partial
-from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from typing import Final
+from statistics import median
+from typing import Any, Final
 
 from benchmarks.results import Row, Skipped
 from benchmarks.server import child_environment
 
-RELEASES: Final = 50
+COUNT: Final = 50
+"""The number of HelmReleases, and of kustomizations."""
+_ROUNDS: Final = 3
 _VALUES: Final = {"ingress": {"enabled": True}, "autoscaling": {"enabled": True}}
+_SOURCE: Final = {"kind": "GitRepository", "name": "fleet", "namespace": "flux-system"}
+_COMMIT: Final = "-c user.name=a -c user.email=a@example.com commit --quiet --message=base"
 
 
-def measure(_seconds: float) -> Iterator[Row]:
-    """Measure releases of the chart from ``helm create``, in a repository on loopback. Raises `Skipped`."""
-    if not shutil.which("helm"):
-        raise Skipped("helm is not installed")
+def measure(_seconds: float, count: int = COUNT, rounds: int = _ROUNDS) -> Iterator[Row]:
+    """Measure kustomizations that each have a workload and a release of the chart from ``helm create``.
+
+    Raises `Skipped`.
+    """
+    if not (shutil.which("helm") and (shutil.which("kustomize") or shutil.which("kubectl"))):
+        raise Skipped("helm and kustomize or kubectl are needed")
     with tempfile.TemporaryDirectory() as name:
-        directory = Path(name)
-        run = partial(_cpu_seconds, directory)
-        for command in ("create web", "package web --destination served", "repo index served"):
-            run("helm", *command.split())
-        handler = partial(SimpleHTTPRequestHandler, directory=directory / "served")
-        with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
-            threading.Thread(target=server.serve_forever, daemon=True).start()
-            _write_releases(directory / "releases", f"http://127.0.0.1:{server.server_port}")
-            validate = sys.executable, "-m", "crdkit", "validate", "releases", "--allow-remote"
-            run(*validate)  # This fills the cache.
-            server.shutdown()
-        (directory / "values.json").write_text(json.dumps(_VALUES))
-        helm = sum(run("helm", "template", f"web-{n}", "web", "--values=values.json") for n in range(RELEASES))
-        yield Row(f"helm template, {RELEASES} times", helm, "s CPU")
-        yield Row(f"validate {RELEASES} HelmReleases", run(*validate), "s CPU", goal=1.5 * helm + 3)
+        repository = Path(name, "fleet")
+        cache = Path(name, "cache")
+        repository.mkdir()
+        run = partial(_cpu_seconds, repository, child_environment() | {"XDG_CACHE_HOME": str(cache)})
+        run("helm", "create", "web")
+        for number in range(count):
+            _write_application(repository, f"app-{number}", replicas=1)
+        for command in ("init --quiet", "add --all", _COMMIT):
+            run("git", *command.split())
+        _write_application(repository, "app-0", replicas=2)
+        validate = partial(run, sys.executable, "-m", "crdkit", "validate", ".")
+        validate("--against=HEAD")  # This compiles the modules.
+        samples = []
+        for _ in range(rounds):
+            shutil.rmtree(cache, ignore_errors=True)
+            against = validate("--against=HEAD")
+            shutil.rmtree(cache)
+            samples.append((validate(), validate(), against))
+    first, second, against = map(median, zip(*samples, strict=True))
+    yield Row(f"validate {count} releases and {count} kustomizations", first, "s CPU")
+    yield Row("the same a second time", second, "s CPU", goal=first / 4)
+    yield Row("--against with one changed file and an empty cache", against, "s CPU", goal=1.3 * first)
 
 
-def _write_releases(directory: Path, url: str) -> None:
-    chart = {"spec": {"chart": "web", "version": "0.1.0", "sourceRef": {"kind": "HelmRepository", "name": "charts"}}}
-    objects = [("source.toolkit.fluxcd.io/v1", "HelmRepository", "charts", {"url": url})]
-    spec = {"chart": chart, "values": _VALUES}
-    releases = [("helm.toolkit.fluxcd.io/v2", "HelmRelease", f"web-{n}", spec) for n in range(RELEASES)]
-    directory.mkdir()
-    for api_version, kind, name, content in (*objects, *releases):
-        manifest = {"apiVersion": api_version, "kind": kind, "metadata": {"name": name}, "spec": content}
-        (directory / f"{name}.yaml").write_text(json.dumps(manifest))
+def _write_application(repository: Path, name: str, replicas: int) -> None:
+    pod = {"metadata": {"labels": {"app": "worker"}}, "spec": {"containers": [{"name": "worker", "image": "worker:1"}]}}
+    workload = {"replicas": replicas, "selector": {"matchLabels": {"app": "worker"}}, "template": pod}
+    release = {"chart": {"spec": {"chart": "./web", "sourceRef": _SOURCE}}, "values": _VALUES}
+    kustomization = {"path": f"./apps/{name}", "sourceRef": _SOURCE}
+    files = {
+        f"cluster/{name}.yaml": _object("kustomize.toolkit.fluxcd.io/v1", "Kustomization", name, kustomization),
+        f"apps/{name}/kustomization.yaml": {"namespace": name, "resources": ["worker.yaml", "release.yaml"]},
+        f"apps/{name}/worker.yaml": _object("apps/v1", "Deployment", "worker", workload),
+        f"apps/{name}/release.yaml": _object("helm.toolkit.fluxcd.io/v2", "HelmRelease", name, release),
+    }
+    for path, content in files.items():
+        (repository / path).parent.mkdir(parents=True, exist_ok=True)
+        (repository / path).write_text(json.dumps(content))
 
 
-def _cpu_seconds(directory: Path, *command: str) -> float:
-    environment, before = child_environment() | {"XDG_CACHE_HOME": str(directory / "cache")}, os.times()
+def _object(api_version: str, kind: str, name: str, spec: dict[str, Any]) -> dict[str, Any]:
+    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name}, "spec": spec}
+
+
+def _cpu_seconds(directory: Path, environment: dict[str, str], *command: str) -> float:
+    before = os.times()
     subprocess.run(command, cwd=directory, env=environment, capture_output=True, check=True)  # noqa: S603
     after = os.times()
     return after.children_user + after.children_system - before.children_user - before.children_system

@@ -15,7 +15,8 @@ import yaml
 from benchmarks import gateway, parcels
 from benchmarks.results import Row, Skipped, microseconds
 from crdkit.checkers.manifests.documents import Input, read_file, scan_bytes
-from crdkit.checkers.validate.validator import Settings, validate
+from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.validator import validate
 from crdkit.testing import Server
 
 OBJECTS: Final = 1000

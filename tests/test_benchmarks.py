@@ -8,10 +8,10 @@ import xml.etree.ElementTree as ET
 import pytest
 
 from benchmarks import __main__ as command
-from benchmarks import gateway, programs, simulation, startup, tools
+from benchmarks import gateway, programs, releases, simulation, startup, tools
 from benchmarks.compare import report
 from benchmarks.compare.__main__ import compare, parse_arguments
-from tests.support.programs import needs_helm
+from tests.support.programs import needs_helm, needs_kustomize
 from tests.support.requirements import Requirement
 
 pytestmark = pytest.mark.slow
@@ -43,6 +43,12 @@ def test_skipped_benchmark_is_reported(monkeypatch, tmp_path, capsys):
 def test_validate_benchmark():
     (row,) = tools.measure_validate(SECONDS, objects=2)
     assert row.value > 0
+
+
+@needs_helm
+@needs_kustomize
+def test_releases_benchmark():
+    assert [row.value > 0 for row in releases.measure(SECONDS, count=1, rounds=1)] == [True, True, True]
 
 
 def test_simulation_benchmark():

@@ -20,7 +20,8 @@ from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.sources import read_source
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.remote.kubeconfig import default_paths, load_context
-from crdkit.checkers.validate.validator import Settings, validate
+from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.validator import validate
 from tests.fuzz.mutations import mutate_json
 
 

@@ -51,8 +51,15 @@ def kube_apiserver() -> Iterator[Server]:
     """Run a real kube-apiserver with its etcd."""
     if not (shutil.which("kube-apiserver") and etcd.PROGRAM):
         sys.exit("kube-apiserver and etcd must be on the PATH; make tools installs the former")
+    with etcd.running() as store, kube_apiserver_on(store) as server:
+        yield server
+
+
+@contextmanager
+def kube_apiserver_on(store: etcd.Etcd) -> Iterator[Server]:
+    """Run a real kube-apiserver on a running etcd."""
     kube = KubeVersion.parse(subprocess.check_output(["kube-apiserver", "--version"], text=True).split()[-1])
-    with etcd.running() as store, (store.directory / "apiserver.log").open("w") as log:
+    with (store.directory / "apiserver.log").open("w") as log:
         (port,), key = etcd.free_ports(1), store.directory / "sa.key"
         server = Server(f"https://127.0.0.1:{port}", kube)
         subprocess.run(["openssl", "genrsa", "-out", key, "2048"], check=True, capture_output=True)

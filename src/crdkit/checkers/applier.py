@@ -16,6 +16,7 @@ from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.validate import validator
 from crdkit.checkers.validate.library import CRDLibrary
 from crdkit.checkers.validate.plan import Plan
+from crdkit.checkers.validate.runner import Settings
 
 
 class Applier:
@@ -27,7 +28,7 @@ class Applier:
     def __init__(self, registry: Registry, validation: FieldValidation, *, webhooks: bool) -> None:
         self._cluster = TargetCluster(registry)
         deployer = Deployer(Method.CLIENT_SIDE, annotates=False)
-        self._settings = validator.Settings(registry.kube, validation, deployer=deployer, store=True, webhooks=webhooks)
+        self._settings = Settings(registry.kube, validation, deployer=deployer, store=True, webhooks=webhooks)
         self._applied: set[bytes] = set()
 
     async def apply(self, inputs: Sequence[Input]) -> tuple[Report, list[Input]]:

@@ -14,12 +14,12 @@ import click
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.records import record
-from crdkit.checkers.manifests import documents, files
+from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.loading import Manifests
-from crdkit.checkers.manifests.renderers.kustomize import builds as kustomize
 from crdkit.checkers.report import baseline, formats
 from crdkit.checkers.report.findings import Finding, Report, Severity
 from crdkit.checkers.report.progress import Progress
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.cli import options
 
 if TYPE_CHECKING:
@@ -97,11 +97,11 @@ def progress() -> closing[ProgressBar]:
 
 def warn_about(manifests: Manifests) -> None:
     """Print the warnings about objects that are missing from the input, for a command that has no report."""
-    for file, message in manifests.warnings:
-        warn(f"{file}: warning: {message}")
-    for file, reason in manifests.skipped.items():
-        if reason in (kustomize.UNUSED_PATCH, files.OUTSIDE):
-            warn(f"{file}: warning: skipped: {reason}")
+    for finding in manifests.warnings:
+        warn(f"{finding.file}: warning: {finding.message}")
+    for file, cause in manifests.skipped.items():
+        if cause.reason in (Reason.UNUSED_PATCH, Reason.OUTSIDE):
+            warn(f"{file}: warning: skipped: {cause}")
 
 
 @record
@@ -137,7 +137,7 @@ class BaselineFiles:
             if not (eligible(finding) and next(accepted)):
                 report.findings.append(finding)
             elif finding.severity is Severity.ERROR and not finding.rule and finding.subject in checked:
-                report.partial.setdefault(finding.subject, "an accepted error can hide others")
+                report.add_partial(finding.subject, Unchecked(Reason.ACCEPTED_ERROR))
 
 
 def baseline_options(command: Callable[..., Any]) -> Callable[..., Any]:

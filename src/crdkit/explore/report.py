@@ -16,6 +16,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report import findings, formats
 from crdkit.checkers.report.formats import abbreviate, counted
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.explore import reference
 from crdkit.explore.explorer import KINDS, NOT_RUN, Finding, kind_of, recurrences
 from crdkit.explore.journal import Request
@@ -226,7 +227,9 @@ class Report:
                 text, line = self._text(Finding([result])), scenario.steps[result.origin].line
                 report.findings.append(findings.Finding(subject, line, findings.Severity.ERROR, "", text))
             elif status not in _PASSING:
-                report.skip(subject, result.inconclusive or "the difference did not recur")
+                report.skip(
+                    subject, Unchecked(Reason.INCONCLUSIVE, result.inconclusive or "the difference did not recur")
+                )
         return formats.render(report, formats.Output.JUNIT)
 
     def html(self) -> str:

@@ -67,8 +67,8 @@ def read_options(kube: KubeVersion, options: Mapping[str, Any]) -> ReadOptions:
 
 def _read_path(path: str, options: ReadOptions) -> list[documents.Document]:
     manifests = loading.load([path], options)
-    for file, message in manifests.warnings:
-        raise ManifestError(f"{file}: {message}")
+    for warning in manifests.warnings:
+        raise ManifestError(f"{warning.file}: {warning.message}")
     found = [document for document in documents.parsed(manifests.distinct()) if is_installed(document.value)]
     if not found:
         raise ManifestError(f"no objects to apply in {path}")

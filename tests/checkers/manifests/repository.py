@@ -97,7 +97,15 @@ def deployed(kind: str = "Service", /, *paths: str, **options: Any) -> list[dict
 def outcome(*paths: str, **options: Any) -> str:
     """Return the errors, or else the reasons for what is not rendered, when releases are followed."""
     manifests = load(*paths, follow_releases=True, **options)
-    return "\n".join([f"error: {it}" for it in errors(manifests).values()] or manifests.partial.values())
+    return "\n".join([f"error: {message}" for message in errors(manifests).values()] or unrendered(manifests))
+
+
+def unrendered(manifests: loading.Manifests) -> list[str]:
+    return [str(entry.cause) for entry in manifests.unrendered]
+
+
+def skipped(manifests: loading.Manifests) -> dict[str, str]:
+    return {file: str(cause) for file, cause in manifests.skipped.items()}
 
 
 def git(*commands: str) -> None:

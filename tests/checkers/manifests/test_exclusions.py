@@ -8,7 +8,7 @@ import pytest
 
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.testing import Server
-from tests.checkers.manifests.repository import commit, config_map, load, names, write
+from tests.checkers.manifests.repository import commit, config_map, load, names, skipped, write
 from tests.cli.commands.test_manifest_commands import crdkit
 
 
@@ -82,7 +82,7 @@ def test_base_beside_a_named_kustomization_is_not_excluded(monkeypatch: pytest.M
     write({"testdata/base/kustomization.yaml": {"resources": ["a.yaml"]}})
     monkeypatch.setenv("PATH", "")
     assert names("testdata/prod", exclude=("testdata", "base")) == ["a"]
-    assert load("testdata/prod", exclude=("base",), exclude_named=True).skipped == {"testdata/base/a.yaml": "excluded"}
+    assert skipped(load("testdata/prod", exclude=("base",), exclude_named=True)) == {"testdata/base/a.yaml": "excluded"}
 
 
 @pytest.mark.parametrize("pattern", ["a\\", "[z-a]"])

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import io
 from collections.abc import Collection, Iterable, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -12,9 +13,10 @@ from crdkit.checkers.manifests import documents, loading
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.origin import Origin, Overlay
 from crdkit.checkers.manifests.renderers import plain
-from crdkit.checkers.manifests.renderers.base import Build, Renderer
+from crdkit.checkers.manifests.renderers.base import Renderer, Stage, Task
 from crdkit.checkers.report.findings import Report
-from tests.checkers.manifests.repository import commit, config_map, errors, load, names, objects, stream, write
+from crdkit.checkers.report.unchecked import Reason, Unchecked
+from tests.checkers.manifests.repository import commit, config_map, load, names, objects, skipped, stream, write
 from tests.support.programs import needs_kustomize
 
 
@@ -24,12 +26,13 @@ class Links(Renderer):
     def claim(self, paths: Sequence[Path]) -> Collection[Path]:
         return [path for path in paths if path.name == "secret.yaml"]
 
-    def reserved(self) -> Iterable[Path]:
+    def expected(self) -> Collection[Path]:
         return [Path(name).absolute() for name in ("a.yaml", "b.yaml")]
 
-    def follow(self, objects: Sequence[documents.Document]) -> Iterable[Build]:
-        links = [it.value["data"]["to"] for it in objects if it.value["metadata"]["name"] == "link"]
-        return [plain.prepare(self.tree, Path(name).absolute(), Origin("a link")) for name in links]
+    def follow(self, document: documents.Document) -> Iterable[Task]:
+        if document.value["metadata"]["name"] == "link":
+            build = plain.prepare(self.tree, Path(document.value["data"]["to"]).absolute(), Origin("a link"))
+            yield Task(Stage.FLUX, lambda: [replace(build, is_fallback=False)], document)
 
 
 def test_renderer_needs_only_a_row_in_the_table(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -39,7 +42,7 @@ def test_renderer_needs_only_a_row_in_the_table(monkeypatch: pytest.MonkeyPatch)
         | {"link.yaml": config_map("link", to="b.yaml")}
     )
     assert [(it.file, it.origin.label) for it in objects()] == [("link.yaml", ""), ("b.yaml", "a link"), ("a.yaml", "")]
-    assert (load().skipped, load().depends_on_version) == ({"secret.yaml": "not used by its renderer"}, False)
+    assert (skipped(load()), load().depends_on_version) == ({"secret.yaml": "not part of any build"}, False)
 
 
 @needs_kustomize
@@ -48,7 +51,7 @@ def test_file_that_a_renderer_reads_is_used_even_if_it_is_not_yaml() -> None:
         {"kustomization.yaml": {"configMapGenerator": [{"name": "a", "envs": [".env"]}]}, ".env": "a=b", "README": ""}
     )
     manifests = load()
-    assert (manifests.used, manifests.skipped) == ([".env", "kustomization.yaml"], {"README": "not YAML or JSON"})
+    assert (manifests.used, skipped(manifests)) == ([".env", "kustomization.yaml"], {"README": "not YAML or JSON"})
 
 
 def test_standard_input_is_read_with_files(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -73,9 +76,11 @@ def test_distinct_drops_only_copies_from_other_overlays(monkeypatch: pytest.Monk
 
 
 def test_report_gets_the_files_and_warnings() -> None:
-    loading.Manifests([], ["a"], {"a": "hidden", "b": "empty"}, [("a", "incomplete")]).add_to(report := Report())
+    report = Report()
+    empty = Unchecked(Reason.EMPTY)
+    loading.Manifests([], ["a"], {"a": empty, "b": empty}, notes=[("a", "incomplete")]).add_to(report)
     assert (report.files, [(it.file, it.severity, it.message) for it in report.findings]) == (
-        {"a": "", "b": "empty"},
+        {"a": None, "b": empty},
         [("a", "warning", "incomplete")],
     )
 
@@ -97,13 +102,17 @@ def test_revision_has_the_names_of_git_and_the_overlays_of_the_working_tree(monk
     manifests = load("old:./prod")
     (document,) = documents.objects(manifests.inputs)
     assert (document.value["metadata"]["name"], document.file) == ("old", "old:app/base/a.yaml")
-    assert (document.origin, list(errors(manifests))) == (
-        Origin("old:./prod", Overlay("prod")),
-        ["old:./prod/bad.yaml"],
-    )
-    assert manifests.used == ["old:./prod/bad.yaml", "old:./prod/kustomization.yaml"]
-    assert list(manifests.skipped) == ["old:./prod/README", "old:./prod/remote/kustomization.yaml"]
-    assert [file for file, _ in manifests.warnings] == ["old:./prod/remote/kustomization.yaml"]
+    assert document.origin == Origin("old:./prod", Overlay("prod"))
+    assert manifests.used == [
+        "old:./prod/bad.yaml",
+        "old:./prod/kustomization.yaml",
+        "old:./prod/remote/kustomization.yaml",
+    ]
+    assert list(skipped(manifests)) == ["old:./prod/README"]
+    assert [warning.file for warning in manifests.warnings] == [
+        "old:./prod/bad.yaml",
+        "old:./prod/remote/kustomization.yaml",
+    ]
     assert names("old:app/base", "base") == ["new", "old"]
 
 

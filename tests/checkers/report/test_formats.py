@@ -10,6 +10,7 @@ import pytest
 from crdkit.checkers.report import formats
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.formats import Output
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 GOOD, BAD, FILE = (
     Subject("a.yaml", 1, "CronTab default/good"),
@@ -25,7 +26,9 @@ def report() -> Report:
         Finding(BAD, 9, Severity.WARNING, "spec.b", "50% odd\nreally", "some-rule", "because", "do that"),
         Finding(BAD, 7, Severity.ERROR, "<nil>", "Invalid value: <b> & c"),
     ]
-    return Report(findings, [GOOD, BAD], {Subject("a.yaml", number): "no CRD for Pod" for number in (4, 5)})
+    return Report(
+        findings, [GOOD, BAD], {Subject("a.yaml", number): Unchecked(Reason.NO_CRD, "Pod") for number in (4, 5)}
+    )
 
 
 def test_text_is_sorted_by_file_and_line(report: Report) -> None:
@@ -116,20 +119,20 @@ def test_what_was_not_checked_is_reported() -> None:
     report = Report(
         [Finding(BAD, 1, Severity.NOTE, "", "odd")],
         [BAD],
-        {GOOD: "no CRD"},
-        partial={BAD: "placeholders: spec.a"},
-        files={"a.yaml": "", "b.yaml": "excluded"},
+        {GOOD: Unchecked(Reason.NO_CRD, "A")},
+        partial={BAD: [Unchecked(Reason.ENCRYPTED, "spec.a")]},
+        files={"a.yaml": None, "b.yaml": Unchecked(Reason.EXCLUDED)},
         hints=["use --crds"],
     )
     assert formats.summary(report).splitlines() == [
-        "1 object checked, 0 errors, 0 warnings, 1 note, 1 skipped (no CRD: 1)",
-        "1 object checked only in part (placeholders: 1)",
+        "1 object checked, 0 errors, 0 warnings, 1 note, 1 skipped (no CRD for A: 1)",
+        "1 object checked only in part (encrypted with SOPS: 1)",
         "1 file skipped (excluded: 1); --verbose lists them",
         "use --crds",
     ]
     assert formats.unchecked_text(report).splitlines() == [
-        "a.yaml: partial: CronTab default/bad: placeholders: spec.a",
-        "a.yaml: skipped: CronTab default/good: no CRD",
+        "a.yaml: partial: CronTab default/bad: encrypted with SOPS: spec.a",
+        "a.yaml: skipped: CronTab default/good: no CRD for A (use --crds)",
         "b.yaml: skipped: excluded",
     ]
     decoded = json.loads(formats.render(report, Output.JSON))
@@ -139,9 +142,12 @@ def test_what_was_not_checked_is_reported() -> None:
 
 def test_summary_names_the_most_frequent_reasons() -> None:
     report = Report(
-        skip_reasons={Subject("a.yaml", number): reason * 50 for number, reason in enumerate("jihgfedcbaj")}
+        skip_reasons={
+            Subject("a.yaml", number): Unchecked(Reason.NO_CRD, reason * 39)
+            for number, reason in enumerate("jihgfedcbaj")
+        }
     )
-    expected = f"11 skipped ({'j' * 50}: 2; {'a' * 50}: 1; other reasons: 8)"
+    expected = f"11 skipped (no CRD for {'j' * 39}: 2; no CRD for {'a' * 39}: 1; other reasons: 8)"
     assert formats.summary(report).endswith(expected)
 
 

@@ -11,7 +11,8 @@ from crdkit.apimachinery.meta.version import V1_34
 from crdkit.checkers.dry_run.cluster import Deployer, Method
 from crdkit.checkers.manifests import kubectl_apply
 from crdkit.checkers.manifests.sources import read_source
-from crdkit.checkers.validate.validator import Settings, validate
+from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.validator import validate
 from tests.checkers.crontabs import crontab, make_crd
 from tests.checkers.manifests import repository
 from tests.checkers.public_crds import DIRECTORY

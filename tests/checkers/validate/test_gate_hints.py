@@ -7,7 +7,8 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_34, KubeVersion
-from crdkit.checkers.validate.validator import Settings, validate
+from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.validator import validate
 from tests.checkers.manifests.repository import deployment, obj
 from tests.checkers.validate.manifests import placed
 

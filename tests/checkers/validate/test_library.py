@@ -16,7 +16,8 @@ from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.validate import coverage, crd_cache
 from crdkit.checkers.validate.library import CRDLibrary
-from crdkit.checkers.validate.validator import Settings, validate
+from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.validator import validate
 from tests.checkers.crontabs import crontab, make_crd, schema, version
 from tests.checkers.manifests.repository import commit, needs_links, stream, write
 from tests.checkers.validate.manifests import placed

@@ -9,7 +9,8 @@ import pytest
 from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.origin import Substitution
 from crdkit.checkers.report.findings import Report
-from crdkit.checkers.validate.validator import Settings, validate
+from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.validator import validate
 from tests.checkers.crontabs import make_crd, schema, version
 from tests.checkers.manifests.repository import config_map, deployment, namespace, obj
 from tests.checkers.validate.manifests import placed, policy
@@ -249,13 +250,13 @@ def test_object_with_a_guess_affects_others() -> None:
 def test_outcome(value: dict[str, Any], substitution: str, outcome: tuple[int, str, str]) -> None:
     report = check(value, substitution=Substitution[substitution])
     warnings = "".join(it.message for it in report.findings if it.severity == "warning")
-    assert (len(errors(report)), "".join(report.partial.values()), warnings) == outcome
+    assert (len(errors(report)), "".join(str(causes[0]) for causes in report.partial.values()), warnings) == outcome
 
 
 @pytest.mark.parametrize(("values", "reason"), [({}, "variable without a value: data.a"), ({"X": "a"}, "")])
 def test_valid_object_is_checked_in_part_if_substitution_left_a_variable(values: dict[str, str], reason: str) -> None:
     report = validate(variables.substitute_all(placed("a.yaml", config_map("a", a=X)), values), Settings())
-    assert (report.findings, "".join(report.partial.values())) == ([], reason)
+    assert (report.findings, "".join(str(causes[0]) for causes in report.partial.values())) == ([], reason)
 
 
 @pytest.mark.parametrize(

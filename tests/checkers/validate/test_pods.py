@@ -8,7 +8,8 @@ import pytest
 
 from crdkit.apimachinery.meta.version import V1_33
 from crdkit.checkers.report.findings import Report
-from crdkit.checkers.validate.validator import Settings, validate
+from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.validator import validate
 from tests.checkers.manifests.repository import namespace, obj
 from tests.checkers.validate.manifests import placed, policy
 

@@ -15,7 +15,8 @@ from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.findings import Report
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.validate import coverage
-from crdkit.checkers.validate.validator import Settings, validate
+from crdkit.checkers.validate.runner import Settings
+from crdkit.checkers.validate.validator import validate
 from tests.checkers.crontabs import crontab, make_crd, schema, version
 from tests.checkers.manifests.repository import obj
 from tests.checkers.validate.manifests import placed
@@ -350,14 +351,16 @@ def test_client_side_apply_accepts_generate_name_beside_a_name() -> None:
     ],
 )
 def test_size_matters_only_for_client_side_apply(text: str, origin: dict[str, object], severities: list[str]) -> None:
-    manifests = placed("a.yaml", obj("ConfigMap", "a", data={"a": text * 50_000}), **origin)
+    manifests = placed(
+        "a.yaml", obj("ConfigMap", "a", metadata={"namespace": "a"}, data={"a": text * 50_000}), **origin
+    )
     assert [it.severity for it in validate(manifests, Settings()).findings] == severities
 
 
 @pytest.mark.parametrize(
     ("value", "reason"),
     [
-        ({"crd": "a", "cases": [], "base": {}}, "cases for crdkit test"),
+        ({"crd": "a", "cases": [], "base": {}}, "input of crdkit test"),
         ({"kind": "ENC[a]", "sops": {}}, "encrypted with SOPS"),
     ],
 )

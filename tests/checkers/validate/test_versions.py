@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from crdkit.apimachinery.meta.version import V1_33, V1_34
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate import versions
+
+WHY = Unchecked(Reason.EMPTY)
 
 
 def error(subject: Subject, message: str) -> Finding:
@@ -14,12 +17,12 @@ def error(subject: Subject, message: str) -> Finding:
 def test_objects_are_matched_by_name_and_position() -> None:
     a, twin = Subject("f", 0, "a"), Subject("f", 1, "a")
     added, moved, moved_twin, skipped = (Subject("f", number, name) for number, name in enumerate("baac"))
-    old = Report([error(a, "both"), error(twin, "old")], [a, twin], partial={twin: "partly"}, hints=["one"])
-    old.files = {"x": "", "y": "unused", "z": "unused"}
+    old = Report([error(a, "both"), error(twin, "old")], [a, twin], partial={twin: [WHY]}, hints=["one"])
+    old.files = {"x": None, "y": WHY, "z": WHY}
     new = Report(
-        [error(moved, "both"), error(moved, "old")], [added, moved, moved_twin], {skipped: "why"}, hints=["one", "two"]
+        [error(moved, "both"), error(moved, "old")], [added, moved, moved_twin], {skipped: WHY}, hints=["one", "two"]
     )
-    new.files = {"x": "unused", "y": "", "z": "unused"}
+    new.files = {"x": WHY, "y": None, "z": WHY}
     combined = versions.combine({V1_33: old, V1_34: new})
     assert [(it.subject, it.message) for it in combined.findings] == [
         (a, "both"),
@@ -28,7 +31,7 @@ def test_objects_are_matched_by_name_and_position() -> None:
     ]
     assert (combined.checked, combined.partial, combined.skipped) == (
         [a, twin, Subject("f", 2, "b")],
-        {twin: "partly"},
-        {"why": 1},
+        {twin: [WHY]},
+        {"empty": 1},
     )
-    assert (combined.files, combined.hints) == ({"x": "", "y": "", "z": "unused"}, ["one", "two"])
+    assert (combined.files, combined.hints) == ({"x": None, "y": None, "z": WHY}, ["one", "two"])

@@ -11,7 +11,7 @@ import pytest
 
 from crdkit.testing import Server
 from tests.checkers.crontabs import crontab, make_crd
-from tests.checkers.manifests.repository import HOST_POD, deployment, flux, namespace, obj, project, write
+from tests.checkers.manifests.repository import HOST_POD, commit, deployment, flux, namespace, obj, project, write
 from tests.cli.commands.test_inputs import validate
 from tests.cli.commands.test_manifest_commands import crdkit
 from tests.cli.commands.test_validate import url
@@ -31,7 +31,9 @@ def fields(*arguments: str, severity: str = "error") -> list[str]:
 def block(text: str) -> str:
     """Return a Deployment in block style, in which a variable needs no quotes."""
     spec = "".join(f"  {name}: {json.dumps(value)}\n" for name, value in deployment()["spec"].items())
-    return "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: a}\nspec:\n" + spec.replace(": 1\n", f": {text}\n")
+    return "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: a, namespace: default}\nspec:\n" + spec.replace(
+        ": 1\n", f": {text}\n"
+    )
 
 
 def test_catalog_is_read_only_for_the_kinds_in_use() -> None:
@@ -178,9 +180,11 @@ def test_default_applies_only_if_no_source_can_set_the_variable(
     assert "apps/a.yaml" not in validate(".", "--substitute", "N=3")["reasons"]
 
 
-def test_flux_kustomization_that_does_not_substitute_gets_a_warning() -> None:
+def test_flux_kustomization_that_does_not_substitute_fails_unless_it_may_be_patched() -> None:
     write({"apps/a.yaml": block("${N:=2}"), "flux.yaml": flux("apps")})
-    (warning,) = fields(".", severity="warning")
+    assert "replicas" in fields(".")[0]
+    commit()
+    (warning,) = fields("apps", "flux.yaml", severity="warning")
     assert "has no postBuild" in warning
 
 
@@ -189,24 +193,27 @@ def test_flux_kustomization_with_an_unknown_directory_supplies_variables_to_all(
     assert fields(".") == ["spec.replicas"]
 
 
-def test_flux_path_that_is_not_built_is_listed() -> None:
+def test_misspelled_flux_path_is_an_error() -> None:
     write({"apps/a.yaml": deployment(), "flux.yaml": flux("aps")})
-    assert validate(".")["reasons"]["aps"] == "Flux path that is not built"
+    assert fields(".") == ["Kustomization aps: the path aps does not exist; did you mean apps?"]
 
 
 @needs_kustomize
 def test_flux_kustomization_adds_common_metadata() -> None:
-    write({"apps/a.yaml": deployment(), "flux.yaml": flux("apps", commonMetadata={"labels": {"team": "a b"}})})
+    write({"apps/a.yaml": block("1"), "flux.yaml": flux("apps", commonMetadata={"labels": {"team": "a b"}})})
     assert fields(".") == ["metadata.labels"]
 
 
 @needs_kustomize
 def test_flux_directory_without_a_kustomization_is_read_by_kustomize() -> None:
     write(
-        {"apps/a.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {a: yes}", "f.yaml": flux("apps")}
+        {
+            "apps/a.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: a}\ndata: {a: yes}",
+            "f.yaml": flux("apps"),
+        }
     )
     assert fields(".") == []
-    write({"apps/b.yaml": obj("ConfigMap", "a")})
+    write({"apps/b.yaml": obj("ConfigMap", "a", metadata={"namespace": "a"})})
     assert "already registered" in fields(".")[0]
 
 

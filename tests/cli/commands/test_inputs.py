@@ -164,7 +164,7 @@ def test_kustomization_that_needs_the_network_is_not_built(reference: dict[str, 
     write({"base/a.yaml": obj("ConfigMap", "A")})
     report = validate(".")
     assert report["errors"] == ["base/a.yaml"]
-    assert report["reasons"] == {"prod/kustomization.yaml": "needs the network: use --allow-remote"}
+    assert report["reasons"]["prod/kustomization.yaml"].startswith("kustomization needs --allow-remote")
 
 
 @needs_helm
@@ -185,7 +185,7 @@ def test_chart_sees_the_apis_of_the_cluster() -> None:
 def test_chart_is_rendered_with_each_value_file(apiserver: Server) -> None:
     template = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: {{ required `a name` .Values.name }} }"
     write(CHART | {"chart/templates/a.yaml": template, "chart/ci/a.yaml": "name: a", "chart/ci/b.yaml": "name: B"})
-    assert validate("chart")["errors"] == ["chart/Chart.yaml"]
+    assert "use --helm-values A,B" in validate("chart")["findings"][0]["message"]
     report = validate("chart", "--helm-values", "ci/*.yaml")
     assert [finding["object"] for finding in report["findings"]] == [
         "ConfigMap default/B (rendered from chart with ci/b.yaml)"
@@ -205,7 +205,7 @@ def test_chart_is_checked_without_its_missing_dependencies() -> None:
     write({"chart/examples/b.yaml": obj("ConfigMap", "B")})
     report = validate("chart")
     assert sorted(report["errors"]) == ["chart/examples/b.yaml", "chart/templates/a.yaml"]
-    assert any("dependencies not checked: db" in finding["message"] for finding in report["findings"])
+    assert any("missing dependency: db" in finding["message"] for finding in report["findings"])
 
 
 @needs_kustomize

@@ -72,10 +72,11 @@ def test_a_key_that_the_schema_rejects_is_located() -> None:
     assert run(".")[1].startswith(f"a.yaml:{line_of('a.yaml', 'prot')}: error: ")
 
 
-def test_the_summary_names_the_option_that_a_kustomization_needs() -> None:
-    write(chart("k/charts/c") | {"k/kustomization.yaml": {"helmCharts": [{"name": "c"}]}})
+def test_the_charts_of_a_kustomization_need_no_option() -> None:
+    entry = {"name": "c", "releaseName": "web", "valuesInline": {"port": 70000}}
+    write(chart("k/charts/c") | {"k/kustomization.yaml": {"helmCharts": [entry]}})
     status, output = run(".")
-    assert (status, "in part (kustomization needs --kustomize-option=--enable-helm" in output) == (0, True)
+    assert (status, "Service default/web (rendered from k)" in output) == (1, True)
 
 
 def test_missing_values_leave_only_the_errors_that_known_values_cause() -> None:
@@ -117,7 +118,7 @@ def test_what_a_tool_recreates_is_not_an_update(annotation: str, status: int) ->
 
 @pytest.mark.parametrize("force", [False, True])
 def test_a_flux_kustomization_can_force_updates(*, force: bool) -> None:
-    write({"flux.yaml": flux("apps", force=force), "apps/a.yaml": job("a")})
+    write({"flux.yaml": flux("apps", force=force, targetNamespace="a"), "apps/a.yaml": job("a")})
     commit()
     write({"apps/a.yaml": job("b")})
     assert run(".", "--against", "HEAD")[0] == (not force)
@@ -300,22 +301,25 @@ def test_diff_takes_what_the_base_lacks_as_new(old: object) -> None:
     ],
 )
 def test_a_variable_that_flux_lacks_is_an_error(post_build: object, text: str, status: int) -> None:
-    write({"flux.yaml": flux("apps", postBuild=post_build), "apps/a.yaml": config_map("a", k=text)})
+    write(
+        {"flux.yaml": flux("apps", postBuild=post_build, targetNamespace="a"), "apps/a.yaml": config_map("a", k=text)}
+    )
     assert run(".")[0] == status
 
 
 def test_a_variable_that_a_patch_may_give_is_only_a_warning() -> None:
     write(
         {
-            "x/flux.yaml": flux("x/apps", postBuild={"substitute": {"A": "a"}}),
+            "x/flux.yaml": flux("x/apps", targetNamespace="a", postBuild={"substitute": {"A": "a"}}),
             "x/apps/a.yaml": config_map("a", k="${B}"),
         }
     )
     commit()
     assert (run(".")[0], run("x")[0], run("x", "--fail-on", "warning")[0]) == (1, 0, 1)
-    write({"x/root.yaml": flux("x", patches=[{"patch": "spec: {postBuild: {}}"}])})
-    status, output = run(".")
-    assert (status, "patches are not applied" in output) == (0, True)
+    write(
+        {"x/root.yaml": flux("./", patches=[{"patch": "spec: {postBuild: {}}", "target": {"kind": "Kustomization"}}])}
+    )
+    assert run(".")[0] == 0
 
 
 def test_the_path_of_another_repository_is_not_built() -> None:

@@ -18,7 +18,7 @@ from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import files, loading, sources
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
-from crdkit.checkers.manifests.options import NEEDS_NETWORK, ReadOptions
+from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.formats import counted
 from crdkit.checkers.validate.crds import ValidCRD, check_crds
@@ -90,7 +90,7 @@ class Runner:
             source = str(Path(document.file).parent / source)
             files.Checkout.around(document.file).check(source)
         elif not self._options.allow_remote:
-            raise NoInput(f"{source} {NEEDS_NETWORK}")
+            raise NoInput(f"{source} needs the network: use --allow-remote")
         if source not in self._crds_by_source:
             manifests = loading.load([source], replace(self._options, exclude=()))
             report, valid = check_crds(manifests.distinct(), self._options.kube)

@@ -49,7 +49,7 @@ class Revision:
         except NoInput as error:
             if not self._is_base:
                 raise
-            self.manifests.warnings.append((file, f"left out of the comparison: {error}"))
+            self.manifests.notes.append((file, f"left out of the comparison: {error}"))
 
     def has_valid(self, name: str) -> bool:
         """Return whether there is a valid CRD with a name. Raises `NoInput` if one outside a git base is invalid."""
@@ -102,8 +102,10 @@ def compared_names(old: Revision, new: Revision) -> list[str]:
 def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: bool = False) -> list[Change]:
     """Return the changes to one CRD, which may have been added or removed. Raises `NoInput` if it is invalid."""
     if name not in new.documents:
-        known, directory = {it for _, it in old.manifests.warnings}, old.documents[name].origin.overlay.path
-        unrendered = (Path(files.relative_path(file)) for file, it in new.manifests.warnings if it not in known)
+        known = {entry.cause for entry in old.manifests.unrendered}
+        directory = old.documents[name].origin.overlay.path
+        added = [entry for entry in new.manifests.unrendered if entry.cause not in known]
+        unrendered = (Path(files.relative_path(entry.file)) for entry in added)
         if directory and any(file.parent == Path(directory) for file in unrendered):
             return [Change(name, None, ".", Verdict.REVIEW, "CRD removed, or in a part that is not rendered")]
         return [Change(name, None, ".", Verdict.BREAKING, "CRD removed")]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json
@@ -18,9 +18,12 @@ _MIN_DISTINCT_LENGTH: Final = 3
 
 def scalars(value: Json, path: tuple[str | int, ...] = ()) -> Iterator[tuple[tuple[str | int, ...], Json]]:
     """Yield each string, number and Boolean in a value, with its path."""
-    if isinstance(value, dict | list):
-        for key, item in value.items() if isinstance(value, dict) else enumerate(value):
+    if isinstance(value, dict):
+        for key, item in value.items():
             yield from scalars(item, (*path, key))
+    elif isinstance(value, list):
+        for index, item in enumerate(value):
+            yield from scalars(item, (*path, index))
     elif value is not None:
         yield path, value
 
@@ -30,31 +33,48 @@ def field_path(path: Sequence[str | int]) -> str:
     return "".join(f"[{part}]" if isinstance(part, int) else f".{part}" for part in path).lstrip(".")
 
 
+class _Rank(NamedTuple):
+    """How likely a value is the cause of an error. Later fields decide only between equals."""
+
+    is_quoted: bool
+    is_named_like_field: bool
+    shared_words: int
+    has_lines: bool
+    precedence: int
+
+
 def find(values: Sequence[Document], field: str, message: str) -> tuple[str, int] | None:
     """Return the file and line of the value or key that an error quotes, or else of one that is named like its field.
 
     Among several, it takes the one whose path is most like the field's, and then the last.
     """
-    quoted = (match[1] or match[2] or "") if (match := _QUOTED.search(message)) else None
-    words, key = _words(field), field.partition(".")[2].rpartition(".")[2]
-    ranked = []
-    for order, document in enumerate(values):
+    match = _QUOTED.search(message)
+    quoted = (match[1] or match[2] or "") if match else None
+    field_words = _words(field)
+    candidates = []
+    for precedence, document in enumerate(values):
         for path, value in scalars(document.value):
             text = value if isinstance(value, str) else json.encode(value).decode()
             is_key = quoted is not None and quoted in path
-            cut = path[: path.index(quoted or "") + 1] if is_key else path
-            own = _words(field_path(cut))
-            is_named, shared = not {*words[-1:]}.isdisjoint(own[-2:]), len({*own} & {*words})
+            place = path[: path.index(quoted or "") + 1] if is_key else path
+            own_words = _words(field_path(place))
+            is_named = not set(field_words[-1:]).isdisjoint(own_words[-2:])
+            shared_words = len(set(own_words) & set(field_words))
             is_distinct = len(text) >= _MIN_DISTINCT_LENGTH and not isinstance(value, bool)
             if quoted is None:
-                fits = path[-1] == key and not (text and message.startswith("Required"))
+                is_field = path[-1] == field.partition(".")[2].rpartition(".")[2]
+                fits = is_field and not (text and message.startswith("Required"))
+            elif quoted == text:
+                fits = is_key or is_named or is_distinct
             else:
-                fits = is_key or (
-                    is_named or is_distinct if quoted == text else is_distinct and text in quoted and shared > 0
-                )
-            ranked += [((is_key or quoted == text, is_named, shared, order), document, cut)] if fits else []
-    best = max(ranked, key=lambda each: each[0], default=None)
-    return best and (best[1].file, best[1].line(field_path(best[2])))
+                fits = is_key or (is_distinct and text in quoted and shared_words > 0)
+            if fits:
+                rank = _Rank(is_key or quoted == text, is_named, shared_words, bool(document.source.data), precedence)
+                candidates.append((rank, document, place))
+    if not candidates:
+        return None
+    _, document, place = max(candidates, key=lambda candidate: candidate[0])
+    return document.file, document.line(field_path(place))
 
 
 def _words(path: str) -> list[str]:
@@ -62,9 +82,23 @@ def _words(path: str) -> list[str]:
 
 
 def at(values: Sequence[Document], keys: Sequence[str]) -> tuple[str, int] | None:
-    """Return the file and line of the last value at a path of keys and indexes."""
-    for document in reversed(values):
-        for path, _ in scalars(document.value):
-            if list(map(str, path[: len(keys)])) == keys:
-                return document.file, document.line(field_path(path[: len(keys)]))
+    """Return the file and line of the last value at a path of keys and indexes.
+
+    If that value was rendered by another chart, the path is looked for at any depth of the later documents, which are
+    that chart's values.
+    """
+    for index in reversed(range(len(values))):
+        if place := _place_of(values[index], keys, at_any_depth=False):
+            outer = () if values[index].source.data else reversed(values[index + 1 :])
+            places = (_place_of(document, keys, at_any_depth=True) for document in outer)
+            return next(filter(None, places), place)
+    return None
+
+
+def _place_of(document: Document, keys: Sequence[str], *, at_any_depth: bool) -> tuple[str, int] | None:
+    for path, _ in scalars(document.value):
+        for start in range(len(path) if at_any_depth else 1):
+            end = start + len(keys)
+            if list(map(str, path[start:end])) == keys:
+                return document.file, document.line(field_path(path[:end]))
     return None

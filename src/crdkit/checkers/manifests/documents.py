@@ -19,7 +19,7 @@ from crdkit.apimachinery.gocompat.yaml import YamlError
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.manifests import lines
-from crdkit.checkers.manifests.origin import PLAIN, Origin
+from crdkit.checkers.manifests.origin import PLAIN, Assumption, Origin
 
 STDIN: Final = "-"
 MAX_BYTES: Final = 128 << 20
@@ -86,10 +86,20 @@ class Document:
     """The variables that substitution left without a value, or None if the object was not substituted."""
     values: Sequence[Document] = ()
     """The Helm values that the object was rendered with, in increasing precedence, or the patches of a HelmRelease."""
-    is_uncertain: bool = False
-    """Whether it was rendered without some of its input, so that it may have errors which the deployed one lacks."""
+    template: str = ""
+    """The path of the object's template in its chart, if it comes from one."""
+    owner: Document | None = None
+    """The Flux or Argo CD object that deploys this one."""
+    assumptions: tuple[Assumption, ...] = ()
+    """Why the object may have errors that the deployed one lacks."""
     is_kept: bool = False
     """Whether an existing object would stay as it is, as the CRDs in a chart's ``crds`` do."""
+
+    @property
+    def is_in_crds_directory(self) -> bool:
+        """Whether the object comes from the ``crds`` directory of a chart, which Helm installs first."""
+        parts = self.template.split("/")
+        return "crds" in parts[:-1:2] and "templates" not in parts
 
     def line(self, path: str = "") -> int:
         """Return the 1-based line of a field, or of its nearest existing ancestor."""
@@ -135,7 +145,9 @@ def parse(data: bytes, file: str, line: int = 1) -> list[Input]:
 
 def pieces(data: bytes, size: int) -> Iterator[tuple[bytes, int]]:
     """Cut a file between its YAML documents into pieces of at least ``size`` bytes, each with its first line."""
-    start, line, may_be_json = 0, 1, data.lstrip()[:1] in (b"{", b"[")
+    may_be_json = data.lstrip()[:1] in (b"{", b"[")
+    start = 0
+    line = 1
     while not may_be_json and (match := SEPARATOR.search(data, start + size)):
         yield data[start : match.start()], line
         line += data.count(b"\n", start, match.end())
@@ -200,7 +212,8 @@ def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
     """Split concatenated JSON values, yielding the text of each and the number of the line on which it starts."""
     text = data.decode("utf-8", "replace")
     decoder = standard_json.JSONDecoder()
-    start, end, line = 0, 0, 1
+    start = end = 0
+    line = 1
     while match := _NON_SPACE.search(text, end):
         line += text.count("\n", start, match.start())
         start = match.start()
@@ -237,7 +250,8 @@ def _yaml_documents(data: bytes, file: str, line: int = 1) -> Iterator[ScanResul
 
 def split(data: bytes, line: int = 1) -> list[tuple[bytes, int]]:
     """Split YAML at its ``---`` lines as kubectl does, into each document's text and starting line number."""
-    parts, start = [], 0
+    parts = []
+    start = 0
     for match in SEPARATOR.finditer(data):
         parts.append((data[start : match.start()], line))
         line += data.count(b"\n", start, match.end())

@@ -10,10 +10,8 @@ from typing import Final, NamedTuple
 
 from crdkit.checkers.manifests.documents import STDIN, NoInput
 from crdkit.checkers.manifests.exclusions import Exclusions
-from crdkit.checkers.report.formats import NOT_YAML
+from crdkit.checkers.report.unchecked import Reason
 
-EXCLUDED: Final = "excluded"
-OUTSIDE: Final = "link that leads out of the checkout"
 _SUFFIXES: Final = (".yaml", ".yml", ".json")
 _NO_EXCLUSIONS: Final = Exclusions()
 
@@ -67,7 +65,7 @@ class Listing:
     def __init__(self, paths: Iterable[str], exclusions: Exclusions = _NO_EXCLUSIONS) -> None:
         self.found: dict[Path, str] = {}
         """The name of each file as the user would write it, by `locate`."""
-        self.skipped: dict[str, str] = {}
+        self.skipped: dict[str, Reason] = {}
         self.scopes: dict[Path, Scope] = {}
         self._exclusions = exclusions
         self._visited: set[Path] = set()
@@ -78,7 +76,7 @@ class Listing:
             try:
                 scope.checkout.check(link)
             except NoInput:
-                self.skipped[link] = OUTSIDE
+                self.skipped[link] = Reason.OUTSIDE
             else:
                 self._add_directory(link, scope)
 
@@ -90,12 +88,13 @@ class Listing:
 
     def _add_path(self, path: str) -> None:
         if path == STDIN:
-            self.found[Path(STDIN)], self.scopes[Path(STDIN)] = STDIN, self._scope(path, path)
+            self.found[Path(STDIN)] = STDIN
+            self.scopes[Path(STDIN)] = self._scope(path, path)
         elif os.path.lexists(path):
             scope = self._scope(path, path)
             scope.checkout.check(path)
             if scope.is_excluded(locate(absolute(path))):
-                self.skipped[path] = EXCLUDED
+                self.skipped[path] = Reason.EXCLUDED
             elif Path(path).is_dir():
                 self._add_directory(path, scope)
             else:
@@ -111,27 +110,27 @@ class Listing:
             return
         self._visited.add(real(directory))
         try:
-            entries = sorted(Path(directory).iterdir(), key=lambda entry: f"{entry.name}{'/' * entry.is_dir()}")
+            entries = sorted(Path(directory).iterdir(), key=_sort_key)
         except OSError as error:
             raise NoInput(f"cannot read {error.filename}: {error.strerror}") from error
         for entry in entries:
             if not entry.name.startswith("."):
                 self._add_entry(entry, scope)
             elif entry.name not in (".git", ".crdkit.yaml"):
-                self.skipped[str(entry)] = "hidden"
+                self.skipped[str(entry)] = Reason.HIDDEN
 
     def _add_entry(self, entry: Path, scope: Scope) -> None:
         name = str(entry)
         if self._exclusions.patterns and scope.is_excluded(locate(entry)):
-            self.skipped[name] = EXCLUDED
+            self.skipped[name] = Reason.EXCLUDED
         elif entry.is_dir() and entry.is_symlink():
             self._links.append((name, scope))
         elif entry.is_dir():
             self._add_directory(name, scope)
         elif not (name.lower().endswith(_SUFFIXES) or entry.name == "Kustomization"):
-            self.skipped[name] = NOT_YAML
+            self.skipped[name] = Reason.NOT_YAML
         elif not entry.is_file():
-            self.skipped[name] = "not a regular file"
+            self.skipped[name] = Reason.NOT_REGULAR
         else:
             scope.checkout.check(name)
             self._add_file(name, scope)
@@ -140,6 +139,11 @@ class Listing:
         path = locate(name)
         self.found.setdefault(path, name)
         self.scopes.setdefault(path, scope)
+
+
+def _sort_key(entry: Path) -> str:
+    """Return a key that sorts the entries of a directory as git does."""
+    return f"{entry.name}/" if entry.is_dir() else entry.name
 
 
 def expand_paths(paths: Iterable[str]) -> list[str]:

@@ -16,7 +16,7 @@ from crdkit.checkers.manifests.renderers import MARKER_FILES
 
 _LINK_MODE: Final = "120000"
 _MERGE_BASE: Final = "..."
-_RELEASE_MARKERS: Final = (b"HelmRelease", b"argoproj.io")
+_RELEASE_MARKERS: Final = (b"toolkit.fluxcd.io", b"argoproj.io")
 
 
 class _Blob(NamedTuple):
@@ -72,12 +72,15 @@ def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = Fals
         revision = _merge_base(branch) or branch
     tree = _git(source, "rev-parse", "--verify", "--end-of-options", f"{revision}^{{tree}}").decode().strip()
     prefix = os.fsdecode(_git(source, "rev-parse", "--show-prefix")).rstrip("\n")
-    blobs, places, selected = _list_blobs(source, tree), {}, set[_Blob]()
+    blobs = _list_blobs(source, tree)
+    places = {}
+    selected: set[_Blob] = set()
     for location in locations:
         path = location.partition(":")[2]
         wanted = PurePosixPath(posixpath.normpath(prefix + path if path.partition("/")[0] in (".", "..") else path))
         if found := [blob for blob in blobs if blob.path.is_relative_to(wanted)]:
-            places[location], selected = directory / wanted, selected.union(found)
+            places[location] = directory / wanted
+            selected.update(found)
         elif not (may_be_new and Path("../" * len(PurePosixPath(prefix).parts), wanted).exists()):
             raise NoInput(f"{location} is neither a file nor a path in a git revision")
     (directory / ".git").mkdir()  # This marks the extent of the checkout.
@@ -111,7 +114,8 @@ def _list_blobs(source: str, tree: str) -> list[_Blob]:
 def _write(source: str, blobs: list[_Blob], directory: Path) -> bytes:
     """Write files, and return their contents."""
     requests = "".join(f"{blob.object_id}\n" for blob in blobs).encode()
-    stream, root = io.BytesIO(_git(source, "cat-file", "--batch", stdin=requests)), files.real(directory)
+    stream = io.BytesIO(_git(source, "cat-file", "--batch", stdin=requests))
+    root = files.real(directory)
     for blob in blobs:
         content = stream.read(int(stream.readline().split()[2]) + 1)[:-1]
         target = directory / blob.path

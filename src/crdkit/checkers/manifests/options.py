@@ -19,7 +19,6 @@ SHARED_KEYS: Final = (
     *("kube-version", "kustomize-option", "render", "runtime-config", "substitute"),
 )
 """The options that the top level of the configuration file can set for all commands."""
-NEEDS_NETWORK: Final = "needs the network: use --allow-remote"
 _SAFE_FLAGS: Final = {
     "helm-option": (
         *("--api-versions", "--is-upgrade", "--name-template", "--namespace", "--no-hooks", "--set", "--set-json"),
@@ -47,7 +46,7 @@ class ReadOptions:
     """Variables as ``NAME=VALUE``."""
     jobs: int = 1
     follow_releases: bool = False
-    """Whether to render what HelmReleases and Applications deploy, and to report Flux builds that would fail."""
+    """Whether to render all that would be deployed: releases, Applications, and charts with the repository's values."""
     is_update: bool = False
     """Whether the objects will be compared with existing ones, so that Helm would upgrade its releases."""
     is_base: bool = False
@@ -62,6 +61,12 @@ class ReadOptions:
     def variables(self) -> dict[str, str]:
         """The values of ``substitute``, by name."""
         return dict(setting.partition("=")[::2] for setting in self.substitute)
+
+    @property
+    def has_only_safe_flags(self) -> bool:
+        """Whether no flag makes kustomize or Helm run a program, or read a file or a cluster."""
+        given = {"helm-option": self.helm_option, "kustomize-option": self.kustomize_option}
+        return all(flag.partition("=")[0] in _SAFE_FLAGS[key] for key, flags in given.items() for flag in flags)
 
     @classmethod
     def from_config(cls, values: Mapping[str, Any], kube: KubeVersion) -> ReadOptions:

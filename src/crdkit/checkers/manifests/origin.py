@@ -6,6 +6,12 @@ import enum
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.report.unchecked import Unchecked
+
+RELEASE_NAME: Final = "release-name"
+"""The name that ``helm template`` gives to a release if it is not told one."""
+
 
 class Overlay(NamedTuple):
     """Identifies the objects that are deployed together: a kustomization, a chart or a tree of Flux Kustomizations."""
@@ -36,10 +42,11 @@ class Substitution(enum.Enum):
 
 
 class Tool(enum.Enum):
-    """The tool that deploys an object. A ``CHART`` may be installed by Helm or by Argo CD."""
+    """The tool that deploys an object. A ``CHART`` may be installed by Helm or by another tool."""
 
     UNKNOWN = enum.auto()
     CHART = enum.auto()
+    HELM = enum.auto()
     KUSTOMIZE_CONTROLLER = enum.auto()
     HELM_CONTROLLER = enum.auto()
     ARGO_CD = enum.auto()
@@ -56,7 +63,17 @@ class Origin(NamedTuple):
     """The directories and the files of releases on the way to this one, for detecting cycles."""
     tool: Tool = Tool.UNKNOWN
     sync_options: tuple[str, ...] = ()
-    """How the tool applies all objects, in the terms of Argo CD, such as ``Force=true``."""
+    """How the tool applies all objects, in the terms of Argo CD, such as ``ServerSideApply=true``."""
 
 
 PLAIN: Final = Origin()
+
+
+class Assumption(NamedTuple):
+    """Something that crdkit has made up or does not know, and on which an error in an object may therefore depend.
+
+    ``alternative`` is the object under another assumption. The errors that it has too are certain.
+    """
+
+    cause: Unchecked
+    alternative: JsonObject | None = None

@@ -23,8 +23,9 @@ OTHERS: Final = "*"
 """The name that stands for all variables that are not listed."""
 _TOKEN: Final = re.compile(rf"\$\$(?=\{{)|{VARIABLE.pattern}")
 _UNKNOWN_VALUE: Final = re.compile(rf"{VARIABLE.pattern}|ENC\[AES256_GCM,[^\]\[]*+\]")
-_FIRST_MARKER: Final = 31_613
+_FIRST_STAND_IN: Final = 31_613
 """Valid as a port and as a node port."""
+_ENCRYPTED: Final = "encrypted"
 _DEFAULT: Final = re.compile(r":?[=-]")
 _SWITCH: Final = "kustomize.toolkit.fluxcd.io/substitute"
 
@@ -42,12 +43,14 @@ def substitute_all(inputs: Iterable[Input], values: Mapping[str, str], only: Sub
 
     With ``only``, objects whose origin has another kind of substitution are left alone.
     """
-    return [
-        Input(file, substitute(it, values))
-        if isinstance(it, Document) and it.unresolved is None and only in (None, it.origin.substitution)
-        else Input(file, it)
-        for file, it in inputs
-    ]
+    result = []
+    for file, document in inputs:
+        is_pending = isinstance(document, Document) and document.unresolved is None
+        if isinstance(document, Document) and is_pending and only in (None, document.origin.substitution):
+            result.append(Input(file, substitute(document, values)))
+        else:
+            result.append(Input(file, document))
+    return result
 
 
 def substitute(document: Document, values: Mapping[str, str]) -> Document:
@@ -57,14 +60,15 @@ def substitute(document: Document, values: Mapping[str, str]) -> Document:
     unresolved: set[str] = set()
 
     def expand(match: re.Match[str]) -> str:
-        name, operation = match["name"], match["operation"]
+        name = match["name"]
+        operation = match["operation"]
         if name is None:
             return "$"
-        is_known = values.get(name, values.get(OTHERS)) != UNKNOWN
-        if is_known and (default := _DEFAULT.match(operation)):
-            return values.get(name) or _TOKEN.sub(expand, operation[default.end() :])
-        if is_known and name in values and not operation and "#" not in match[0]:
-            return values[name]
+        value = values.get(name, values.get(OTHERS))
+        if value != UNKNOWN and (default := _DEFAULT.match(operation)):
+            return value or _TOKEN.sub(expand, operation[default.end() :])
+        if value is not None and value != UNKNOWN and not operation and "#" not in match[0]:
+            return value
         unresolved.add(name)
         return match[0]
 
@@ -81,32 +85,47 @@ def substitute(document: Document, values: Mapping[str, str]) -> Document:
     return replace(document, value=value, unresolved=frozenset(unresolved))
 
 
-class Markers:
-    """Stands in for unknown values while Helm renders them, with digits that survive functions such as ``int``.
+class StandIns:
+    """Takes the place of unknown values while Helm renders them: the variables ``names``, and what is encrypted.
 
-    The unknown values are the variables ``names`` and those that are encrypted. With ``is_blank``, they are left out.
+    A stand-in has digits, which survive functions such as ``int``, and then a ``suffix``.
     """
 
-    def __init__(self, names: frozenset[str], *, is_blank: bool = False) -> None:
-        self._names, self._is_blank = names, is_blank
-        self.used: dict[str, str] = {}
-        """The marker for each variable that has been hidden."""
+    def __init__(self, names: frozenset[str] = frozenset(), suffix: str = "") -> None:
+        self._names = names
+        self._texts = {name: f"{_FIRST_STAND_IN + number}{suffix}" for number, name in enumerate(sorted(names), 1)}
+        self._texts[_ENCRYPTED] = f"{_FIRST_STAND_IN}{suffix}"
+        self._used: set[str] = set()
+
+    def as_host_names(self) -> StandIns:
+        """Return stand-ins for the same values that look like host names."""
+        return StandIns(self._names, ".example.com")
+
+    def names_in(self, text: str) -> list[str]:
+        """Return the names of the unknown values in a text."""
+        found = {match["name"] or _ENCRYPTED for match in _UNKNOWN_VALUE.finditer(text)}
+        return sorted(found & self._texts.keys())
+
+    def is_in(self, value: Json) -> bool:
+        """Return whether a value is a string with an unknown part."""
+        return isinstance(value, str) and bool(self.names_in(value))
+
+    def is_whole(self, value: Json) -> bool:
+        """Return whether a value is unknown as a whole, and so may have any type."""
+        return self.is_in(value) and _UNKNOWN_VALUE.fullmatch(value) is not None
 
     def hide(self, text: str) -> str:
         """Replace the unknown values in a text."""
-
-        def marker(match: re.Match[str]) -> str:
-            if match["name"] and match["name"] not in self._names:
-                return match[0]
-            found = self.used.setdefault(match["name"] or "encrypted", str(_FIRST_MARKER + len(self.used)))
-            return "" if self._is_blank else found
-
-        return _UNKNOWN_VALUE.sub(marker, text)
+        self._used.update(self.names_in(text))
+        return _UNKNOWN_VALUE.sub(lambda match: self._texts.get(match["name"] or _ENCRYPTED, match[0]), text)
 
     def restore(self, document: Document) -> Document:
-        """Return a rendered object with unresolved variables in place of the markers."""
-        text = json.encode(document.value).decode() if self.used else ""
-        if not (found := {name: marker for name, marker in self.used.items() if marker in text}):
+        """Return a rendered object with unresolved variables in place of the stand-ins."""
+        if not self._used:
+            return document
+        text = json.encode(document.value).decode()
+        found = {name: self._texts[name] for name in self._used if self._texts[name] in text}
+        if not found:
             return document
 
         def visit(value: Json) -> Json:
@@ -114,9 +133,9 @@ class Markers:
                 return {visit(name): visit(item) for name, item in value.items()}
             if isinstance(value, list):
                 return list(map(visit, value))
-            for name, marker in found.items():
-                if (isinstance(value, str) and marker in value) or value == int(marker):
-                    value = str(value).replace(marker, f"${{{name}}}")
+            for name, stand_in in found.items():
+                if str(value) == stand_in or (isinstance(value, str) and stand_in in value):
+                    value = str(value).replace(stand_in, f"${{{name}}}")
             return value
 
         return replace(document, value=visit(document.value), unresolved=frozenset(found))

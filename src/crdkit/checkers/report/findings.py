@@ -8,6 +8,7 @@ from dataclasses import field, replace
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.report.unchecked import Unchecked
 
 
 class Severity(enum.StrEnum):
@@ -74,24 +75,35 @@ class Report:
 
     findings: list[Finding] = field(default_factory=list)
     checked: list[Subject] = field(default_factory=list)
-    skip_reasons: dict[Subject, str] = field(default_factory=dict)
+    skip_reasons: dict[Subject, Unchecked] = field(default_factory=dict)
     objects: dict[Subject, JsonObject] = field(default_factory=dict)
     """The defaulted and pruned form of each object that passed validation, apart from unknown fields."""
-    partial: dict[Subject, str] = field(default_factory=dict)
-    """Why a checked object was checked only in part, as ``reason`` or ``reason: details``."""
-    files: dict[str, str] = field(default_factory=dict)
-    """Every file in the input, with the reason why it was skipped, or "" if it was used."""
+    partial: dict[Subject, list[Unchecked]] = field(default_factory=dict)
+    """Why an object was checked only in part."""
+    files: dict[str, Unchecked | None] = field(default_factory=dict)
+    """Every file in the input, with the reason why it was skipped, or None if it was used."""
     hints: list[str] = field(default_factory=list)
     """Advice on how to check what was skipped."""
 
-    def skip(self, subject: Subject, reason: str) -> None:
-        """Record that an object or file was not checked."""
-        self.skip_reasons[subject] = reason
+    def skip(self, subject: Subject, cause: Unchecked) -> None:
+        """Record that an object was not checked."""
+        self.skip_reasons[subject] = cause
+
+    def add_partial(self, subject: Subject, cause: Unchecked) -> None:
+        """Record one more reason why an object was checked only in part."""
+        causes = self.partial.setdefault(subject, [])
+        if cause not in causes:
+            causes.append(cause)
+
+    def add_hint(self, hint: str) -> None:
+        """Add advice, unless the report has it already."""
+        if hint not in self.hints:
+            self.hints.append(hint)
 
     @property
     def skipped(self) -> Counter[str]:
         """The number of skipped objects by reason, such as ``no CRD for Issuer.cert-manager.io``."""
-        return Counter(self.skip_reasons.values())
+        return Counter(cause.heading for cause in self.skip_reasons.values())
 
     def fails_at(self, severity: Severity) -> bool:
         """Return whether any finding has the given severity or a higher one."""

@@ -10,17 +10,17 @@ from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from itertools import accumulate
-from typing import Final
+from typing import Final, NamedTuple
 from xml.etree import ElementTree as ET
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report import sarif
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _MAX_TALLY_LENGTH: Final = 110
 _MAX_ALIKE: Final = 3
-NOT_YAML: Final = "not YAML or JSON"
 _CONTROL: Final = re.compile(r"[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028\u2029]")
 _MARKDOWN_SYNTAX: Final = re.compile(r"[\\`*_\[\]|~$]")
 _ILLEGAL_IN_XML: Final = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
@@ -63,15 +63,15 @@ def summary(report: Report) -> str:
         parts.append(f"{report.skipped.total()} skipped ({_tally(report.skip_reasons.values())})")
     lines = [", ".join(parts)]
     if report.partial:
-        reasons = _tally(reason.partition(": ")[0] for reason in report.partial.values())
+        reasons = _tally(causes[0] for causes in report.partial.values())
         lines.append(f"{counted(len(report.partial), 'object')} checked only in part ({reasons})")
-    if skipped := [reason for reason in report.files.values() if reason]:
+    if skipped := [cause for cause in report.files.values() if cause]:
         lines.append(f"{counted(len(skipped), 'file')} skipped ({_tally(skipped)}); --verbose lists them")
     return "\n".join(map(printable, [*lines, *report.hints]))
 
 
-def _tally(reasons: Iterable[str]) -> str:
-    counts = sorted(Counter(reasons).items(), key=lambda item: (-item[1], item[0]))
+def _tally(causes: Iterable[Unchecked]) -> str:
+    counts = sorted(Counter(cause.heading for cause in causes).items(), key=lambda item: (-item[1], item[0]))
     texts = [f"{reason}: {count}" for reason, count in counts]
     shown = max(1, sum(length <= _MAX_TALLY_LENGTH for length in accumulate(map(len, texts))))
     others = [f"other reasons: {sum(count for _, count in counts[shown:])}"] if counts[shown:] else []
@@ -80,30 +80,54 @@ def _tally(reasons: Iterable[str]) -> str:
 
 def without_repeats(report: Report) -> Report:
     """Return a report with only the first few warnings of each sort."""
-    counts, shown = Counter[str](), []
+    counts: Counter[str] = Counter()
+    shown = []
     for finding in report.grouped():
-        sort = " ".join([word for word in finding.message.split() if word.rstrip(":").isalpha()][:3])
-        counts[sort] += finding.severity is Severity.WARNING
-        shown += [finding] if finding.severity is not Severity.WARNING or counts[sort] <= _MAX_ALIKE else []
+        if finding.severity is Severity.WARNING:
+            sort = " ".join([word for word in finding.message.split() if word.rstrip(":").isalpha()][:3])
+            counts[sort] += 1
+            if counts[sort] > _MAX_ALIKE:
+                continue
+        shown.append(finding)
     return replace(report, findings=shown)
+
+
+class _Entry(NamedTuple):
+    file: str
+    name: str
+    status: str
+    cause: Unchecked
+
+
+def _entries(report: Report) -> list[_Entry]:
+    entries = [_Entry(file, "", "skipped", cause) for file, cause in report.files.items() if cause]
+    entries += [_Entry(subject.file, subject.name, "skipped", cause) for subject, cause in report.skip_reasons.items()]
+    for subject, causes in report.partial.items():
+        entries += [_Entry(subject.file, subject.name, "partial", cause) for cause in causes]
+    return sorted(entries, key=lambda entry: (entry.file, entry.name, entry.status))
 
 
 def unchecked(report: Report) -> list[JsonObject]:
     """Return each file or object that was ``skipped`` or is ``partial``, with the reason, as ``-o json`` prints it."""
-    entries = [
-        *((file, "", "skipped", reason) for file, reason in report.files.items() if reason),
-        *((subject.file, subject.name, "skipped", reason) for subject, reason in report.skip_reasons.items()),
-        *((subject.file, subject.name, "partial", reason) for subject, reason in report.partial.items()),
-    ]
-    return [dict(zip(("file", "object", "status", "reason"), entry, strict=True)) for entry in sorted(entries)]
+    result = []
+    for file, name, status, cause in _entries(report):
+        entry = {"file": file, "object": name, "status": status, "reason": str(cause)}
+        if cause.reason.remedy:
+            entry["remedy"] = cause.reason.remedy
+        result.append(entry)
+    return result
 
 
 def unchecked_text(report: Report) -> str:
     """Return a line for each entry of `unchecked`, apart from files that cannot be manifests if there are many."""
-    fields, entries = ("file", "status", "object", "reason"), unchecked(report)
-    if len(others := [it for it in entries if it["reason"] != NOT_YAML]) + _MAX_ALIKE < len(entries):
+    entries = _entries(report)
+    others = [entry for entry in entries if entry.cause.reason is not Reason.NOT_YAML]
+    if len(others) + _MAX_ALIKE < len(entries):
         entries = others
-    return "\n".join(printable(": ".join(filter(None, map(entry.get, fields)))) for entry in entries)
+    lines = (
+        ": ".join(filter(None, (file, status, name, cause.with_remedy()))) for file, name, status, cause in entries
+    )
+    return "\n".join(map(printable, lines))
 
 
 def printable(text: str) -> str:
@@ -148,9 +172,9 @@ def _text(report: Report) -> str:
 
 def _markdown(report: Report) -> str:
     lines = [f"{escape_markdown(line)}\n" for line in summary(report).split("\n")]
-    for it in report.grouped():
-        text = ": ".join(filter(None, (f"{it.file}:{it.line}", it.subject.name, it.text)))
-        lines.append(f"- **{it.severity}** {escape_markdown(text)}")
+    for finding in report.grouped():
+        text = ": ".join(filter(None, (f"{finding.file}:{finding.line}", finding.subject.name, finding.text)))
+        lines.append(f"- **{finding.severity}** {escape_markdown(text)}")
     return "\n".join(lines)
 
 
@@ -175,7 +199,7 @@ def finding_json(finding: Finding) -> JsonObject:
 def _json(report: Report) -> str:
     findings = [finding_json(finding) for finding in report.ordered()]
     counts = {"checked": len(report.checked), "skipped": dict(report.skipped)}
-    used = [file for file, reason in report.files.items() if not reason]
+    used = [file for file, cause in report.files.items() if cause is None]
     coverage = {"files": used, "unchecked": unchecked(report)} | ({"hints": report.hints} if report.hints else {})
     return json.encode({"findings": findings, **counts, **coverage}).decode()
 
@@ -219,10 +243,10 @@ def _junit(report: Report) -> str:
     return '<?xml version="1.0" encoding="UTF-8"?>\n' + _ILLEGAL_IN_XML.sub("\ufffd", ET.tostring(root, "unicode"))
 
 
-def _case(subject: Subject, findings: Iterable[Finding], skip_reason: str | None) -> ET.Element:
+def _case(subject: Subject, findings: Iterable[Finding], skip_reason: Unchecked | None) -> ET.Element:
     case = ET.Element("testcase", classname=subject.file, name=subject.name or "file")
     if skip_reason:
-        ET.SubElement(case, "skipped", message=skip_reason)
+        ET.SubElement(case, "skipped", message=str(skip_reason))
     for finding in findings:
         if finding.severity is Severity.ERROR:
             ET.SubElement(case, "failure", message=finding.text).text = _format_finding(finding)

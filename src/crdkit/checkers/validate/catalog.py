@@ -13,7 +13,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import is_crd
-from crdkit.checkers.manifests import crossplane, documents, files, sources
+from crdkit.checkers.manifests import cache, crossplane, documents, files, sources
 from crdkit.checkers.manifests.documents import Document, Input, NoInput, Source
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind
 from crdkit.checkers.validate import crd_cache, json_schemas
@@ -127,5 +127,5 @@ def _download(url: str) -> bytes:
         if cached.is_file():
             return cached.read_bytes()
         raise
-    crd_cache.write(cached, content)
+    cache.write(cached, content)
     return content

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import hashlib
 import os
 import re
 from collections.abc import Callable
 from dataclasses import replace
-from functools import cache
 from pathlib import Path
 from typing import Final
 
@@ -18,6 +18,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
+from crdkit.checkers.manifests import cache, files
 from crdkit.checkers.manifests.documents import Document, Input, Source
 
 _MIN_BYTES: Final = 2048
@@ -27,19 +28,7 @@ _BASE64: Final = re.compile(r"[A-Za-z0-9+/]+={0,2}")
 
 def path_for(name: str) -> Path:
     """Return the cache file for a name, such as a URL."""
-    import platformdirs  # noqa: PLC0415 (start-up time)
-
-    digest = hashlib.sha256(name.encode(errors="replace")).hexdigest()
-    return platformdirs.user_cache_path("crdkit", appauthor=False) / "crds" / digest
-
-
-def write(path: Path, content: bytes) -> None:
-    """Replace a cache file atomically. If it cannot be written, the next run repeats the work."""
-    with contextlib.suppress(OSError):
-        path.parent.mkdir(parents=True, exist_ok=True)
-        temporary = path.with_suffix(f".{os.getpid()}")
-        temporary.write_bytes(content)
-        temporary.replace(path)
+    return cache.Cache([files.Checkout.around(".").root]).path("crds", name.encode(errors="replace"))
 
 
 def validated(name: str, content: bytes, kube: KubeVersion, parse: Callable[[], list[Input]]) -> list[Input]:
@@ -60,7 +49,7 @@ def validated(name: str, content: bytes, kube: KubeVersion, parse: Callable[[], 
     stored = [document for _, document in inputs if isinstance(document, Document) and document.is_stored]
     if len(stored) == len(inputs):
         entries = [[document.file, document.source.first_line, document.value] for document in stored]
-        write(path, digest + json.encode(entries))
+        cache.write(path, digest + json.encode(entries))
     return inputs
 
 
@@ -70,7 +59,7 @@ def _validate_crds(inputs: list[Input], kube: KubeVersion) -> list[Input]:
     return [_validate(item, kube) for item in relevant]
 
 
-@cache
+@functools.cache
 def _installation() -> bytes:
     """Return a value that changes when crdkit is upgraded, without the time that reading its version takes."""
     return os.fsencode(f"{__file__} {Path(__file__).stat().st_mtime_ns}")

@@ -15,6 +15,7 @@ from crdkit.checkers.dry_run.crd import CRD, is_crd, validate_crd
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input
 from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.report.findings import Report, Subject
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate.results import parse_finding, result_findings
 from crdkit.checkers.validate.unknown_kinds import not_served
 
@@ -43,7 +44,7 @@ def check_crds(
             continue
         subject = Subject(file, number, display_name(document.value))
         if not is_crd(document.value):
-            report.skip(subject, "not a CRD")
+            report.skip(subject, Unchecked(Reason.NOT_A_CRD))
             continue
         if document.value["apiVersion"] == CUSTOM_RESOURCE_DEFINITION.api_version:
             result = validate_crd(document.value, kube)

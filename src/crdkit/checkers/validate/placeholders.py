@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
@@ -11,9 +11,8 @@ from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.origin import Substitution
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate import guesses
-
-ENCRYPTED: Final = "encrypted with SOPS"
 
 
 class Outcome(NamedTuple):
@@ -23,7 +22,7 @@ class Outcome(NamedTuple):
     """
 
     result: ValidationResult
-    unchecked: str = ""
+    unchecked: Unchecked | None = None
     warnings: Sequence[tuple[str, str]] = ()
 
 
@@ -54,14 +53,14 @@ def _substituted(document: Document) -> Document:
 async def _check_encrypted(document: Document, target: guesses.Target) -> Outcome:
     manifest = {name: value for name, value in document.value.items() if name != "sops"}
     search = guesses.Search(manifest, document.unresolved or frozenset(), target, is_encrypted=True)
-    return Outcome(await search.run(), f"{ENCRYPTED}: {', '.join(search.fields) or 'keys'}")
+    return Outcome(await search.run(), Unchecked(Reason.ENCRYPTED, ", ".join(search.fields) or "keys"))
 
 
 async def _check_unresolved(document: Document, literal: ValidationResult, target: guesses.Target) -> Outcome:
     """Check an object with variables that have no value, and warn if that drops an error."""
     names = document.unresolved or frozenset()
     search = guesses.Search(document.value, names, target)
-    reason = f"variable without a value: {', '.join(search.fields) or 'keys'}"
+    reason = Unchecked(Reason.VARIABLE, ", ".join(search.fields) or "keys")
     result = literal if literal.accepted else await search.run()
     settings = " ".join(f"--substitute {name}=VALUE" for name in sorted(names))
     warning = next(iter(search.fields), ""), f"not checked: {reason} (use {settings})"
@@ -74,5 +73,5 @@ async def _check_with_defaults(document: Document, literal: ValidationResult, ta
     if result.errors == literal.errors:
         return Outcome(result)
     if document.origin.substitution is Substitution.POST_BUILD:
-        return Outcome(result, "", [("", "needs variable substitution, but its Flux Kustomization has no postBuild")])
-    return Outcome(result, "variable substitution assumed")
+        return Outcome(result, None, [("", "needs variable substitution, but its Flux Kustomization has no postBuild")])
+    return Outcome(result, Unchecked(Reason.SUBSTITUTION_ASSUMED))

@@ -24,7 +24,8 @@ from crdkit.checkers.manifests.identity import (
     served_versions,
 )
 from crdkit.checkers.manifests.origin import Overlay, Tool
-from crdkit.checkers.report.findings import Finding, Subject
+from crdkit.checkers.report.findings import Finding, Severity, Subject
+from crdkit.checkers.validate import json_schemas
 from crdkit.checkers.validate.library import CRDLibrary
 from crdkit.checkers.validate.results import parse_finding
 
@@ -89,6 +90,10 @@ class Step(NamedTuple):
     previous: Document | None = None
     """The existing object that this one updates, unless it is context."""
 
+    def finding(self, path: str, message: str, severity: Severity = Severity.WARNING) -> Finding:
+        """Return a finding about the object, at the line of a field."""
+        return Finding(self.subject, self.document.line(path), severity, "", message)
+
     @property
     def overlay(self) -> Overlay:
         """The overlay that the object belongs to."""
@@ -120,6 +125,7 @@ class Plan:
         self.kinds: dict[GroupKind, list[str]] = {}
         """The apiVersions of each built-in kind and of each kind that a CRD defines."""
         self._namespaced: dict[GroupKind, bool] = {}
+        self._without_scope: set[GroupKind] = set()
         for kind in all_kinds(kube):
             self.kinds.setdefault(GroupKind(kind.group, kind.kind), []).append(kind.api_version)
             self._namespaced[GroupKind(kind.group, kind.kind)] = kind.namespaced
@@ -137,12 +143,18 @@ class Plan:
                 self.parse_errors.append(parse_finding(Subject(file, number), document))
         self.steps = in_order(_params_first(self.steps))
 
+    def is_namespaced(self, kind: GroupKind) -> bool | None:
+        """Return whether the objects of a kind have a namespace, or None if that is not known."""
+        return None if kind in self._without_scope else self._namespaced.get(kind)
+
     def _learn_kinds(self, items: Sequence[Input]) -> None:
         for crd in filter(is_crd, _values(items)):
             kind = defined_kind(crd)
             if kind.kind:
                 self.kinds[kind] = served_versions(crd)
                 self._namespaced[kind] = crd["spec"].get("scope") != "Cluster"
+                if json_schemas.is_converted(crd):
+                    self._without_scope.add(kind)
 
     def _library_crds(self, library: CRDLibrary, items: Sequence[Input], kube: KubeVersion) -> list[tuple[Role, Input]]:
         """Return CRDs from ``library`` for the custom kinds that the manifests use but do not define.

@@ -40,15 +40,15 @@ def result_findings(
     been produced with fieldValidation=Warn, because Strict would stop at unknown fields and hide other errors.
     """
     for finding in _findings(document, subject, result, validation):
-        field, message = lines.error_path(finding.field, finding.message), finding.message
+        field = lines.error_path(finding.field, finding.message)
+        message = finding.message
         if document.values and "quantities must match" in message:  # The server names no field.
             field, message = next(_bad_quantities(document), (field, message))
-        if finding.severity is not Severity.ERROR:
-            yield finding
-        elif cause := causes.find(document.values, field, message):
+        is_rejection = finding.severity is Severity.ERROR or finding.field in result.unknown_fields
+        if is_rejection and (cause := causes.find(document.values, field, message)):
             yield replace(finding, place=cause[0], line=cause[1])
         else:
-            yield replace(finding, severity=Severity.WARNING) if document.is_uncertain else finding
+            yield finding
 
 
 def _bad_quantities(document: Document) -> Iterator[tuple[str, str]]:

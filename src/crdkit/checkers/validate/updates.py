@@ -2,23 +2,29 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from itertools import takewhile
 from pathlib import PurePath
 from typing import Final
 
 from crdkit.apimachinery.meta.quantity import QuantityError, parse_quantity
-from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import deep_copy, string_at, value_at
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at, value_at
+from crdkit.apimachinery.patch.json_patch import split_pointer
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.identity import group_kind
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.validate.plan import Step
 
+_SYNC_OPTIONS: Final = "argocd.argoproj.io/sync-options"
+_JQ_STEP: Final = re.compile(r'\.([A-Za-z_]\w*+)|\.?\["([^"]*+)"\]|\."([^"]*+)"|\.?\[([0-9]*+)\]')
 _HOOKS: Final = ("helm.sh/hook", "argocd.argoproj.io/hook")
 _NOT_UPDATED: Final = {
-    "argocd.argoproj.io/sync-options": ("force=true",),
+    _SYNC_OPTIONS: ("force=true",),
     "kapp.k14s.io/update-strategy": ("always-replace", "fallback-on-replace", "skip"),
     "kustomize.toolkit.fluxcd.io/force": ("enabled",),
     "kustomize.toolkit.fluxcd.io/reconcile": ("disabled",),
@@ -27,6 +33,7 @@ _NOT_UPDATED: Final = {
 """The labels and annotations with which an existing object is left alone, or is recreated if an update fails."""
 _HONORED: Final = {
     Tool.KUSTOMIZE_CONTROLLER: ("kustomize.toolkit.fluxcd.io/",),
+    Tool.HELM: ("helm.sh/",),
     Tool.HELM_CONTROLLER: ("helm.sh/",),
     Tool.ARGO_CD: ("argocd.argoproj.io/", "helm.sh/"),
 }
@@ -35,10 +42,22 @@ _HONORED: Final = {
 
 def settings(document: Document, name: str) -> set[str]:
     """Return the words, in lower case, of a label or an annotation that the tool which deploys an object acts on."""
-    texts = [string_at(document.value, "metadata", field, name) for field in ("annotations", "labels")]
-    texts = texts if name.startswith(_HONORED.get(document.origin.tool, "")) else []
-    texts += document.origin.sync_options if name.endswith("/sync-options") else ()
+    texts = []
+    if name.startswith(_HONORED.get(document.origin.tool, "")):
+        texts += [string_at(document.value, "metadata", field, name) for field in ("annotations", "labels")]
+    if name == _SYNC_OPTIONS:
+        texts += document.origin.sync_options
     return {word.strip().lower() for text in texts for word in text.split(",")} - {""}
+
+
+def sync_options(document: Document) -> set[str]:
+    """Return the options with which an object is applied, in lower case and in the terms of Argo CD."""
+    return settings(document, _SYNC_OPTIONS)
+
+
+def is_hook(document: Document) -> bool:
+    """Return whether the tool that deploys an object runs it as a hook."""
+    return any(settings(document, name) for name in _HOOKS)
 
 
 def is_created(document: Document) -> bool:
@@ -56,12 +75,64 @@ def expanded(old: JsonObject, new: JsonObject) -> JsonObject:
     """Return the earlier manifest of a claim with its new size if that is larger, since a bound claim can grow."""
     if old.get("kind") != "PersistentVolumeClaim" or old.get("status"):
         return old
-    before, after = (value_at(it, "spec", "resources", "requests", "storage") for it in (old, new))
+    before = value_at(old, "spec", "resources", "requests", "storage")
+    after = value_at(new, "spec", "resources", "requests", "storage")
     with suppress(QuantityError):  # The server reports it.
         if parse_quantity(str(after)).compare(parse_quantity(str(before))) > 0:
             old = deep_copy(old)
             old["spec"]["resources"]["requests"]["storage"] = after
     return old
+
+
+def with_ignored_fields(document: Document, old: JsonObject) -> Document:
+    """Return an object with the old values in the fields that its Application ignores, if Argo CD keeps those.
+
+    Of a jq expression, the path before the first filter counts.
+    """
+    if not document.owner or "respectignoredifferences=true" not in sync_options(document):
+        return document
+    value = document.value
+    for entry in items_at(document.owner.value, "spec", "ignoreDifferences"):
+        if _is_selected(document.value, entry):
+            pointers = [split_pointer(str(pointer)) for pointer in items_at(entry, "jsonPointers")]
+            for path in (*pointers, *(_jq_path(str(text)) for text in items_at(entry, "jqPathExpressions"))):
+                value = _with_old_value(value, old, path) if path else value
+    return replace(document, value=value)
+
+
+def _is_selected(manifest: JsonObject, entry: Json) -> bool:
+    group, kind = group_kind(manifest)
+    types = (string_at(entry, "group"), group), (string_at(entry, "kind"), kind)
+    names = (string_at(entry, field) in ("", string_at(manifest, "metadata", field)) for field in ("name", "namespace"))
+    return all(pattern in ("*", text) for pattern, text in types) and all(names)
+
+
+def _jq_path(expression: str) -> list[str]:
+    """Return the keys and indexes with which a jq expression begins. An empty string stands for all items."""
+    text = expression.strip().replace("?", "")
+    path = []
+    position = 0
+    while step := _JQ_STEP.match(text, position):
+        path.append(next(group for group in step.groups() if group is not None))
+        position = step.end()
+    return path
+
+
+def _with_old_value(new: Json, old: Json, path: Sequence[str]) -> Json:
+    """Return a value with what another has at a path, or without the field if that has none."""
+    if not path:
+        return old
+    key, *rest = path
+    if isinstance(new, list) and isinstance(old, list):
+        selected = [index for index in range(min(len(new), len(old))) if key in ("", str(index))]
+        return [
+            _with_old_value(item, old[index], rest) if index in selected else item for index, item in enumerate(new)
+        ]
+    if not (isinstance(new, dict) and isinstance(old, dict)):
+        return new
+    if key in old and (key in new or not rest):
+        return new | {key: _with_old_value(new.get(key), old[key], rest)}
+    return new if rest else {name: item for name, item in new.items() if name != key}
 
 
 def predecessor(step: Step, candidates: Sequence[Step], rivals: Iterable[Step]) -> Step | None:
@@ -70,15 +141,22 @@ def predecessor(step: Step, candidates: Sequence[Step], rivals: Iterable[Step]) 
     All have the same name. Examples and environments often share one, so each is compared with its own earlier self.
     """
     best = max(reversed(candidates), key=lambda old: _likeness(step, old), default=None)
-    if best is None or is_created(step.document) or best.document.is_uncertain > step.document.is_uncertain:
+    if best is None or is_created(step.document):
+        return None
+    if _is_guessed(best.document) and not _is_guessed(step.document):
         return None
     rivals = (rival for rival in rivals if not rival.document.is_kept)
     return None if any(_likeness(rival, best) > _likeness(step, best) for rival in rivals) else best
 
 
+def _is_guessed(document: Document) -> bool:
+    return any(alternative is None for _, alternative in document.assumptions)
+
+
 def _likeness(new: Step, old: Step) -> tuple[int, bool, bool]:
     """Return how alike the files, the origins and the contents of two objects are. One from a cluster is like none."""
-    left, right = new.document, old.document
+    left = new.document
+    right = old.document
     if string_at(right.value, "metadata", "uid"):
         return 0, False, False
     ending = common_ending(left.file, right.file.rpartition(":")[2])

@@ -23,12 +23,15 @@ def combine(reports: Mapping[KubeVersion, Report]) -> Report:
     for kube, report in reports.items():
         same = _common_subjects(report, numbers)
         combined.skip_reasons |= {same[subject]: reason for subject, reason in report.skip_reasons.items()}
-        combined.partial |= {same[subject]: reason for subject, reason in report.partial.items()}
+        for subject, causes in report.partial.items():
+            for cause in causes:
+                combined.add_partial(same[subject], cause)
         checked = [same[subject] for subject in report.checked]
         combined.checked = list(dict.fromkeys([*combined.checked, *checked]))
         combined.hints = list(dict.fromkeys([*combined.hints, *report.hints]))
         for file, reason in report.files.items():
-            if combined.files.get(file) != "":  # A file that one version has used does not count as skipped.
+            # A file that one version has used does not count as skipped.
+            if file not in combined.files or combined.files[file]:
                 combined.files[file] = reason
         for finding in dict.fromkeys(report.findings):
             versions_of.setdefault(replace(finding, subject=same[finding.subject]), []).append(str(kube))
@@ -42,7 +45,12 @@ def combine(reports: Mapping[KubeVersion, Report]) -> Report:
 
 def _common_subjects(report: Report, numbers: dict[tuple[str, str, int], int]) -> dict[Subject, Subject]:
     """Give the subjects of a report the numbers of earlier reports, for which charts may have had other objects."""
-    subjects = {*report.checked, *report.skip_reasons, *(finding.subject for finding in report.findings)}
+    subjects = {
+        *report.checked,
+        *report.skip_reasons,
+        *report.partial,
+        *(finding.subject for finding in report.findings),
+    }
     seen: Counter[tuple[str, str]] = Counter()
     same = {}
     for subject in sorted(subjects, key=lambda subject: (subject.number, subject.file)):

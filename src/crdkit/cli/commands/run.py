@@ -21,6 +21,7 @@ from crdkit.checkers.manifests.identity import is_installed, needs_operator
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report import formats
 from crdkit.checkers.report.findings import Severity
+from crdkit.checkers.report.unchecked import Reason
 from crdkit.cli import inputs, options, reporting, serving
 from crdkit.cli.server_options import ServerFlags, temporary_server_options
 from crdkit.simulation.supervision.command import Command, forwarded_signals
@@ -185,7 +186,7 @@ async def _apply(applier: Applier, manifests: Sequence[Input]) -> bool:
     if report.findings:
         click.echo(formats.render(report, formats.Output.TEXT), err=True)
     if report.skip_reasons or any(finding.severity is Severity.ERROR for finding in report.findings):
-        if any("no CRD" in reason for reason in report.skip_reasons.values()):
+        if any(cause.reason is Reason.NO_CRD for cause in report.skip_reasons.values()):
             reporting.warn("crdkit: name the missing CRDs as more manifests, or leave the objects out with --exclude")
         reporting.warn("crdkit: not all manifests could be applied, so the command was not run")
         return False

@@ -16,6 +16,7 @@ from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import Report, Severity
 from crdkit.checkers.validate import coverage, live, validator, versions
 from crdkit.checkers.validate.library import CRDLibrary
+from crdkit.checkers.validate.runner import Settings
 from crdkit.cli import inputs, options, reporting
 
 
@@ -29,7 +30,7 @@ class _Options:
     method: str
     field_manager: str
     force_conflicts: bool
-    field_validation: str
+    field_validation: str | None
     kube_versions: tuple[KubeVersion, ...]
 
 
@@ -65,7 +66,8 @@ class _Options:
     type=click.Choice([method.value for method in Method]),
     default=DEFAULT_DEPLOYER.method.value,
     show_default=True,
-    help="How the manifests are deployed: kubectl create, client-side apply or server-side apply.",
+    help="How to apply the objects that neither Flux nor Argo CD deploys: kubectl create, client-side apply or"
+    " server-side apply.",
 )
 @click.option(
     "--field-manager", default=DEFAULT_DEPLOYER.field_manager, show_default=True, help="Name of the field manager."
@@ -74,9 +76,7 @@ class _Options:
 @click.option(
     "--field-validation",
     type=click.Choice([mode.lower() for mode in FieldValidation]),
-    default="strict",
-    show_default=True,
-    help="How to handle unknown fields.",
+    help="How to handle unknown fields.  [default: as the object's Flux or Argo CD does, or else strict]",
 )
 @options.fail_on("error", "warning", default="error", unchecked="on what is skipped or checked only in part")
 @options.kube_versions
@@ -91,17 +91,17 @@ def validate(
     """Validate built-in objects, CRDs and custom resources as the API server would.
 
     Each PATH is a YAML or JSON file, a directory (read recursively), a glob pattern, a URL, REVISION:PATH, or - for
-    standard input. Kustomizations, Helm charts, Flux HelmReleases and Argo CD Applications are rendered. CRDs and
-    admission policies in the input apply to the other objects, even to those that come before them.
+    standard input. Kustomizations, Helm charts, Flux HelmReleases, and Argo CD Applications and ApplicationSets are
+    rendered. CRDs and admission policies in the input apply to the other objects, even to those that come before them.
 
     Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if nothing could be checked.
     """
     with reporting.progress() as progress:
         report, manifests = _run(_Options(**values), progress)
-    if fail_on.unchecked:
-        report.findings += coverage.as_errors(report)
+    unchecked = coverage.as_errors(report) if fail_on.unchecked else []
+    report.findings += unchecked
     baseline.apply(report)
-    report.hints += coverage.exclusion_hint(report, manifests.inputs)
+    report.hints += coverage.exclusion_hint(set(report.findings).difference(unchecked), manifests.inputs)
     hint = "the input contains no objects"
     if report.skipped:
         hint = "everything was skipped; pass missing CRDs with --crds PATH, --crds URL or --crds cluster:"
@@ -114,18 +114,19 @@ def validate(
 def _run(given: _Options, progress: reporting.ProgressBar) -> tuple[Report, loading.Manifests]:
     clusters = [source for source in given.against if source.startswith(sources.CLUSTER)]
     others = [source for source in given.against if source not in clusters]
-    earlier = [it for source in others for it in git.with_paths(source, given.paths, is_base=True)]
-    revisions = tuple(f"{it.partition(':')[0]}:" for it in earlier if git.is_revision_path(it))
+    earlier = [path for source in others for path in git.with_paths(source, given.paths, is_base=True)]
+    revisions = tuple(f"{path.partition(':')[0]}:" for path in earlier if git.is_revision_path(path))
     library = CRDLibrary([*given.crds, *clusters], given.reading)
-    settings = validator.Settings(
-        validation=FieldValidation[given.field_validation.upper()],
+    settings = Settings(
+        validation=FieldValidation[given.field_validation.upper()] if given.field_validation else None,
         deployer=Deployer(Method(given.method), given.field_manager, given.force_conflicts),
         ignore_kinds=given.ignore_kind,
         jobs=given.reading.jobs,
         keep_objects=False,
     )
     reports: dict[KubeVersion, Report] = {}
-    manifests, old = loading.Manifests(), loading.Manifests()
+    manifests = loading.Manifests()
+    old = loading.Manifests()
     for kube in sorted(set(given.kube_versions)):
         can_read_again = documents.STDIN not in (*given.paths, *earlier)
         if not reports or (can_read_again and (manifests.depends_on_version or old.depends_on_version)):
@@ -136,10 +137,8 @@ def _run(given: _Options, progress: reporting.ProgressBar) -> tuple[Report, load
         reports[kube] = validator.validate(
             manifests.inputs, replace(settings, kube=kube), against=old.inputs, library=library, progress=progress
         )
-        partial = {name for _, name in manifests.partial}
-        unrendered = [(file, f"{name}: {why}") for (file, name), why in old.partial.items() if name not in partial]
-        loading.Manifests(warnings=old.warnings + unrendered).add_to(reports[kube])
+        reports[kube].findings += coverage.base_warnings(old, manifests)
         manifests.add_to(reports[kube])
-        coverage.add_unrendered(reports[kube], manifests.partial)
+        coverage.add_unrendered(reports[kube], manifests.unrendered, allow_remote=given.reading.allow_remote)
         coverage.excuse(reports[kube], revisions)
     return versions.combine(reports), manifests

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.checkers.manifests.charts import helm_release
-from tests.checkers.manifests.repository import config_map, load, obj, outcome, write
+from tests.checkers.manifests.repository import config_map, load, obj, outcome, skipped, write
 
 ASSERTION = obj("Deployment", "a", "apps/v1", status={"readyReplicas": 1})
 TEMPLATE = "apiVersion: v1\nkind: ConfigMap\n{% if a %}\nmetadata: {{ b }}\n"
@@ -36,8 +36,8 @@ def test_only_the_declared_input_is_skipped(tool: str, files: dict[str, object])
     write(files | {"other/b.yaml": config_map("b")})
     manifests = load()
     assert manifests.used == ["other/b.yaml"]
-    assert {manifests.skipped[name] for name in files if name.endswith(".yaml")} == {f"input of {tool}"}
-    assert bool(manifests.partial) is (tool == "helmfile")
+    assert {skipped(manifests)[name] for name in files if name.endswith(".yaml")} == {f"input of {tool}"}
+    assert bool(manifests.unrendered) is (tool == "helmfile")
 
 
 def test_a_named_file_is_read_all_the_same() -> None:
@@ -58,3 +58,15 @@ def test_a_test_cannot_claim_the_directories_above_it() -> None:
 def test_objects_that_deploy_others_are_not_counted_as_checked() -> None:
     write({"a.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec={}), "b.yaml": helm_release()})
     assert outcome(render=False) == "ApplicationSet is not rendered\nHelmRelease is not rendered"
+
+
+def test_a_kuttl_suite_hides_no_numbered_directory() -> None:
+    write({"kuttl-test.yaml": obj("TestSuite", "a", "kuttl.dev/v1beta1"), "10-apps/a.yaml": config_map("a")})
+    assert load().used == ["10-apps/a.yaml"]
+
+
+def test_assertions_that_chainsaw_tests_share_are_skipped() -> None:
+    steps = {"try": [{"assert": {"file": "../../common/ready.yaml"}}]}
+    write({"steps/a.yaml": obj("StepTemplate", "a", "chainsaw.kyverno.io/v1alpha1", spec=steps)})
+    write({"tests/common/ready.yaml": ASSERTION, "b.yaml": obj("Pod", "($name)"), "c.yaml": config_map("c", a="(b):")})
+    assert load().used == ["c.yaml"]

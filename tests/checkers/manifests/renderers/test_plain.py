@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.checkers.manifests.origin import PLAIN
-from tests.checkers.manifests.repository import config_map, errors, load, names, obj, objects, stream, write
+from tests.checkers.manifests.repository import config_map, errors, load, names, obj, objects, skipped, stream, write
 
 LOCAL = {"annotations": {"config.kubernetes.io/local-config": "true"}}
 
@@ -38,7 +38,8 @@ def test_objects_keep_their_order_files_and_lines() -> None:
         ({"apiVersion": "example.com/v1", "kind": "Widget", "spec": {}}, None),
         (obj("Deploymnet", "a", "apps/v1"), None),
         ({"kind": "Deployment", "spec": {}}, None),
-        ({"metadata": {}, "spec": {}}, None),
+        ({"metadata": {}, "spec": {}}, "not a manifest"),
+        ({"metadata": {"name": "a"}, "spec": {}}, "no apiVersion and no kind"),
         ("kind: [", None),
         ("a: 1\n---\nkind: [", None),
         ('{"a": 1, "apiVersion": [', None),
@@ -48,7 +49,7 @@ def test_objects_keep_their_order_files_and_lines() -> None:
 def test_file_in_a_directory_is_read_only_if_it_has_a_manifest(content: object, reason: str | None) -> None:
     write({"a.yaml": content})
     manifests = load()
-    assert (manifests.skipped, manifests.used) == (({"a.yaml": reason}, []) if reason else ({}, ["a.yaml"]))
+    assert (skipped(manifests), manifests.used) == (({"a.yaml": reason}, []) if reason else ({}, ["a.yaml"]))
     assert bool(manifests.inputs) == (reason is None)
 
 

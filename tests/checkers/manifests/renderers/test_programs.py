@@ -13,7 +13,7 @@ from crdkit.checkers.manifests.renderers import programs
 
 
 def run(code: str, *, allow_remote: bool = False) -> bytes:
-    return programs.run([sys.executable, "-c", f"import os, sys, time; {code}"], allow_remote=allow_remote, hint="--x")
+    return programs.run([sys.executable, "-c", f"import os, sys, time; {code}"], allow_remote=allow_remote)
 
 
 def test_downloads_are_blocked_unless_they_are_allowed(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -28,7 +28,7 @@ def test_downloads_are_blocked_unless_they_are_allowed(monkeypatch: pytest.Monke
 @pytest.mark.parametrize(
     ("code", "message"),
     [
-        ("sys.exit('very\\n  bad')", r"failed: very bad \(if it needs options, use --x\)"),
+        ("sys.exit('very\\n  bad')", r"failed: very bad"),
         ("print('a' * 9)", "larger than 9 bytes"),
     ],
 )
@@ -47,7 +47,7 @@ def test_program_that_hangs_is_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
 def failure_message(code: str) -> str:
     with pytest.raises(DocumentError) as failure:
         run(code)
-    return str(failure.value).partition(" failed: ")[2].removesuffix(" (if it needs options, use --x)")
+    return str(failure.value).partition(" failed: ")[2]
 
 
 @pytest.mark.parametrize(

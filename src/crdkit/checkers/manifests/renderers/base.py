@@ -2,27 +2,49 @@
 
 from __future__ import annotations
 
+import enum
 from collections.abc import Callable, Collection, Iterable, Sequence
+from dataclasses import replace
 from pathlib import Path
-from typing import ClassVar
+from typing import ClassVar, Final, NamedTuple
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.checkers.manifests import files
-from crdkit.checkers.manifests.documents import Document, DocumentError, Input
+from crdkit.checkers.manifests.documents import Document, DocumentError, Input, Source
 from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.manifests.origin import PLAIN, Origin
-from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.manifests.tree import Inventory, Tree
+from crdkit.checkers.report.unchecked import Unchecked
+
+_DEPLOYING_KINDS: Final = ("Application", "ApplicationSet", "Kustomization")
 
 
-class Incomplete(Exception):
-    """Something cannot be rendered in full here, which need not be the user's fault.
+class Stage(enum.IntEnum):
+    """The order of builds. What may deploy other files comes before those files are built on their own."""
 
-    ``reason`` has the form ``reason: details``. ``rendered`` are the objects that could be had all the same.
-    """
+    BOOTSTRAP = enum.auto()
+    """Flux Kustomizations that deploy themselves, and so change the objects beside them."""
+    FLUX = enum.auto()
+    STANDALONE = enum.auto()
+    """Plain files and kustomizations that nothing else is expected to deploy."""
+    ARGO_CD = enum.auto()
+    ENTRY_POINT = enum.auto()
+    """Those that something was expected to deploy, and that deploy others."""
+    ROOT_CHART = enum.auto()
+    """Charts of Applications or HelmReleases that no other chart mentions."""
+    NESTED_CHART = enum.auto()
+    """The other charts of Applications or HelmReleases."""
+    LEFTOVER = enum.auto()
+    """The other plain files and kustomizations that something was expected to deploy."""
+    HELM_RELEASE = enum.auto()
+    CHART = enum.auto()
 
-    def __init__(self, reason: str, rendered: Sequence[Document] = (), is_suspicious: bool = False) -> None:
-        super().__init__(reason, rendered, is_suspicious)  # Pickling needs the arguments.
-        self.reason, self.rendered, self.is_suspicious = reason, rendered, is_suspicious
+
+class Output(NamedTuple):
+    """The objects that a program has rendered, and why there may be more."""
+
+    objects: Sequence[Document] = ()
+    unchecked: Sequence[Unchecked] = ()
 
 
 @record(kw_only=True)
@@ -33,51 +55,48 @@ class Build:
     """The file that is being built, against which a failure is reported."""
     sources: Sequence[Path] = ()
     """The files that go in. The renderer must have passed any that are not in the listing to `Checkout.check`."""
+    passed_over: Sequence[Path] = ()
+    """The files that the owner's tool sees and leaves out, and which therefore get no build of their own."""
     origin: Origin = PLAIN
     """The origin of every object that comes out."""
-    run: Callable[[], list[Document]] | None = None
-    """Runs a program and returns its objects, or raises `DocumentError` or `Incomplete`, maybe in another process."""
-    trace: Callable[[list[Document]], Iterable[Input]]
+    run: Callable[[], Output] | None = None
+    """Runs a program, maybe in another process. Raises `DocumentError` or `NotChecked`."""
+    trace: Callable[[Sequence[Document]], Iterable[Input]] = lambda _: ()
     """Returns the output, with the objects from ``run`` attributed to their files."""
     locate: Callable[[DocumentError], Input] | None = None
     """Attributes a failure to a better place than the start of ``file``."""
+    post_build: Callable[[list[Input], Inventory], list[Input]] | None = None
+    """Changes the output, given that of all builds that ran with this one."""
     owner: Document | None = None
     """The object that has asked for the build."""
-    unchecked: str = ""
-    """Why the output lacks objects."""
-    post_build: Callable[[list[Input]], list[Input]] = list
-    """Changes the output, once that of the builds that ran with this one is in `Tree.built`."""
-    warnings: Sequence[str] = ()
-    """Messages about objects that the output lacks."""
+    is_fallback: bool = False
+    """Whether the build is dropped if Flux or Argo CD turns out to build ``file``."""
+    unchecked: Sequence[Unchecked] = ()
+    """Why the output will lack objects."""
+    assumption: Unchecked | None = None
+    """Why a failure of the build, or an error in any of its objects, may not occur in a cluster."""
     has_crds: bool = False
-    """Whether this is a chart with CRDs, which other charts may look for."""
+    """Whether the output may have CRDs, which the charts of the same stage may look for."""
     depends_on_version: bool = False
     """Whether the output can differ between Kubernetes versions."""
 
 
-def failed_build(file: Path, sources: Sequence[Path], message: str, line: int = 1) -> Build:
-    """Return a build that only reports an error."""
+class Task(NamedTuple):
+    """Prepares builds when its stage has come, unless its ``owner`` has been dropped by then.
 
-    def run() -> list[Document]:
-        raise DocumentError(message, line)
+    If ``prepare`` raises `NotChecked`, `NoInput` or `DocumentError`, that is reported for the owner.
+    """
 
-    return Build(file=file, sources=sources, run=run, trace=lambda _: ())
-
-
-def failure(tree: Tree, document: Document, message: str, field: str = "metadata.name") -> list[Build]:
-    """Return a build that reports why an object cannot deploy others. If it is not deployed itself, only warn."""
-    if document.origin.overlay.is_left_out:
-        tree.mark(document, f"in no kustomization: {message}", warn=True)
-        return []
-    message = f"{display_name(document.value)}: {message}"
-    return [failed_build(files.locate(document.file), (), message, document.line(field))]
+    stage: Stage
+    prepare: Callable[[], Iterable[Build]]
+    owner: Document | None = None
 
 
 class Renderer:
-    """Claims some files of a tree and prepares their builds. The loader calls the methods in the order of definition.
+    """Claims some files of a tree and prepares their builds. The methods are called in the order of definition.
 
     To add a renderer, override the methods that it needs and list it in `RENDERERS`. Each file that it claims
-    should be among the sources of a build, or get a reason with `Tree.skip`.
+    should be among the sources of a build, or get a reason with `Ledger.skip`.
     """
 
     marker_files: ClassVar[tuple[str, ...]] = ()
@@ -90,22 +109,48 @@ class Renderer:
         """Take files out of those that earlier renderers have left."""
         return ()
 
-    def reserved(self) -> Iterable[Path]:
-        """Return the files that `follow` is likely to build. Other builds of them run only if it does not."""
+    def expected(self) -> Collection[Path]:
+        """Return the files that `follow` is likely to build, so that their fallback builds wait."""
         return ()
 
-    def builds(self) -> Iterable[Build]:
-        """Return the builds of the claimed files."""
+    def why_not_deployed(self, build: Build) -> Unchecked | None:
+        """Return the evidence, if there is any so far, that the file of a fallback build is never applied."""
+        return None
+
+    def tasks(self) -> Iterable[Task]:
+        """Return the tasks that build the claimed files."""
         return ()
 
-    def follow(self, objects: Sequence[Document]) -> Iterable[Build]:
-        """Return the builds that some objects ask for. This is called with the output of every build."""
-        return ()
-
-    def late_builds(self) -> Iterable[Build]:
-        """Return the builds that depend on the outcome of the others. This is called until there are none."""
+    def follow(self, document: Document) -> Iterable[Task]:
+        """Return the tasks that build what an object deploys. This is called for the output of every build."""
         return ()
 
     def finish(self, inputs: list[Input]) -> list[Input]:
         """Return the output of all builds, with any last changes."""
         return inputs
+
+
+def deploys_others(tree: Tree, build: Build) -> bool:
+    """Return whether the files of a build have a Flux Kustomization, an Application or an ApplicationSet."""
+    written = tree.objects(*(path for path in build.sources if path in tree.listing.found))
+    return any(document.value.get("kind") in _DEPLOYING_KINDS and "spec" in document.value for document in written)
+
+
+def failed_build(file: Path, sources: Sequence[Path], message: str, line: int = 1) -> Build:
+    """Return a build that only reports an error."""
+
+    def run() -> Output:
+        raise DocumentError(message, line)
+
+    return Build(file=file, sources=sources, run=run)
+
+
+def failure(owner: Document, message: str, field: str = "metadata.name") -> Build:
+    """Return a build that reports why an object cannot deploy others, at the line of one of its fields."""
+    return failed_build(files.locate(owner.file), (), f"{display_name(owner.value)}: {message}", owner.line(field))
+
+
+def at_line(file: str, line: int, document: Document) -> Document:
+    """Return a rendered object with all its fields attributed to one line of a file."""
+    duplicates = tuple(replace(duplicate, line=line) for duplicate in document.duplicates)
+    return replace(document, file=file, source=Source(b"", line), list_path="", duplicates=duplicates)

@@ -6,23 +6,26 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from fnmatch import fnmatchcase
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from typing_extensions import override
 
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import string_at, value_at
 from crdkit.checkers.manifests import causes, documents, files
 from crdkit.checkers.manifests.documents import Input
-from crdkit.checkers.manifests.identity import display_name, group_kind
-from crdkit.checkers.manifests.renderers.base import Renderer
+from crdkit.checkers.manifests.identity import group_kind
+from crdkit.checkers.manifests.ledger import Unrendered
+from crdkit.checkers.manifests.renderers.base import Build, Renderer
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _RENDERED: Final[dict[str, tuple[str, ...]]] = {
-    "argoproj.io": ("Application",),
+    "argoproj.io": ("Application", "ApplicationSet"),
     "helm.toolkit.fluxcd.io": ("HelmRelease",),
     "kustomize.toolkit.fluxcd.io": ("Kustomization",),
 }
 _NOT_RENDERED: Final[dict[str, tuple[str, ...]]] = {
     "addons.cluster.x-k8s.io": ("ClusterResourceSet", "HelmChartProxy"),
-    "argoproj.io": ("ApplicationSet",),
     "config.projectsveltos.io": ("ClusterProfile", "Profile"),
     "configsync.gke.io": ("RepoSync", "RootSync"),
     "fleet.cattle.io": ("Bundle", "GitRepo", "HelmOp"),
@@ -42,12 +45,35 @@ _NOT_RENDERED: Final[dict[str, tuple[str, ...]]] = {
     "work.open-cluster-management.io": ("ManifestWork",),
 }
 """The kinds that deploy further objects, by API group."""
-_TEST_INPUTS: Final = {
-    "chainsaw.kyverno.io": ("Chainsaw", ("file",), ("*assert*",)),
-    "cli.kyverno.io": ("Kyverno", ("resources", "patchedResource", "patchedResources", "generatedResource"), ()),
-    "kuttl.dev": ("KUTTL", ("testDirs", "apply", "assert", "error"), ("[0-9]*-*",)),
+
+
+class _TestTool(NamedTuple):
+    """A test tool, and the ``fields`` of its definitions that name its input.
+
+    It also reads the files that match ``steps`` beside a definition of one of the ``step_kinds``.
+    """
+
+    name: str
+    fields: tuple[str, ...]
+    step_kinds: tuple[str, ...] = ()
+    steps: str = ""
+
+
+class _Inputs(NamedTuple):
+    tool: str
+    paths: list[Path]
+
+
+_TEST_TOOLS: Final = {
+    "chainsaw.kyverno.io": _TestTool("Chainsaw", ("file",), ("Test", "StepTemplate"), "*assert*"),
+    "cli.kyverno.io": _TestTool("Kyverno", ("resources", "patchedResource", "patchedResources", "generatedResource")),
+    "kuttl.dev": _TestTool("KUTTL", ("testDirs", "apply", "assert", "error"), ("TestStep", "TestAssert"), "[0-9]*-*"),
 }
-"""The API group of each test tool's files, with its name, the fields that name its input, and its usual neighbors."""
+"""The test tools, by the API group of their definitions."""
+_TEST_DATA: Final = ("/testdata/", "/fixtures/", "/test/data/", "/tests/data/")
+_HELMFILE_CAUSE: Final = Unchecked(Reason.NOT_RENDERED, "helmfile")
+_CHAINSAW_KEY: Final = re.compile(rb"\)[\"']?:|\(\$")
+"""Rules out most documents before `_has_chainsaw_expression` walks them."""
 _TEMPLATE: Final = re.compile(rb"\{\{|\{%")
 _HELMFILE: Final = re.compile(rb"^(?:releases|helmfiles): *+$", re.MULTILINE)
 _YTT: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
@@ -60,53 +86,107 @@ class OtherTools(Renderer):
 
     @override
     def claim(self, paths: Sequence[Path]) -> Collection[Path]:
-        tree, claimed = self.tree, set[Path]()
+        tree = self.tree
         tree.read_all(paths)
         contents = {path: tree.content(path) for path in paths if str(path) != documents.STDIN}
         templates = [path for path, content in contents.items() if _TEMPLATE.search(content)]
+        claimed: set[Path] = set()
         for path, content in contents.items():
-            for tool, inputs in self._inputs(path, content, paths, templates):
-                claimed.update(inputs := [each for each in inputs if each not in tree.named])
-                tree.skip(inputs, f"input of {tool}")
+            for tool, inputs in (*self._template_inputs(path, content, templates), *self._test_inputs(path, paths)):
+                unnamed = set(inputs) - tree.named
+                tree.ledger.skip(unnamed, Reason.OTHER_TOOL, tool)
+                claimed |= unnamed
         for name in tree.listing.skipped:
             if "helmfile" in name and name.endswith(".gotmpl") and "values" not in Path(name).name:
-                tree.partial[name, "helmfile"] = "helmfile is not rendered"
+                tree.ledger.unrendered.append(Unrendered(name, "helmfile", _HELMFILE_CAUSE))
         return claimed
 
-    def _inputs(
-        self, path: Path, content: bytes, paths: Sequence[Path], templates: Sequence[Path]
-    ) -> Iterator[tuple[str, list[Path]]]:
-        """Yield each tool that a file belongs to, with the files that it declares."""
+    @override
+    def why_not_deployed(self, build: Build) -> Unchecked | None:
+        """Report a file in a directory of test data, unless the user has named that directory or something in it."""
+        if build.file in self.tree.named:
+            return None
+        place = ""
+        for parent in build.file.parents:
+            if parent in self.tree.named:
+                is_test_data = any(name in f"{place}/" for name in _TEST_DATA)
+                return Unchecked(Reason.NOT_DEPLOYED, "it is test data") if is_test_data else None
+            place = f"/{parent.name}{place}"
+        return None
+
+    def _template_inputs(self, path: Path, content: bytes, templates: Sequence[Path]) -> Iterator[_Inputs]:
+        """Yield the template tool that a file belongs to, if any."""
         if _HELMFILE.search(content) and (b"chart:" in content or "helmfile" in str(path) + content.decode("latin-1")):
-            self.tree.partial[self.tree.name(path), "helmfile"] = "helmfile is not rendered"
+            self.tree.ledger.unrendered.append(Unrendered(self.tree.name(path), "helmfile", _HELMFILE_CAUSE))
             names = _FILE_NAME.findall(_EXPRESSION.sub(b"*", content).decode(errors="replace"))
-            yield "helmfile", [path, *_matching(path, names, templates)]
+            yield _Inputs("helmfile", [path, *_matching(path, names, templates)])
         elif _YTT.search(content):
-            yield "ytt", [path]
-        elif _TEMPLATE.search(content) and any(
-            it.name == "templates" and (it.parent / "tasks").is_dir() for it in path.parents
-        ):
-            yield "Ansible", [path]
+            yield _Inputs("ytt", [path])
+        elif _TEMPLATE.search(content) and any(map(_is_ansible_templates, path.parents)):
+            yield _Inputs("Ansible", [path])
+
+    def _test_inputs(self, path: Path, paths: Sequence[Path]) -> Iterator[_Inputs]:
+        """Yield the test tool of each test definition or assertion in a file."""
         for document in self.tree.objects(path):
-            if test := _TEST_INPUTS.get(group_kind(document.value).group):
-                named = [(at, str(it)) for at, it in causes.scalars(document.value) if not {*at}.isdisjoint(test[1])]
-                # A test may also apply a manifest from elsewhere, which is then not its own.
-                names = [name for at, name in named if not name.startswith("..") or {*at} & {"assert", "error"}]
-                yield test[0], [path, *_matching(path, [*names, *test[2]], paths)]
+            group, kind = group_kind(document.value)
+            if tool := _TEST_TOOLS.get(group):
+                inputs = _matching(path, _declared_names(document.value, tool), paths)
+                if kind in tool.step_kinds:
+                    inputs += [other for other in paths if other.parent == path.parent and other.match(tool.steps)]
+                yield _Inputs(tool.name, [path, *inputs])
+            elif _CHAINSAW_KEY.search(document.source.data) and _has_chainsaw_expression(document.value):
+                yield _Inputs("Chainsaw", [path])
+
+
+def _is_ansible_templates(directory: Path) -> bool:
+    return directory.name == "templates" and (directory.parent / "tasks").is_dir()
+
+
+def _declared_names(test: JsonObject, tool: _TestTool) -> Iterator[str]:
+    """Yield the patterns of the files that a test definition names as its own."""
+    for path, value in causes.scalars(test):
+        if set(path).isdisjoint(tool.fields):
+            continue
+        name = str(value)
+        is_assertion = not set(path).isdisjoint(("assert", "error"))
+        # A test may also apply a manifest from elsewhere, which is then not its own.
+        if is_assertion or not name.startswith(".."):
+            yield name
+        if is_assertion and test.get("kind") == "StepTemplate":  # Its paths are relative to the tests that use it.
+            yield "/*/" + name.rpartition("../")[2].removeprefix("./")
+
+
+def _has_chainsaw_expression(value: Json) -> bool:
+    """Return whether an object has a field such as ``(replicas > 1)``, or is named ``($name)``."""
+    keys = (str(key) for path, _ in causes.scalars(value) for key in path)
+    names = (string_at(value, "metadata", field) for field in ("name", "namespace"))
+    return any(text.lstrip("~.").startswith("(") and text.endswith(")") for text in (*keys, *names))
 
 
 def _matching(file: Path, patterns: Iterable[str], paths: Sequence[Path]) -> list[Path]:
     """Return the paths that are, or are below, those that some patterns relative to a file match."""
-    absolute = {str(files.absolute(file.parent / pattern)) for pattern in patterns if "\0" not in pattern}
-    absolute = {pattern for pattern in absolute if Path(pattern) not in file.parents[1:]}
-    return [path for it in absolute for path in paths if fnmatchcase(str(path), it) or str(path).startswith(f"{it}/")]
+    found = []
+    for pattern in patterns:
+        if "\0" in pattern:
+            continue
+        target = files.absolute(file.parent / pattern)
+        if target not in file.parents[1:]:
+            found += [path for path in paths if fnmatchcase(str(path), str(target)) or path.is_relative_to(target)]
+    return found
 
 
-def unrendered(inputs: Iterable[Input], *, were_followed: bool = False) -> dict[tuple[str, str], str]:
-    """Return the reason for each object that deploys others which are not rendered, by its file and name."""
+def is_base_of_bundle(manifest: JsonObject) -> bool:
+    """Return whether an object is the ClusterServiceVersion that the Operator SDK has yet to fill in for a bundle."""
+    is_csv = group_kind(manifest) == ("operators.coreos.com", "ClusterServiceVersion")
+    return is_csv and value_at(manifest, "spec", "install", "strategy") == ""
+
+
+def unrendered(inputs: Iterable[Input], *, were_followed: bool = False) -> list[Unrendered]:
+    """Return the objects that deploy others which are not rendered."""
     tables = [_NOT_RENDERED] if were_followed else [_NOT_RENDERED, _RENDERED]
-    return {
-        (document.file, display_name(document.value)): f"{kind.kind} is not rendered"
-        for document in documents.objects(inputs)
-        if any((kind := group_kind(document.value)).kind in table.get(kind.group, ()) for table in tables)
-    }
+    found = []
+    for document in documents.objects(inputs):
+        group, kind = group_kind(document.value)
+        if any(kind in table.get(group, ()) for table in tables) and not is_base_of_bundle(document.value):
+            found.append(Unrendered.of(document, Unchecked(Reason.NOT_RENDERED, kind)))
+    return found

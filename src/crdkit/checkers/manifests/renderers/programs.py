@@ -1,4 +1,4 @@
-"""Runs programs such as kustomize and Helm, and parses the manifests that they print."""
+"""Runs programs such as kustomize and Helm on copies of their input, and parses the manifests that they print."""
 
 from __future__ import annotations
 
@@ -7,18 +7,23 @@ import re
 import shutil
 import subprocess
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import field
+from functools import cache, partial
+from pathlib import Path
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.records import record
 from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests.cache import Cache
 from crdkit.checkers.manifests.documents import Document, DocumentError
 
 _TIMEOUT_SECONDS: Final = 300
 _CLOSED_PROXY: Final = "127.0.0.1:0"
-BLOCKED_DOWNLOAD: Final = f"proxyconnect tcp: dial tcp {_CLOSED_PROXY}:"
-"""The error of Go's HTTP client for a download that `run` has prevented."""
+_SETTINGS: Final = ("HELM_", "KUSTOMIZE_")
+"""The prefixes of the environment variables that can change a rendering."""
 _OFFLINE: Final = {
     **dict.fromkeys(("HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"), f"http://{_CLOSED_PROXY}"),
     **dict.fromkeys(("NO_PROXY", "no_proxy"), ""),
@@ -45,16 +50,118 @@ _TEMPORARY_NAME: Final = re.compile(r"(\$TMPDIR[/\\][A-Za-z_.-]*+)[0-9]++")
 """A file that Go's ``os.CreateTemp`` or ``os.MkdirTemp`` has named: a prefix and a random number."""
 
 
-def run(command: Sequence[str], *, allow_remote: bool, hint: str = "", **variables: str) -> bytes:
-    """Run a command with some more environment ``variables``, and return its output.
+class ProgramError(DocumentError):
+    """A program has failed. The message ends with its error output, of which ``stderr`` keeps the lines."""
 
-    Raises `DocumentError` on failure. ``hint`` names the options of crdkit that pass flags to the command.
+    def __init__(self, message: str, line: int, stderr: str = "") -> None:
+        super().__init__(message, line)
+        self.stderr = stderr
+
+
+@record(kw_only=True)
+class Workspace:
+    """The files that a program is given, by their paths in a temporary directory.
+
+    The program sees no other file of the checkout and cannot change one, so these are all of its inputs.
     """
+
+    files: Mapping[str, bytes]
+    scripts: Mapping[str, bytes] = field(default_factory=dict)
+    """Executable files, at the top of the directory."""
+    links: Mapping[str, str] = field(default_factory=dict)
+    """Symbolic links, each with its relative target."""
+    copies: Mapping[str, Path] = field(default_factory=dict)
+    """Directories to copy first, for a program whose inputs are unknown. Its output is then not cached."""
+    names: Mapping[str, str] = field(default_factory=dict)
+    """The text that stands for some of the directories in error messages."""
+
+    def write(self, directory: Path) -> None:
+        """Create the files in an empty directory. Raises `OSError`."""
+        for name, source in self.copies.items():
+            shutil.copytree(source, directory / name, symlinks=True, ignore=shutil.ignore_patterns(".git"))
+        for name, content in self.files.items():
+            path = directory / name
+            path.parent.mkdir(parents=True, exist_ok=True)
+            if not path.parent.resolve().is_relative_to(directory):
+                raise OSError(f"{name} is below a link")
+            path.unlink(missing_ok=True)
+            path.write_bytes(content)
+        for name, content in self.scripts.items():
+            (directory / name).write_bytes(content)
+            (directory / name).chmod(0o700)
+        for name, target in self.links.items():
+            path = directory / name
+            path.parent.mkdir(parents=True, exist_ok=True)
+            if not os.path.lexists(path):
+                path.symlink_to(target)
+
+    def key(self) -> Iterator[bytes]:
+        """Yield the parts of a cache key for the content."""
+        yield repr([sorted(self.links.items()), sorted(self.scripts.items())]).encode()
+        for name in sorted(self.files):
+            yield os.fsencode(name)
+            yield self.files[name]
+
+
+def render(
+    command: Callable[[Path], Sequence[str]], workspace: Workspace, cache: Cache | None, *, allow_remote: bool = False
+) -> bytes:
+    """Run a program on a workspace and return its output, or take that from a cache. Raises `DocumentError`.
+
+    ``command`` returns the arguments, given the workspace's directory. Nothing is cached with ``allow_remote``.
+    """
+    compute = partial(_run_in, command, workspace, allow_remote=allow_remote)
+    arguments = command(Path("workspace"))
+    program_version = version(arguments[0])
+    if cache is None or allow_remote or workspace.copies or not program_version:
+        return compute()
+    settings = sorted(item for item in os.environ.items() if item[0].startswith(_SETTINGS))
+    invocation = repr([program_version, settings, list(arguments)]).encode()
+    return cache.rendering([invocation, *workspace.key()], compute)
+
+
+def _run_in(command: Callable[[Path], Sequence[str]], workspace: Workspace, *, allow_remote: bool) -> bytes:
+    with tempfile.TemporaryDirectory(prefix="crdkit-", ignore_cleanup_errors=True) as temporary:
+        directory = Path(os.path.realpath(temporary))
+
+        def rename(text: str) -> str:
+            for place, name in workspace.names.items():
+                text = text.replace(str(directory / place), name)
+            return text.replace(f"{directory}{os.sep}", "")
+
+        try:
+            workspace.write(directory)
+            return run(command(directory), allow_remote=allow_remote)
+        except (OSError, ValueError) as error:
+            stderr = error.stderr if isinstance(error, ProgramError) else ""
+            raise ProgramError(rename(str(error)), 1, rename(stderr)) from error
+
+
+def version(program: str) -> str:
+    """Return what a program prints as its version, or an empty string if it is missing or fails."""
+    path = shutil.which(program)
+    return _version(path, Path(path).stat().st_mtime_ns) if path else ""
+
+
+@cache
+def _version(path: str, _modified: int) -> str:
+    flags = ["--client"] if Path(path).stem == "kubectl" else []
+    try:
+        output = run([path, "version", *flags], allow_remote=False)
+    except DocumentError:
+        return ""
+    return f"{output.decode(errors='replace')} {Path(path).stat().st_size}"  # Development builds share a version.
+
+
+def run(command: Sequence[str], *, allow_remote: bool, **variables: str) -> bytes:
+    """Run a command with some more environment ``variables``, and return its output. Raises `ProgramError`."""
     name = " ".join(command[:2])
     if shutil.which(command[0]) is None:
         remedy = "pipe the rendered manifests to 'crdkit validate -', or use --exclude"
-        raise DocumentError(f"this directory must be rendered with '{name}': install {command[0]}, {remedy}", 1)
-    environment = {**os.environ, **variables, **({} if allow_remote else _OFFLINE)}
+        raise ProgramError(f"this directory must be rendered with '{name}': install {command[0]}, {remedy}", 1)
+    environment = {**os.environ, **variables}
+    if not allow_remote:
+        environment |= _OFFLINE
     try:
         # A directory of its own keeps the program's temporary paths apart from the user's.
         with tempfile.TemporaryDirectory(prefix="crdkit-", ignore_cleanup_errors=True) as temporary:
@@ -68,21 +175,19 @@ def run(command: Sequence[str], *, allow_remote: bool, hint: str = "", **variabl
                 env=environment | dict.fromkeys(("TMPDIR", "TMP"), directory),
             )
     except subprocess.TimeoutExpired as error:
-        raise DocumentError(f"'{name}' timed out after {_TIMEOUT_SECONDS} seconds", 1) from error
+        raise ProgramError(f"'{name}' timed out after {_TIMEOUT_SECONDS} seconds", 1) from error
     except (OSError, ValueError) as error:
-        raise DocumentError(f"'{name}' failed: {error}", 1) from error
+        raise ProgramError(f"'{name}' failed: {error}", 1) from error
     if process.returncode:
-        reason = _repeatable_message(process.stderr.decode(errors="replace"), directory)
-        if hint:
-            reason += f" (if it needs options, use {hint})"
-        raise DocumentError(f"'{name}' failed: {reason}", 1)
+        stderr = _repeatable_message(process.stderr.decode(errors="replace"), directory)
+        raise ProgramError(f"'{name}' failed: {' '.join(stderr.split())}", 1, stderr)
     if len(process.stdout) > documents.MAX_BYTES:
-        raise DocumentError(f"the output of '{name}' is larger than {documents.MAX_BYTES} bytes", 1)
+        raise ProgramError(f"the output of '{name}' is larger than {documents.MAX_BYTES} bytes", 1)
     return process.stdout
 
 
 def _repeatable_message(stderr: str, temporary: str) -> str:
-    """Return a program's error output on one line, without the parts that differ from run to run.
+    """Return a program's error output without the parts that differ from run to run.
 
     These are times, process IDs, the random names in its ``temporary`` directory, and the order in which Helm lists
     the violations of a schema. A baseline could otherwise never accept the message.
@@ -90,8 +195,7 @@ def _repeatable_message(stderr: str, temporary: str) -> str:
     message = _LOG_HEADER.sub("", stderr)
     message = _LOGGED_ERROR.sub(_plain_error, message)
     message = _LIST.sub(_sorted_list, f"{message}\n")
-    message = _TEMPORARY_NAME.sub(r"\1", message.replace(temporary, "$TMPDIR"))
-    return " ".join(message.split())
+    return _TEMPORARY_NAME.sub(r"\1", message.replace(temporary, "$TMPDIR"))
 
 
 def _sorted_list(match: re.Match[str]) -> str:
@@ -115,11 +219,11 @@ def _plain_error(match: re.Match[str]) -> str:
     return f"error: {text}"
 
 
-def parse(command: Sequence[str], output: bytes) -> list[Document]:
-    """Return the objects in the output of a command. Raises `DocumentError` if it is malformed."""
-    rendered, name = [], " ".join(command[:2])
+def parse(name: str, output: bytes) -> list[Document]:
+    """Return the objects in the output of a command such as ``helm template``. Raises `ProgramError` if malformed."""
+    rendered = []
     for document in documents.scan_bytes(output, name):
         if isinstance(document, DocumentError):
-            raise DocumentError(f"line {document.line} of the output of '{name}': {document}", 1)
+            raise ProgramError(f"line {document.line} of the output of '{name}': {document}", 1)
         rendered.append(document)
     return rendered

@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 import difflib
+import glob
 import os
 import re
 from collections.abc import Sequence
-from functools import cache
 from pathlib import Path
 from typing import Final
 
 from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import DocumentError, NoInput
 from crdkit.checkers.manifests.renderers import programs
-from crdkit.checkers.manifests.renderers.base import Incomplete
 from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _USUAL_BRANCHES: Final = ("", "HEAD", "main", "master", "develop", "trunk")
 _NETWORK_URL: Final = re.compile(r"(?!file:)[^/:]{2,}+:")
@@ -26,50 +26,84 @@ class Repository:
     """The source at a ``url``, which may be unknown, that an object in a ``file`` names."""
 
     def __init__(self, tree: Tree, file: Path, url: str, revision: str, *, is_git: bool = True) -> None:
-        self.url, self.revision, self._is_git, self._tree, self._file = url, revision, is_git, tree, file
+        self.url = url
+        self.revision = revision
+        self._is_git = is_git
+        self._tree = tree
+        self._file = file
         is_copy = tree.working_directory != files.real(".")
-        root = (files.Checkout.around(".") if is_copy else tree.scope(file).checkout).root
-        name, remotes = _name(url), [_name(it) for it in _git(root, "remote", "-v") if _NETWORK_URL.match(it)]
+        checkout = files.Checkout.around(".") if is_copy else tree.scope(file).checkout
+        name = _name(url)
+        remotes = [_name(word) for word in _git(tree, checkout.root, "remote", "-v") if _NETWORK_URL.match(word)]
         self.is_own = is_git and name in remotes
         """Whether it is a remote of the checkout."""
-        self._may_be_other = bool(is_git and url and remotes) and not self.is_own
-        self.is_other = self._may_be_other and name[-1] not in (root.name.lower(), *(it[-1] for it in remotes))
+        self._may_be_other = bool(is_git and url and remotes) and not self.is_own and "${" not in url
+        own_names = [checkout.root.name.lower(), *(remote[-1] for remote in remotes)]
+        self.is_other = self._may_be_other and name[-1] not in own_names
         """Whether it is neither the checkout nor, by its name, a fork or a mirror of it."""
-        usual = (*_USUAL_BRANCHES, *_git(root, "branch", "--all", _OWN_BRANCHES))
-        self.doubt = "" if revision.removeprefix("refs/heads/") in usual else f"from another revision: {revision}"
-        """Why its files may differ from those of the checkout."""
+        self.other_revision: Unchecked | None = None
+        """Set if its files may differ from those of the checkout."""
+        branches = (*_USUAL_BRANCHES, *_git(tree, checkout.root, "branch", "--all", _OWN_BRANCHES))
+        if revision.removeprefix("refs/heads/") not in branches:
+            self.other_revision = Unchecked(Reason.OTHER_REVISION, revision)
+
+    def root(self) -> Path:
+        """Return the root of the repository in the checkout. Raises `NotChecked` if it is another repository."""
+        if self.is_other:
+            raise NotChecked(Reason.OTHER_REPOSITORY, self.url)
+        return roots(self._tree, self._file)[0]
 
     def find(self, path: str) -> tuple[Path, Path]:
         """Return the root of the repository in the checkout, and the place of a path in it.
 
-        Raises `NoInput` if the path is wrong, and `Incomplete` if it is or may be in another repository.
+        Raises `NoInput` if the path is wrong, and `NotChecked` if it is or may be in another repository.
         """
-        path, candidates = os.path.normpath(path.lstrip("/") or "."), roots(self._tree, self._file)
+        path = os.path.normpath(path.lstrip("/") or ".")
         if self.is_other or (path == "." and self._may_be_other):
-            raise Incomplete(f"in another repository: {self.url}")
+            raise NotChecked(Reason.OTHER_REPOSITORY, self.url)
         if path.startswith("..") or "\0" in path:
             raise NoInput(f"the path {path} leads out of the repository")
+        candidates = roots(self._tree, self._file)
         for root in candidates:
             if os.path.exists(root / path):  # noqa: PTH110 (tolerates long names)
                 self._tree.scope(self._file).checkout.check(root / path)
                 return root, files.real(root / path)
-        if "${" in path or self.doubt or not self._is_git:
-            raise Incomplete(f"path not in the checkout: {path}")
-        similar = next(filter(None, (_similar(root, Path(path)) for root in candidates)), "")
-        if self.is_own or similar:
-            raise NoInput(f"the path {path} does not exist" + (f"; did you mean {similar}?" if similar else ""))
-        raise Incomplete(f"path not in the checkout: {path}", is_suspicious=True)
+        if "${" in path:
+            raise NotChecked(Reason.VARIABLE, path)
+        if self.other_revision or not self._is_git:
+            raise NotChecked(Reason.PATH_NOT_IN_CHECKOUT, path)
+        for root in candidates:
+            if similar := _similar(root, Path(path)):
+                raise NoInput(f"the path {path} does not exist; did you mean {similar}?")
+        if self.is_own:
+            raise NoInput(f"the path {path} does not exist")
+        raise NotChecked(Reason.PATH_NOT_FOUND, path)
 
 
-@cache
-def _git(root: Path, *arguments: str) -> Sequence[str]:
+def _git(tree: Tree, root: Path, *arguments: str) -> Sequence[str]:
+    """Return the words in the output of a git command."""
+
+    def run() -> Sequence[str]:
+        try:
+            output = programs.run(["git", "-C", str(root), *arguments], allow_remote=False)
+        except DocumentError:  # There is no git, or no repository.
+            return ()
+        return output.decode(errors="replace").split()
+
+    return tree.once((_git, root, arguments), run)
+
+
+def tracked_files(root: Path) -> list[str]:
+    """Return the paths of the files in a git repository that are not ignored, or nothing if it is not one."""
+    command = ["git", "-C", str(root), "-c", "core.fsmonitor=false", "ls-files", "-z", "-co", "--exclude-standard"]
     try:
-        return programs.run(["git", "-C", str(root), *arguments], allow_remote=False).decode(errors="replace").split()
-    except DocumentError:  # There is no git, or no repository.
-        return ()
+        return list(filter(None, os.fsdecode(programs.run(command, allow_remote=False)).split("\0")))
+    except DocumentError:
+        return []
 
 
 def _name(url: str) -> list[str]:
+    """Return the owner and the name in the URL of a repository."""
     return re.split("[/:]", url.lower().rstrip("/").removesuffix(".git"))[-2:]
 
 
@@ -77,6 +111,19 @@ def roots(tree: Tree, file: Path) -> list[Path]:
     """Return the directories that the paths in a file may be relative to. None is stated, so the outermost is first."""
     checkout = files.real(tree.scope(file).checkout.root)
     return [parent for parent in reversed(file.parents) if parent.is_relative_to(checkout)] or [checkout]
+
+
+def directories(tree: Tree, file: Path, pattern: str) -> list[Path]:
+    """Return the directories of the input that match a path with ``*``, from the outermost root that has any."""
+    pattern = os.path.normpath(pattern.lstrip("/") or ".")
+    if pattern.startswith("..") or "\0" in pattern:
+        return []
+    known = tree.once(directories, lambda: {parent for path in tree.listing.found for parent in path.parents})
+    for root in roots(tree, file):
+        names = glob.glob(pattern, root_dir=root)  # noqa: PTH207 (tolerates any pattern)
+        if found := known.intersection(files.real(root / name) for name in names):
+            return sorted(found)
+    return []
 
 
 def _similar(root: Path, path: Path) -> str:

@@ -92,7 +92,7 @@ def test_recursion_is_bounded() -> None:
 @pytest.mark.parametrize(
     ("source", "expected"),
     [
-        ({"plugin": {}}, "rendered by an Argo CD plugin"),
+        ({"plugin": {}}, "an Argo CD plugin is not rendered"),
         ({"repoURL": "https://example.com/others/charts"}, "in another repository"),
         ({"targetRevision": "v1.2.0"}, "from another revision"),
         ({"targetRevision": "production", "path": "elsewhere"}, "path not in the checkout"),
@@ -101,13 +101,16 @@ def test_recursion_is_bounded() -> None:
             "error: Application web: the file",
         ),
         ({"path": "elsewhere"}, "error: Application web: the path elsewhere does not exist"),
-        ({"path": "elsewhere", "repoURL": "https://example.com/mirror/shop"}, "path not in the checkout"),
+        ({"path": "elsewhere", "repoURL": "https://example.com/mirror/shop"}, "path not found"),
         ({"helm": {"valueFiles": ["none.yaml"]}}, "error: Application web: the value file c/none.yaml does not exist"),
         ({"helm": {"valueFiles": ["no-*.yaml"]}}, "error: Application web: the value file c/no-*.yaml does not exist"),
         ({"helm": {"valueFiles": ["*\\"]}}, "error: Application web: the value file"),
         ({"helm": {"valueFiles": ["x" * 300 + "/*"]}}, "error: Application web: the value file"),
-        ({"helm": {"valueFiles": ["http://127.0.0.1:1/a"]}}, "values not in the input: http://127.0.0.1:1/a: needs --"),
-        ({"helm": {"valueFiles": ["secrets://a.yaml"]}}, "values not in the input: secrets://a.yaml: needs a plugin"),
+        (
+            {"helm": {"valueFiles": ["http://127.0.0.1:1/a"]}},
+            "values not in the input: http://127.0.0.1:1/a: chart needs",
+        ),
+        ({"helm": {"valueFiles": ["secrets://a.yaml"]}}, "values not in the input: secrets://a.yaml: a plugin is not"),
         ({"helm": {"valueFiles": ["../../token"]}}, "error: Application web: the value file token is outside"),
         ({"helm": {"valueFiles": ["../../t*"]}}, "error: Application web: the value file t* is outside"),
         ({"helm": {"fileParameters": [{"name": "a", "path": "../../token"}]}}, "error: Application web: the file"),

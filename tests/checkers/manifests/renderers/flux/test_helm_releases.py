@@ -26,9 +26,9 @@ def port(**options: Any) -> Any:
         ({"targetNamespace": "eu"}, "eu-web", "eu"),
         ({"targetNamespace": "eu", "releaseName": "site"}, "site", "eu"),
         (
-            {"releaseName": "a-very-lengthy-target-namespace-with-a-nice-object-name"},
+            {"targetNamespace": "a-very-lengthy-target-namespace-with-a-nice-object-name"},
             "a-very-lengthy-target-namespace-with-a-n-",
-            "shop",
+            "a-very-lengthy-target-namespace-with-a-nice-object-name",
         ),
     ],
 )
@@ -62,17 +62,10 @@ def test_precedence_of_values(values: object, references: list[dict[str, str]], 
     assert port()["port"] == expected
 
 
-@pytest.mark.parametrize(("name", "expected"), [("sources", "did you mean sources?"), ("other", "source not in the")])
-def test_a_misspelled_source_is_an_error(name: str, expected: str) -> None:
-    source = flux_source("HelmRepository", "https://example.com") | {"metadata": {"name": name}}
-    write({"a.yaml": stream(helm_release("c", "HelmRepository"), source)})
-    assert expected in outcome()
-
-
 @needs_kustomize
 def test_a_release_that_no_kustomization_lists_cannot_fail() -> None:
     write({"kustomization.yaml": {"resources": ["b.yaml"]}, "b.yaml": config_map("b"), "a.yaml": helm_release("../c")})
-    assert outcome().startswith("in no kustomization")
+    assert outcome().startswith("probably not deployed")
 
 
 def test_value_files_replace_the_defaults() -> None:
@@ -130,7 +123,7 @@ def test_a_release_has_the_variables_of_its_kustomization() -> None:
     ("spec", "expected"),
     [
         ({"path": "c", "source": "HelmRepository"}, "source not in the input: HelmRepository source"),
-        ({"path": "./elsewhere"}, "path not in the checkout: elsewhere"),
+        ({"path": "./elsewhere"}, "path not found: elsewhere"),
         ({"path": "./chars/c"}, "error: HelmRelease shop/web: the path chars/c does not exist; did you mean charts/c?"),
         ({"path": "../c"}, "error: HelmRelease shop/web: the path ../c leads out of the repository"),
         ({"valuesFrom": [{"kind": "Secret", "name": "v"}]}, "values not in the input: Secret v"),

@@ -19,13 +19,14 @@ from tests.checkers.manifests.repository import (
     obj,
     objects,
     stream,
+    unrendered,
     write,
 )
 from tests.support.programs import needs_kustomize
 
 UNKNOWN = "${N:=default}"
 CIPHERTEXT = "ENC[AES256_GCM,data:YQ==]"
-NOT_BUILT = "Flux path that is not built"
+SERVER_SIDE = ("ServerSideApply=true",)
 
 
 @pytest.fixture
@@ -50,7 +51,8 @@ def secret(name: str, data: str, **fields: Any) -> dict[str, Any]:
 @pytest.mark.parametrize(
     ("post_build", "expected"),
     [
-        ({}, "default"),
+        ({}, UNKNOWN),  # Without any variables, Flux does not substitute.
+        ({"substitute": {"OTHER": "a"}}, "default"),
         ({"substitute": {"N": "inline"}}, "inline"),
         ({"substitute": {"N": "two\nlines"}}, "twolines"),
         ({"substitute": {"N": "${OUTER}"}}, UNKNOWN),
@@ -135,8 +137,12 @@ def test_tree_of_kustomizations_is_one_overlay() -> None:
     tenants, apps = Path("tenants").absolute(), Path("apps").absolute()
     assert [it.origin for it in objects()] == [
         PLAIN,
-        Origin("tenants", Overlay("cluster"), Substitution.POST_BUILD, (tenants,), Tool.KUSTOMIZE_CONTROLLER),
-        Origin("apps", Overlay("cluster"), Substitution.POST_BUILD, (tenants, apps), Tool.KUSTOMIZE_CONTROLLER),
+        Origin(
+            "tenants", Overlay("cluster"), Substitution.POST_BUILD, (tenants,), Tool.KUSTOMIZE_CONTROLLER, SERVER_SIDE
+        ),
+        Origin(
+            "apps", Overlay("cluster"), Substitution.POST_BUILD, (tenants, apps), Tool.KUSTOMIZE_CONTROLLER, SERVER_SIDE
+        ),
     ]
 
 
@@ -168,7 +174,7 @@ def test_directory_without_a_kustomization_takes_manifests_and_the_topmost_kusto
         {
             "flux.yaml": flux("./apps/"),
             "apps/a.yaml": config_map("a"),
-            "apps/values.yaml": {"a": 1},
+            "apps/values.json": {"a": 1},
             "apps2/e.yaml": config_map("e"),
         }
     )
@@ -203,7 +209,7 @@ def test_path_is_looked_up_from_the_outermost_directory(path: str, spec: dict[st
     write({f"{name}/a.yaml": config_map("a") for name in ("apps", "repo/apps", "repo/web")})
     write({"repo/flux/a.yaml": flux(path, **spec)})
     assert [it.origin.label for it in objects() if it.origin.label] == ([built] if built else [])
-    assert load().skipped == ({} if built else {path: NOT_BUILT})
+    assert unrendered(load()) == ([] if built else [f"path not in the input: {path}"])
 
 
 @needs_kustomize
@@ -247,6 +253,19 @@ def test_patch_needs_no_target_and_malformed_entries_are_ignored() -> None:
 
 
 @pytest.mark.usefixtures("without_kustomize")
-def test_kustomization_outside_the_input_is_not_followed() -> None:
+def test_kustomization_that_deploys_itself_is_built_once() -> None:
     write({"prod/kustomization.yaml": {"resources": ["../flux.yaml"]}, "flux.yaml": flux("prod")})
-    assert (names("prod"), load("prod").skipped) == (["prod"], {"prod": NOT_BUILT})
+    assert (names("prod"), unrendered(load("prod"))) == (["prod"], [])
+
+
+@needs_kustomize
+@pytest.mark.parametrize(("values", "expected"), [({"ENV": "prod"}, ["x-prod"]), ({}, ["x-prod", "x-test"])])
+def test_path_with_a_variable_is_built_only_with_the_changes(values: dict[str, str], expected: list[str]) -> None:
+    root = flux("cluster", postBuild={"substitute": values, "substituteFrom": [source("absent")]})
+    apps = flux("apps/${ENV}", namePrefix="x-") | {"metadata": {"name": "apps"}}
+    write({"cluster/a.yaml": stream(root, apps)})
+    for name in ("prod", "test"):
+        write({f"apps/{name}/kustomization.yaml": {"resources": ["a.yaml"]}, f"apps/{name}/a.yaml": config_map(name)})
+    maps = [document for document in objects() if document.value["kind"] == "ConfigMap"]
+    assert [document.value["metadata"]["name"] for document in maps if not document.assumptions] == expected
+    assert len(maps) == 2

@@ -30,7 +30,7 @@ def ports(**options: object) -> list[int]:
 def test_a_dependency_is_fetched_once_and_only_if_allowed(repository: Repository, url: str) -> None:
     umbrella(url.format(repository.address))
     before = set(Path().rglob("*"))
-    assert outcome().startswith("chart needs --allow-remote")
+    assert outcome().startswith("missing dependency")
     assert not repository.requests
     assert ports(allow_remote=True) == [81]
     repository.requests.clear()
@@ -50,7 +50,7 @@ def test_a_missing_version_is_an_error_but_an_unreachable_repository_is_not(repo
     umbrella(f"http://{repository.address}", "2.0.0")
     assert outcome(allow_remote=True).startswith("error: 'helm pull' failed")
     umbrella("http://127.0.0.1:1")
-    assert outcome(allow_remote=True).startswith("chart not fetched")
+    assert outcome(allow_remote=True).startswith("missing dependency: http://127.0.0.1:1/c: 'helm pull' failed")
 
 
 def test_local_dependencies_are_resolved_at_any_depth() -> None:
@@ -68,13 +68,13 @@ def test_a_cycle_of_dependencies_is_an_error() -> None:
 def test_a_missing_library_is_not_an_error() -> None:
     umbrella("https://example.com")
     write({"top/templates/a.yaml": '{{ include "c.all" . }}'})
-    assert outcome() == "chart needs --allow-remote: https://example.com/c"
+    assert outcome().startswith("missing dependency: https://example.com/c: 'helm template' failed")
 
 
 def test_a_dependency_cannot_leave_the_checkout() -> None:
     write(chart("../c"))
     umbrella("file://../../c")
-    assert (ports(), outcome()) == ([], "chart not in the checkout: c")
+    assert (ports(), outcome()) == ([], "missing dependency: c/Chart.yaml")
 
 
 def test_a_chart_cannot_read_the_credentials_of_git() -> None:
@@ -117,7 +117,7 @@ def test_a_schema_reads_no_file_and_no_local_server(repository: Repository, form
     if is_packaged:
         umbrella("")
         shutil.move(shutil.make_archive("top/charts/c", "gztar", base_dir="c"), "top/charts/c-1.0.0.tgz")
-    assert outcome("top" if is_packaged else "c").startswith("the chart's schema is not used")
+    assert outcome("top" if is_packaged else "c").startswith("the chart's schema")
     assert not repository.requests
 
 
@@ -128,7 +128,7 @@ def test_a_damaged_dependency_is_an_error() -> None:
     start = compressor.compress(member.tobuf() + b" " * 200_000) + compressor.flush(zlib.Z_FULL_FLUSH)
     Path("top/charts").mkdir()
     Path("top/charts/c-1.0.0.tgz").write_bytes(start + b"\xff" * 50)
-    assert "'helm template' failed" in outcome("top")
+    assert outcome("top").startswith("error: cannot unpack")
 
 
 @pytest.mark.parametrize("is_in_index", [False, True])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 from pathlib import Path
 
 import pytest
@@ -21,7 +22,9 @@ from tests.checkers.manifests.repository import (
     names,
     needs_links,
     objects,
+    skipped,
     stream,
+    unrendered,
     write,
 )
 from tests.support.programs import needs_helm
@@ -52,7 +55,7 @@ def test_objects_are_attributed_to_their_templates() -> None:
     }
     origin = Origin("chart", Overlay("chart"), Substitution.NEVER, tool=Tool.CHART)
     assert ({it.origin for _, it in manifests.inputs}, manifests.depends_on_version) == ({origin}, True)
-    assert manifests.skipped == {
+    assert skipped(manifests) == {
         "chart/templates/none.yaml": "renders nothing with these values",
         "chart/charts/db/Chart.yaml": "renders nothing with these values",
         "chart/extra.yaml": "not a manifest",
@@ -102,18 +105,21 @@ def test_only_missing_dependencies_are_left_out(*, legacy: bool) -> None:
     write({"chart/requirements.yaml": dependencies} if legacy else {})
     write({"chart/charts/x/Chart.yaml": METADATA | {"name": "db"}, "chart/charts/x/templates/b.yaml": template("b")})
     manifests = load()
-    assert manifests.warnings == [("chart/Chart.yaml", "dependencies not checked: cache; run 'helm dependency build'")]
+    assert [warning.file for warning in manifests.warnings] == ["chart/Chart.yaml"]
+    assert unrendered(manifests) == ["missing dependency: cache is not in a Helm or OCI repository"]
     assert sorted(it.value["metadata"]["name"] for _, it in manifests.inputs) == ["a", "b"]
 
 
+@needs_helm
 @pytest.mark.parametrize(
     ("archive", "is_missing"), [("db-1.0.0.tgz", False), ("db-v1.tgz", False), ("db-ha-1.0.0.tgz", True)]
 )
-def test_dependency_may_be_an_archive(archive: str, monkeypatch: pytest.MonkeyPatch, *, is_missing: bool) -> None:
+def test_dependency_may_be_an_archive(archive: str, *, is_missing: bool) -> None:
     chart(dependencies=[{"name": "db"}])
-    write({f"chart/charts/{archive}": ""})
-    monkeypatch.setenv("PATH", "")
-    assert bool(load().warnings) == is_missing
+    write({"db/Chart.yaml": METADATA | {"name": "other" if is_missing else "db"}, "chart/charts/README": ""})
+    shutil.move(shutil.make_archive("db", "gztar", base_dir="db"), f"chart/charts/{archive}")
+    Path("chart/charts/README").unlink()
+    assert bool(load("chart").warnings) == is_missing
 
 
 def test_library_chart_is_skipped_but_not_what_lies_beside_it() -> None:
@@ -122,7 +128,7 @@ def test_library_chart_is_skipped_but_not_what_lies_beside_it() -> None:
         {"chart/examples/b.yaml": config_map("b"), "chart/k/kustomization.yaml": {"resources": ["../examples/b.yaml"]}}
     )
     write({"chart/tests/Chart.yaml": METADATA | {"type": "library"}})
-    assert load(exclude=("k",)).skipped == {"chart/k": "excluded"} | dict.fromkeys(
+    assert skipped(load(exclude=("k",))) == {"chart/k": "excluded"} | dict.fromkeys(
         ("chart/Chart.yaml", "chart/templates/a.yaml", "chart/tests/Chart.yaml"), "library chart"
     )
     assert names(exclude=("k",)) == ["b"]
@@ -154,7 +160,7 @@ def test_chart_cannot_use_the_network() -> None:
     chart()
     write({"chart/values.schema.json": {"$ref": "https://schemas.example.com/a.json"}})
     manifests = load()
-    assert manifests.partial == {("chart/Chart.yaml", "chart"): "the chart's schema needs --allow-remote"}
+    assert unrendered(manifests) == ["the chart's schema needs --allow-remote: https://schemas.example.com/a.json"]
     assert manifests.inputs
     assert not errors(manifests)
 

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from crdkit.checkers.manifests.origin import PLAIN, Origin, Overlay
+from tests.checkers.manifests.charts import Repository
 from tests.checkers.manifests.repository import (
     commit,
     config_map,
@@ -19,10 +20,12 @@ from tests.checkers.manifests.repository import (
     needs_links,
     obj,
     objects,
+    skipped,
     stream,
+    unrendered,
     write,
 )
-from tests.support.programs import needs_kustomize
+from tests.support.programs import needs_helm, needs_kustomize
 
 COMPONENT = {"apiVersion": "kustomize.config.k8s.io/v1alpha1", "kind": "Component"}
 BASE = {
@@ -46,7 +49,7 @@ def test_object_is_attributed_to_its_own_file_whatever_its_name() -> None:
     write({"kustomization.yaml": {"resources": ["db.yaml", "shop.yaml", "web.yaml"], "namePrefix": "shop-"}})
     assert places() == {"shop-db": "db.yaml:3", "shop-shop": "shop.yaml:3", "shop-web": "web.yaml:3"}
     manifests = load(exclude=("shop.yaml",))
-    assert ([file for file, _ in manifests.inputs], manifests.skipped) == (
+    assert ([file for file, _ in manifests.inputs], skipped(manifests)) == (
         ["db.yaml", "web.yaml"],
         {"shop.yaml": "excluded"},
     )
@@ -102,7 +105,7 @@ def test_output_is_that_of_a_direct_build() -> None:
 def test_kustomization_that_contains_the_temporary_directory_is_built(monkeypatch: pytest.MonkeyPatch) -> None:
     write({"kustomization.yaml": {"resources": ["a.yaml"], "namePrefix": "x"}, "a.yaml": config_map("a")})
     monkeypatch.setattr(tempfile, "tempdir", str(Path.cwd()))
-    assert places() == {"xa": "kustomization.yaml:1"}
+    assert places() == {"xa": "a.yaml:1"}
 
 
 @needs_kustomize
@@ -115,7 +118,7 @@ def test_failure_has_the_message_of_a_direct_build() -> None:
         False,
         True,
     )
-    assert manifests.skipped == dict.fromkeys(("a.yaml", "kustomization.yaml"), "rendering failed")
+    assert skipped(manifests) == dict.fromkeys(("a.yaml", "kustomization.yaml"), "rendering failed")
 
 
 @pytest.mark.usefixtures("without_kustomize")
@@ -162,9 +165,7 @@ def test_files_that_no_build_includes_are_read_as_they_are() -> None:
         "c.yaml": PLAIN,
         "d.yaml": PLAIN,
     }
-    assert load().skipped == dict.fromkeys(
-        ("part/kustomization.yaml", "part/p.yaml"), "part of a kustomization that is not built"
-    )
+    assert skipped(load()) == dict.fromkeys(("part/kustomization.yaml", "part/p.yaml"), "not part of any build")
     assert objects("base", "base/more/b.yaml")[0].origin == PLAIN
 
 
@@ -187,7 +188,7 @@ def test_files_that_no_build_includes_are_read_as_they_are() -> None:
 def test_unused_patch_is_skipped(name: str, content: object, *, is_patch: bool) -> None:
     write({"patch/kustomization.yaml": {"resources": ["a.yaml"]}, f"patch/{name}": content})
     write({"patch/a.yaml": obj("Service", "a", spec={"type": "B", "ports": []})})
-    assert load().skipped == ({f"patch/{name}": "patch that no kustomization uses"} if is_patch else {})
+    assert skipped(load()) == ({f"patch/{name}": "patch that no kustomization uses"} if is_patch else {})
 
 
 @pytest.mark.usefixtures("without_kustomize")
@@ -209,11 +210,10 @@ def test_remote_reference_needs_permission(reference: dict[str, Any]) -> None:
     write({"prod/kustomization.yaml": reference, "plugin.yaml": {"path": "https://example.com/a"}})
     write({"remote/kustomization.yaml": COMPONENT | {"resources": ["https://example.com/a"]}})
     manifests = load("prod")
-    ((file, warning),) = manifests.warnings
-    assert (manifests.inputs, file, "--allow-remote" in warning) == ([], "prod/kustomization.yaml", True)
-    assert list(errors(load("prod", allow_remote=True, kustomize_option=("--enable-helm",)))) == [
-        "prod/kustomization.yaml"
-    ]
+    assert manifests.inputs == []
+    assert {warning.file for warning in manifests.warnings} == {"prod/kustomization.yaml"}
+    assert all("needs --allow-remote" in warning.message for warning in manifests.warnings)
+    assert "--allow-remote" not in "".join(unrendered(load("prod", allow_remote=True)))
 
 
 @pytest.mark.usefixtures("without_kustomize")
@@ -293,3 +293,56 @@ def test_object_keeps_its_place_if_a_patch_replaces_its_annotations() -> None:
         }
     )
     assert places() == {"a": "a.yaml:3", "b": "b.yaml:3"}
+
+
+@needs_kustomize
+def test_local_parts_of_a_remote_kustomization_go_through_kustomize() -> None:
+    write({"kustomization.yaml": {"resources": ["a.yaml", "https://example.com/a"], "namePrefix": "x"}})
+    write({"a.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {mode: Off}"})
+    assert [(document.value["metadata"]["name"], document.value["data"]) for document in objects()] == [
+        ("xa", {"mode": "Off"})
+    ]
+    write({"kustomization.yaml": {"resources": ["gone.yaml", "https://example.com/a"]}})
+    assert "gone.yaml" in errors(load())["kustomization.yaml"]
+
+
+@needs_kustomize
+@needs_helm
+def test_helm_charts_are_inflated_outside_the_checkout(repository: Repository) -> None:
+    entry = {"name": "c", "repo": f"http://{repository.address}", "version": "1.0.0", "releaseName": "web"}
+    write({"kustomization.yaml": {"helmCharts": [entry], "resources": ["a.yaml"]}, "a.yaml": config_map("a")})
+    assert (names(), repository.requests) == (["a"], [])
+    assert names(allow_remote=True) == ["a", "web"]
+    assert sorted(map(str, Path().iterdir())) == ["a.yaml", "kustomization.yaml"]
+
+
+@pytest.mark.parametrize("entry", [{"name": "c", "releaseName": "--post-renderer=sh"}, {"name": "../../c"}])
+def test_helm_charts_cannot_pass_flags_or_leave_their_directory(entry: dict[str, str]) -> None:
+    write({"kustomization.yaml": {"helmCharts": [entry]}})
+    assert "not a valid name" in errors(load())["kustomization.yaml"]
+
+
+@needs_kustomize
+def test_path_that_exists_only_relative_to_the_copy_is_not_read(tmp_path: Path) -> None:
+    generator = {"name": "a", "files": [f"key=../..{tmp_path}/token"]}
+    write({"kustomization.yaml": {"configMapGenerator": [generator]}})
+    commit()
+    manifests = load(kustomize_option=("--load-restrictor=LoadRestrictionsNone",))
+    assert "leads out of the checkout" in errors(manifests)["kustomization.yaml"]
+
+
+@needs_kustomize
+@needs_links
+def test_base_behind_a_link_is_built() -> None:
+    write(BASE | {"base/kustomization.yaml": {"resources": ["a.yaml"]}})
+    write({"prod/kustomization.yaml": {"resources": ["shared"], "namePrefix": "x"}})
+    Path("prod/shared").symlink_to("../base")
+    assert places("prod") == {"xa": "prod/shared/a.yaml:1"}
+
+
+@pytest.mark.usefixtures("without_kustomize")
+@pytest.mark.parametrize(("name", "is_patch"), [("app/port.yaml", True), ("other/port.yaml", False)])
+def test_partial_object_above_a_kustomization_is_a_patch(name: str, *, is_patch: bool) -> None:
+    write({"app/base/kustomization.yaml": {"resources": ["a.yaml"]}, name: obj("Service", "a", spec={"ports": []})})
+    write({"app/base/a.yaml": obj("Service", "a", spec={"type": "B", "ports": []})})
+    assert (name in skipped(load())) is is_patch

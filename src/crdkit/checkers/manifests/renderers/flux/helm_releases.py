@@ -5,9 +5,9 @@ See https://fluxcd.io/flux/components/helm/helmreleases/.
 
 from __future__ import annotations
 
-import difflib
 import hashlib
 import re
+from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import partial
@@ -18,139 +18,221 @@ from typing_extensions import override
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
 from crdkit.checkers.manifests import files
-from crdkit.checkers.manifests.documents import Document, NoInput
-from crdkit.checkers.manifests.identity import GroupKind, object_key
-from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.documents import Document, DocumentError, NoInput
+from crdkit.checkers.manifests.identity import GroupKind, display_name, object_key
 from crdkit.checkers.manifests.origin import Origin, Substitution, Tool
-from crdkit.checkers.manifests.renderers.base import Build, Incomplete
-from crdkit.checkers.manifests.renderers.flux import kustomizations as flux
-from crdkit.checkers.manifests.renderers.helm import charts
-from crdkit.checkers.manifests.renderers.helm.releases import Releases, embedded, parse_values
-from crdkit.checkers.manifests.renderers.helm.template import Release, is_in_crds_directory
-from crdkit.checkers.manifests.renderers.kustomize import builds as kustomize
+from crdkit.checkers.manifests.renderers import installation
+from crdkit.checkers.manifests.renderers.base import Build, Stage
+from crdkit.checkers.manifests.renderers.deployers import Deployer
+from crdkit.checkers.manifests.renderers.flux import sources
+from crdkit.checkers.manifests.renderers.helm import charts, releases
+from crdkit.checkers.manifests.renderers.helm.rendering import Release
+from crdkit.checkers.manifests.renderers.kustomize import builds, edits
+from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.manifests.variables import UNKNOWN
+from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _MAX_NAME: Final = 53
 _INSTALL_FLAGS: Final = {"disableHooks": "--no-hooks", "disableSchemaValidation": "--skip-schema-validation"}
+_DIGEST: Final = "0123456789ab"
+"""Stands for the beginning of the commit or the digest that Flux adds to the version of a chart."""
 
 
-class HelmReleases(Releases):
+class HelmReleases(Deployer):
     """Renders HelmReleases."""
 
     kind = GroupKind("helm.toolkit.fluxcd.io", "HelmRelease")
     tool = Tool.HELM_CONTROLLER
+    stage = Stage.HELM_RELEASE
 
     @override
-    def prepare(self, release: Document, origin: Origin) -> Iterable[Build]:
-        spec, key = release.value["spec"], object_key(release.value)
-        target = string_at(spec, "targetNamespace")
-        name = string_at(spec, "releaseName") or f"{target}-{key.name}".lstrip("-")
-        if len(name) > _MAX_NAME:
-            name = f"{name[:40]}-{hashlib.sha256(name.encode()).hexdigest()[:12]}"
-        flags = [flag for field, flag in _INSTALL_FLAGS.items() if value_at(spec, "install", field) is True]
-        flags += ["--skip-tests"] * (value_at(spec, "test", "enable") is not True)
-        flags += ["--include-crds"] * (string_at(spec, "install", "crds") != "Skip")
-        post_render = partial(_post_render, spec, self.tree.options)
-        result = replace(self._chart(release), name=name or "a", flags=flags, post_render=post_render)
+    def is_same_place(self, document: Document, other: Document) -> bool:
+        return document.origin.overlay == other.origin.overlay and document.file == other.file
+
+    @override
+    def prepare(self, owner: Document, origin: Origin) -> Iterable[Build]:
+        spec = owner.value["spec"]
+        post_render = partial(_post_render, self.tree, spec)
+        release = replace(self._chart(owner), name=_release_name(owner), flags=_flags(spec), post_render=post_render)
         parameters = [
-            embedded(it, "spec.values", value_at(it.value, "spec", "values") or {})
-            for it in release.values
-            if it.value.get("kind") == self.kind.kind
+            releases.embedded(patch, "spec.values", value_at(patch.value, "spec", "values") or {})
+            for patch in owner.values
+            if patch.value.get("kind") == self.kind.kind
         ]
         for reference in items_at(spec, "valuesFrom"):
-            result = self._with_reference(result, release, reference, parameters)
+            release = self._with_values_from(release, owner, reference, parameters)
         if isinstance(spec.get("values"), dict):
-            result = replace(result, values=[*result.values, embedded(release, "spec.values", spec["values"])])
-        if result.unknown or "sops" in release.value:
+            release = replace(
+                release, values=[*release.values, releases.embedded(owner, "spec.values", spec["values"])]
+            )
+        if release.unknown or "sops" in owner.value:
             origin = origin._replace(substitution=Substitution.NEVER)
-        return [self.chart_build(release, origin, result, target or key.namespace, parameters)]
+        is_server_side = value_at(spec, "install", "serverSideApply")
+        if is_server_side is None:
+            is_server_side = installation.has_feature(self.tree, origin.overlay, installation.HELM_SERVER_SIDE_APPLY)
+        if is_server_side:
+            origin = origin._replace(sync_options=("ServerSideApply=true",))
+        namespace = string_at(spec, "targetNamespace") or object_key(owner.value).namespace
+        return [releases.prepare(self.tree, owner, origin, release, namespace, parameters)]
 
     def _source(self, referrer: Document, reference: Json) -> Document:
-        if source := flux.find_object(self.tree, referrer, reference):
+        if source := sources.find(self.tree, referrer, reference):
             return source
-        kind, name = string_at(reference, "kind"), string_at(reference, "name")
-        names = {string_at(it.value, "metadata", "name") for it in self.tree.built if it.value.get("kind") == kind}
-        if self.tree.is_whole and name not in names and (similar := difflib.get_close_matches(name, names, 1, 0.85)):
-            raise NoInput(f"there is no {kind} {name}; did you mean {similar[0]}?")
-        raise Incomplete(f"source not in the input: {kind} {name}", is_suspicious=bool(names) and self.tree.is_whole)
+        raise NotChecked(Reason.SOURCE_NOT_IN_INPUT, f"{string_at(reference, 'kind')} {string_at(reference, 'name')}")
 
-    def _chart(self, release: Document) -> Release:
-        """Return the chart, with the value files that the chart template names."""
-        tree, holder, spec = self.tree, release, value_at(release.value, "spec", "chart", "spec")
-        if reference := release.value["spec"].get("chartRef"):
-            holder = self._source(release, reference)
-            spec = holder.value.get("spec")
-        name, kind, doubt = string_at(spec, "chart"), string_at(spec, "sourceRef", "kind"), ""
-        if holder.value["kind"] == "OCIRepository":
-            repository, _, name = string_at(spec, "url").rstrip("/").rpartition("/")
-            versions = (string_at(spec, "ref", field) for field in ("digest", "semver", "tag"))
-            version = next(filter(None, versions), "").removeprefix("latest")
-            chart = charts.remote(tree, repository, name, version, is_insecure=value_at(spec, "insecure") is True)
-            return Release(chart=chart)
+    def _chart(self, owner: Document) -> Release:
+        """Return the release of the chart that a HelmRelease names, directly or through ``chartRef``."""
+        reference = owner.value["spec"].get("chartRef")
+        if not reference:
+            return self._templated_chart(owner, value_at(owner.value, "spec", "chart", "spec"))
+        holder = self._source(owner, reference)
+        spec = holder.value.get("spec")
+        if holder.value["kind"] != "OCIRepository":
+            return self._templated_chart(holder, spec)
+        repository, _, name = string_at(spec, "url").rstrip("/").rpartition("/")
+        versions = (string_at(spec, "ref", field) for field in ("digest", "semver", "tag"))
+        version = next(filter(None, versions), "").removeprefix("latest")
+        chart = charts.remote(self.tree, repository, name, version, is_insecure=value_at(spec, "insecure") is True)
+        tracks_digest = installation.has_feature(self.tree, owner.origin.overlay, installation.CHART_DIGEST_TRACKING)
+        return Release(chart=chart, tool=self.tool, version_metadata=_DIGEST if tracks_digest else "")
+
+    def _templated_chart(self, holder: Document, spec: Json) -> Release:
+        """Return the release of the chart in the spec of a HelmChart, with the value files that it names."""
+        tree = self.tree
+        name = string_at(spec, "chart")
         if not name:
-            raise Incomplete("release without a Helm, OCI or git source")
-        if kind == "HelmRepository":
+            raise NotChecked(Reason.NOT_RENDERED, "a release without a Helm, OCI or git source")
+        other_revision = None
+        metadata = []
+        if string_at(spec, "sourceRef", "kind") == "HelmRepository":
             source = self._source(holder, spec["sourceRef"]).value.get("spec")
-            url, version = string_at(source, "url"), string_at(spec, "version")
-            chart = charts.remote(tree, url, name, version, is_insecure=value_at(source, "insecure") is True)
+            is_insecure = value_at(source, "insecure") is True
+            chart = charts.remote(
+                tree, string_at(source, "url"), name, string_at(spec, "version"), is_insecure=is_insecure
+            )
             root = chart.directory
         else:
-            origin = flux.repository(tree, holder, spec.get("sourceRef"))
-            (root, directory), doubt = origin.find(name), origin.doubt
+            repository = sources.source_of(tree, holder, spec.get("sourceRef")).repository
+            root, directory = repository.find(name)
             chart = charts.local(tree, directory, tree.scope(files.locate(holder.file)).checkout)
-        paths = [root / each.lstrip("/") for each in items_at(spec, "valuesFiles") if isinstance(each, str)]
-        paths = [path for path in paths if spec.get("ignoreMissingValuesFiles") is not True or files.is_file(path)]
-        values = [document for path in paths for document in self.read_values(path, chart.checkout)]
-        return Release(chart=chart, values=values, doubt=doubt, has_defaults=not paths)
+            other_revision = repository.other_revision
+            if spec.get("reconcileStrategy") == "Revision":
+                metadata.append(_DIGEST)
+        paths = [root / path.lstrip("/") for path in items_at(spec, "valuesFiles") if isinstance(path, str)]
+        if paths:
+            metadata.append("1")  # The generation of the HelmChart.
+        if spec.get("ignoreMissingValuesFiles") is True:
+            paths = list(filter(files.is_file, paths))
+        return Release(
+            chart=chart,
+            tool=self.tool,
+            values=[document for path in paths for document in releases.read_values(tree, path, chart.checkout)],
+            missing_input=other_revision,
+            has_defaults=not paths,
+            version_metadata=".".join(metadata),
+        )
 
-    def _with_reference(
-        self, result: Release, release: Document, reference: Json, parameters: list[Document]
+    def _values_source(self, owner: Document, reference: Json) -> Document | None:
+        """Return the ConfigMap or Secret that ``valuesFrom`` names, unless it is another cluster's."""
+        source = sources.find(self.tree, owner, reference)
+        overlays = {document.origin.overlay for document in (source or owner, owner)}
+        if len(overlays) > 1 and not any(overlay.is_plain for overlay in overlays):
+            return None
+        return source
+
+    def _with_values_from(
+        self, release: Release, owner: Document, reference: Json, parameters: list[Document]
     ) -> Release:
         """Add the values from a ConfigMap or Secret. Those that only the cluster has are unknown."""
-        name, path = string_at(reference, "name"), string_at(reference, "targetPath")
+        name = f"{string_at(reference, 'kind')} {string_at(reference, 'name')}"
         key = string_at(reference, "valuesKey") or "values.yaml"
-        source = flux.find_object(self.tree, release, reference)
-        overlays = {it.origin.overlay for it in (source or release, release)}
-        if len(overlays) > 1 and not any(it.is_plain for it in overlays):  # It is another cluster's.
-            source = None
-        text = flux.data(source.value).get(key) if source else UNKNOWN
+        source = self._values_source(owner, reference)
+        text = sources.data(source.value).get(key) if source else UNKNOWN
         if text is None:
-            raise NoInput(f"valuesFrom: {reference['kind']} {name} has no key {key}")
+            raise NoInput(f"valuesFrom: {name} has no key {key}")
         is_unknown = text == UNKNOWN or text.startswith("ENC[")
-        unknown = result.unknown | ((source and source.unresolved) or frozenset())
-        if path:
-            variable = "_" + re.sub(r"\W", "_", key)
-            text, unknown = (f"${{{variable}}}", unknown | {variable}) if is_unknown else (text, unknown)
-            is_quoted = len(text) > 1 and text[0] == text[-1] and text[0] in "'\""
-            flag = "--set-literal" if reference.get("literal") is True else "--set-string" if is_quoted else "--set"
-            parameters += [embedded(source, f"data.{key}", {path: text})] if source else []
-            text = text[1:-1] if flag == "--set-string" else text
-            return replace(result, flags=[*result.flags, f"{flag}={path}={text}"], unknown=unknown)
+        if source and source.unresolved:
+            release = replace(release, unknown=release.unknown | source.unresolved)
+        if path := string_at(reference, "targetPath"):
+            if is_unknown:
+                variable = "_" + re.sub(r"\W", "_", key)
+                text = f"${{{variable}}}"
+                release = replace(release, unknown=release.unknown | {variable})
+            if source:
+                parameters.append(releases.embedded(source, f"data.{key}", {path: text}))
+            return replace(release, flags=[*release.flags, _parameter_flag(reference, path, text)])
         if source is None or is_unknown:
-            return replace(result, doubt=f"values not in the input: {string_at(reference, 'kind')} {name}")
-        return replace(result, values=[*result.values, *self._parse(source, key, text.encode())], unknown=unknown)
+            return replace(release, missing_input=release.missing_input or Unchecked(Reason.VALUES_NOT_IN_INPUT, name))
+        return replace(release, values=[*release.values, *self._parse(source, key, text)])
 
-    def _parse(self, source: Document, key: str, text: bytes) -> list[Document]:
+    def _parse(self, source: Document, key: str, text: str) -> list[Document]:
         """Parse the values in a ConfigMap or Secret, at their place in it or in the file that it was generated from."""
-        tree, field = self.tree, "stringData" if "stringData" in source.value else "data"
+        tree = self.tree
         if source.source.data:
-            return parse_values(text, source.file, source.line(f"{field}.{key}") + 1)
-        nearby = [path for path in tree.listing.found if files.locate(source.file).parent in path.parents]
-        found = [it for it in nearby if tree.content(it) == text] or [it for it in nearby if it.name == key][:1]
-        values = parse_values(text, tree.name(found[0]) if found else source.file, 1)
-        return values if found else [replace(document, source=source.source) for document in values]
+            field = "stringData" if "stringData" in source.value else "data"
+            return releases.parse_embedded(source, f"{field}.{key}", text)
+        nearby = tree.below(files.locate(source.file).parent)
+        originals = [path for path in nearby if tree.content(path) == text.encode()]
+        originals += [path for path in nearby if path.name == key]
+        if not originals:
+            return releases.parse_embedded(source, "", text)
+        return releases.parse_values(text.encode(), tree.name(originals[0]), 1)
 
 
-def _post_render(spec: JsonObject, options: ReadOptions, rendered: Sequence[Document]) -> list[Document]:
-    """Apply the kustomize post-renderers and the common metadata, which do not reach the CRDs in ``crds``."""
-    skips_hooks, untouched, objects = spec.get("postRenderStrategy") == "nohooks", list[Document](), list[Document]()
+def _release_name(owner: Document) -> str:
+    spec = owner.value["spec"]
+    if name := string_at(spec, "releaseName"):
+        return name
+    name = f"{string_at(spec, 'targetNamespace')}-{string_at(owner.value, 'metadata', 'name')}".lstrip("-")
+    if len(name) > _MAX_NAME:
+        return f"{name[:40]}-{hashlib.sha256(name.encode()).hexdigest()[:12]}"
+    return name or "a"
+
+
+def _flags(spec: JsonObject) -> list[str]:
+    flags = [flag for field, flag in _INSTALL_FLAGS.items() if value_at(spec, "install", field) is True]
+    if value_at(spec, "test", "enable") is not True:
+        flags.append("--skip-tests")
+    if string_at(spec, "install", "crds") != "Skip":
+        flags.append("--include-crds")
+    return flags
+
+
+def _parameter_flag(reference: Json, path: str, text: str) -> str:
+    """Return the flag for an entry of ``valuesFrom`` that has a ``targetPath``."""
+    if reference.get("literal") is True:
+        return f"--set-literal={path}={text}"
+    if len(text) > 1 and text[0] == text[-1] and text[0] in "'\"":
+        return f"--set-string={path}={text[1:-1]}"
+    return f"--set={path}={text}"
+
+
+def _post_render(tree: Tree, spec: JsonObject, rendered: Sequence[Document]) -> list[Document]:
+    """Apply the kustomize post-renderers and the common metadata, which do not reach the CRDs in ``crds``.
+
+    Raises `DocumentError` if one fails. Flux always runs one, to add its labels, and that rejects a repeated object.
+    """
+    untouched = []
+    objects = []
     for document in rendered:
-        is_crd = is_in_crds_directory(document)
-        document.is_kept |= is_crd and string_at(spec, "upgrade", "crds") != "CreateReplace"
-        is_hook = skips_hooks and string_at(document.value, "metadata", "annotations", "helm.sh/hook")
-        (untouched if is_crd or is_hook else objects).append(document)
-    changes = [value_at(each, "kustomize") for each in items_at(spec, "postRenderers")]
-    for change in (*changes, {"commonMetadata": spec.get("commonMetadata")}):
-        if objects and (content := flux.patches(change)):
-            objects = kustomize.transform(objects, content, options)
+        if document.is_in_crds_directory:
+            document.is_kept |= string_at(spec, "upgrade", "crds") != "CreateReplace"
+            untouched.append(document)
+        elif _is_hook(document) and spec.get("postRenderStrategy") == "nohooks":
+            untouched.append(document)
+        else:
+            objects.append(document)
+    named = [item.value for item in objects if not _is_hook(item) and string_at(item.value, "metadata", "name")]
+    counts = Counter((string_at(value, "apiVersion"), display_name(value)) for value in named)
+    for (_, name), count in counts.items():
+        if count > 1:
+            raise DocumentError(f"the chart renders {name} {count} times, which Flux's post-renderer rejects", 1)
+    post_renderers = [value_at(entry, "kustomize") for entry in items_at(spec, "postRenderers")]
+    for post_renderer in (*post_renderers, {"commonMetadata": spec.get("commonMetadata")}):
+        if objects and (content := edits.patches_of(post_renderer)):
+            objects = builds.transform(tree, objects, content)
     return untouched + objects
+
+
+def _is_hook(document: Document) -> bool:
+    return bool(string_at(document.value, "metadata", "annotations", "helm.sh/hook"))

@@ -5,45 +5,50 @@ See https://fluxcd.io/flux/components/kustomize/kustomizations/.
 
 from __future__ import annotations
 
-import base64
-import binascii
+import glob
 import os
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Final
 
 from typing_extensions import override
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import items_at, string_at, value_at
-from crdkit.checkers.manifests import causes, documents, files, variables
-from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
-from crdkit.checkers.manifests.identity import GroupKind, display_name, group_kind
-from crdkit.checkers.manifests.origin import NO_OVERLAY, Origin, Overlay, Substitution, Tool
-from crdkit.checkers.manifests.renderers import repositories
-from crdkit.checkers.manifests.renderers.base import Build, Incomplete, Renderer, failure
-from crdkit.checkers.manifests.renderers.kustomize import builds as kustomize
-from crdkit.checkers.manifests.tree import Tree
-from crdkit.checkers.manifests.variables import OTHERS, UNKNOWN, substitute_all
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.checkers.manifests import documents, files
+from crdkit.checkers.manifests.documents import Document, Input, NoInput
+from crdkit.checkers.manifests.identity import GroupKind, group_kind
+from crdkit.checkers.manifests.origin import NO_OVERLAY, Assumption, Origin, Overlay, Substitution, Tool
+from crdkit.checkers.manifests.renderers import installation, repositories
+from crdkit.checkers.manifests.renderers.base import Build, Renderer, Stage, Task, deploys_others, failure
+from crdkit.checkers.manifests.renderers.flux import post_build, sources
+from crdkit.checkers.manifests.renderers.helm.releases import in_namespace
+from crdkit.checkers.manifests.renderers.kustomize import builds, edits
+from crdkit.checkers.manifests.renderers.kustomize import sources as kustomize
+from crdkit.checkers.manifests.tree import Inventory, Tree
+from crdkit.checkers.manifests.variables import VARIABLE, substitute_all
+from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _KIND: Final = GroupKind("kustomize.toolkit.fluxcd.io", "Kustomization")
-_NO_LIMITS: Final = "--load-restrictor=LoadRestrictionsNone"
-_SAME_NAMES: Final = {"targetNamespace": "namespace", "namePrefix": "namePrefix", "nameSuffix": "nameSuffix"}
+_SUFFIXES: Final = (".yaml", ".yml")
 
 
-class Flux(Renderer):
+class Kustomizations(Renderer):
     """Follows the Flux Kustomizations in the output of other builds, so that they have had their own patches."""
 
     def __init__(self, tree: Tree) -> None:
         super().__init__(tree)
         self._files: Sequence[Path] = ()
-        self._requested: list[tuple[Overlay, Path, JsonObject]] = []
-        self._may_lack_variables = False
-        """Whether the patches of a Kustomization that is not built give variables to others."""
-        self._unbuilt: list[Document] = []
+        self._requested: set[tuple[Overlay, Path, bytes]] = set()
+        self._areas: set[Path] = set()
+        """The directories that are Flux's: a file below one is deployed only if a Kustomization leads to it."""
+        self._may_deploy_more = False
+        """Whether a Kustomization may have been missed, or one of this repository has not been built."""
+        self._has_unknown_patches = False
+        """Whether a Kustomization that is not built has patches, which may change others."""
         self._unplaced: list[dict[str, str]] = []
         """The variables of the Kustomizations whose directories are unknown."""
 
@@ -54,215 +59,232 @@ class Flux(Renderer):
         return ()
 
     @override
-    def reserved(self) -> Iterable[Path]:
-        for path in self._files:
-            for value in filter(_is_kustomization, (document.value for document in self.tree.objects(path))):
-                if (directory := self._target(value, path)) and directory not in path.parents:
-                    yield from self._entries(directory)
+    def expected(self) -> Collection[Path]:
+        expected = set()
+        for document in filter(_is_kustomization, self.tree.objects(*self._files)):
+            has_variable = VARIABLE.search(string_at(document.value, "spec", "path"))
+            for directory in self._targets(document):
+                if not _is_in_own_path(self.tree, document, directory):
+                    expected.update(self._entries(directory))
+                    area = _area(_source_root(document, directory), directory)
+                    self._areas.update(filter(None, [area, directory if has_variable else None]))
+        return expected
 
     @override
-    def follow(self, objects: Sequence[Document]) -> Iterable[Build]:
-        for document in objects:
-            if _is_kustomization(document.value) and document.origin.substitution is Substitution.NEVER:
-                self.tree.mark(document, "Kustomization in a chart is not built")
-            elif _is_kustomization(document.value):
-                yield from self._follow(document)
+    def why_not_deployed(self, build: Build) -> Unchecked | None:
+        """Report a file that lies among those that Flux deploys, if all of them are known and it is not one."""
+        tree = self.tree
+        if self._areas.isdisjoint(build.file.parents) or deploys_others(tree, build):
+            return None
+        if self._may_deploy_more or not tree.is_whole or tree.built.of_kind("ResourceSet"):
+            return None
+        if tree.built.of_kind("Application") or tree.built.of_kind("ApplicationSet"):
+            return None
+        return Unchecked(Reason.NOT_DEPLOYED, "no Flux Kustomization leads to it")
 
     @override
-    def late_builds(self) -> Iterable[Build]:
-        """Report each path that was not built, now that the sources are known."""
-        while self._unbuilt:
-            document = self._unbuilt.pop()
-            spec = document.value["spec"]
-            source, path = repository(self.tree, document, spec.get("sourceRef")), string_at(spec, "path")
-            try:
-                root, directory = source.find(path)
-                if directory != root or not source.is_own:
-                    self.tree.mark(document, f"path not in the input: {path or './'}")
-            except Incomplete as error:
-                self.tree.mark(document, error.reason, warn=error.is_suspicious)
-            except NoInput as error:
-                yield from failure(self.tree, document, str(error), "spec.path")
+    def follow(self, document: Document) -> Iterable[Task]:
+        if not _is_kustomization(document):
+            return
+        is_bootstrap = any(_is_in_own_path(self.tree, document, directory) for directory in self._targets(document))
+        yield Task(Stage.BOOTSTRAP if is_bootstrap else Stage.FLUX, partial(self._builds, document), document)
 
     @override
     def finish(self, inputs: list[Input]) -> list[Input]:
         """Give the variables of the Kustomizations whose directories are unknown to all that Flux has not built."""
-        shared = _agreed(self._unplaced)
+        shared = post_build.agreed(self._unplaced)
         return substitute_all(inputs, shared | self.tree.options.variables, Substitution.POSSIBLE) if shared else inputs
 
-    def _follow(self, document: Document) -> Iterable[Build]:
-        tree, value, file, parent = self.tree, document.value, files.locate(document.file), document.origin
-        is_other = tree.options.follow_releases and repository(tree, document, value["spec"].get("sourceRef")).is_other
-        directory = None if is_other else self._target(value, file)
-        entries = self._entries(directory) if directory else []
-        if not entries:
-            tree.omitted[string_at(value, "spec", "path") or "./"] = "Flux path that is not built"
-            self._unbuilt += [document] if tree.options.follow_releases else []
-        if directory is None or directory in parent.ancestors or directory in file.parents:
-            self._unplaced += [] if is_other else [self._variables(value, parent.overlay) or {}]
-            self._may_lack_variables |= b"postBuild" in json.encode(value["spec"].get("patches"))
-            if entries and transformations(value["spec"], file.parent):
-                tree.mark(document, "patches are not applied: the Kustomization is in its own path")
+    def _builds(self, document: Document) -> Iterator[Build]:
+        tree = self.tree
+        spec = document.value["spec"]
+        if document.template:
+            self._may_deploy_more = True
+            raise NotChecked(Reason.NOT_RENDERED, "Kustomization in a chart")
+        for cause, _ in document.assumptions:
+            if cause.reason is Reason.NOT_DEPLOYED and tree.is_whole:
+                raise NotChecked(*cause)
+        source = sources.source_of(tree, document, spec.get("sourceRef"))
+        directories = [] if source.repository.is_other else self._targets(document, is_own=source.repository.is_own)
+        if not directories:
+            yield from self._report_unbuilt(document, source.repository)
             return
-        overlay = tree.overlay(file.parent) if parent.overlay == NO_OVERLAY else parent.overlay
-        if not entries or (request := (overlay, directory, value["spec"])) in self._requested:
+        # If a variable in the path has no value, the Kustomization is in one of the directories or may deploy any.
+        own = [path for path in directories if _is_in_own_path(tree, document, path)]
+        if set(directories).isdisjoint(document.origin.ancestors):
+            for directory in own or _without_bases(tree, directories):
+                variant = directory.name if len(own or directories) > 1 else ""
+                yield from self._build(document, directory, source.ignore, variant)
+
+    def _report_unbuilt(self, document: Document, repository: repositories.Repository) -> Iterator[Build]:
+        """Report why the path of a Kustomization is not built."""
+        spec = document.value["spec"]
+        path = string_at(spec, "path")
+        if not repository.is_other:
+            self._may_deploy_more |= not repository.other_revision
+            variables = post_build.PostBuild(self.tree, document, document.origin.overlay, None)
+            self._unplaced.append(variables.values(Inventory()))
+            self._has_unknown_patches |= b"Kustomization" in json.encode(spec.get("patches"))
+        if not self.tree.options.follow_releases:
+            raise NotChecked(Reason.PATH_NOT_IN_INPUT, path or "./")
+        try:
+            _, directory = repository.find(path)
+        except NoInput as error:
+            yield failure(document, str(error), "spec.path")
             return
-        self._requested.append(request)
-        resources = [str(path.parent if kustomize.is_kustomization(tree, path) else path) for path in entries]
-        content = {"resources": resources} | transformations(value["spec"], directory)
-        label, ancestors = tree.name(directory), (*parent.ancestors, directory)
-        options = ("Force=true",) if value["spec"].get("force") is True else ()
+        if self.tree.named.isdisjoint((directory, *directory.parents)) or not repository.is_own:
+            raise NotChecked(Reason.PATH_NOT_IN_INPUT, path or "./")
+        if any(files.locate(name) in (directory, *directory.parents) for name in self.tree.listing.skipped):
+            raise NotChecked(Reason.PATH_NOT_IN_INPUT, path)
+
+    def _build(self, document: Document, directory: Path, ignore: str, variant: str) -> Iterator[Build]:
+        tree = self.tree
+        spec = document.value["spec"]
+        overlay = _overlay(tree, document, directory)
+        if variant:
+            overlay = overlay._replace(variant=f"{overlay.variant} {variant}".strip())
+        request = overlay, directory, json.encode(spec, sort=True)
+        if request in self._requested:
+            return
+        self._requested.add(request)
+        is_ignored = sources.ignore_rule(tree, _source_root(document, directory), ignore)
+        ignored = list(filter(is_ignored, tree.below(directory)))
+        tree.ledger.skip(ignored, Reason.SOURCE_IGNORED)
+        inputs = self._sources(directory, spec, is_ignored)
+        options = ("ServerSideApply=true", "Force=true") if spec.get("force") is True else ("ServerSideApply=true",)
+        ancestors = (*document.origin.ancestors, directory)
+        label = tree.name(directory)
         origin = Origin(label, overlay, Substitution.POST_BUILD, ancestors, Tool.KUSTOMIZE_CONTROLLER, options)
-        build = kustomize.prepare(tree, kustomize.Sources(tree, entries[0], content), origin, _NO_LIMITS)
-        yield replace(build, owner=document, post_build=partial(self._substitute, value, overlay))
+        if inputs.files:
+            build = builds.prepare(tree, inputs, origin, [installation.NO_LOAD_RESTRICTIONS])
+            finish = partial(self._post_build, document, overlay, has_children=deploys_others(tree, build))
+            yield replace(build, passed_over=ignored, post_build=finish)
 
-    def _target(self, value: JsonObject, file: Path) -> Path | None:
-        """Return the local directory that the Flux Kustomization in ``file`` builds, or None if there is none.
+    def _sources(self, directory: Path, spec: JsonObject, is_ignored: Callable[[Path], bool]) -> kustomize.Sources:
+        """Return the inputs of the kustomization that Flux makes of a directory."""
+        tree = self.tree
+        entries = self._entries(directory, is_ignored)
+        changes = edits.changes_of(spec, directory)
+        if entries and entries[0].parent == directory and kustomize.is_kustomization(tree, entries[0]):
+            content = kustomize.read(tree, entries[0])
+            edited = edits.edited(content, changes) if content and changes else None
+            return kustomize.Sources(tree, entries[0], edited, is_ignored)
+        places = [path.parent if kustomize.is_kustomization(tree, path) else path for path in entries]
+        resources = [f"./{place.relative_to(directory).as_posix()}" for place in places]
+        file = next(directory / name for name in kustomize.FILE_NAMES if directory / name not in entries)
+        return kustomize.Sources(tree, file, {"resources": resources} | changes, is_ignored)
 
-        The root of its source is not stated anywhere, so the outermost fitting directory above is assumed.
+    def _post_build(
+        self, owner: Document, overlay: Overlay, inputs: list[Input], siblings: Inventory, *, has_children: bool
+    ) -> list[Input]:
+        self._may_deploy_more |= has_children and not any(documents.objects(inputs))
+        incomplete = None
+        if self._has_unknown_patches or not self.tree.is_whole:
+            incomplete = Unchecked(Reason.PART_OF_REPOSITORY)
+            inputs = [_maybe_with_namespace(item, incomplete) for item in inputs]
+        return post_build.PostBuild(self.tree, owner, overlay, incomplete).apply(inputs, siblings)
+
+    def _targets(self, document: Document, *, is_own: bool = False) -> list[Path]:
+        """Return the directories of the input that a Kustomization may build. A variable matches any name.
+
+        The root of its source is not stated anywhere, so the outermost fitting directory above it is assumed.
         """
-        path = os.path.normpath(string_at(value, "spec", "path").lstrip("/") or ".")
+        path = os.path.normpath(string_at(document.value, "spec", "path").lstrip("/") or ".")
+        file = files.locate(document.file)
         # An ExternalArtifact can rearrange directories, so a short path could match another one by chance.
-        is_rearranged = string_at(value, "spec", "sourceRef", "kind") == "ExternalArtifact" and os.sep not in path
-        if path == "." or "\0" in path or is_rearranged or file not in self.tree.listing.found:
-            return None
-        found = (root / path for root in repositories.roots(self.tree, file))
-        return next(map(files.real, filter(os.path.isdir, found)), None)
+        is_rearranged = string_at(document.value, "spec", "sourceRef", "kind") == "ExternalArtifact"
+        if (path == "." and not is_own) or (is_rearranged and os.sep not in path):
+            return []
+        pattern = "*".join(map(glob.escape, VARIABLE.sub("\n", path).split("\n")))
+        if not pattern.strip("*/"):
+            return []
+        found = repositories.directories(self.tree, file, pattern)
+        return [directory for directory in found if self._is_in_input(directory)]
 
-    def _entries(self, directory: Path) -> list[Path]:
-        """Return the kustomization in a directory, or else the manifests and kustomizations below it."""
-        prefix = f"{directory}{os.sep}"
-        below = [path for path in self._files if str(path).startswith(prefix)]
-        kustomizations = {path for path in below if kustomize.is_kustomization(self.tree, path)}
+    def _is_in_input(self, directory: Path) -> bool:
+        """Return whether all of a directory is in the input, and not just some of the files below it."""
+        is_listed = not self.tree.named.isdisjoint((directory, *directory.parents))
+        return is_listed or any(directory / name in self.tree.listing.found for name in kustomize.FILE_NAMES)
+
+    @cached_property
+    def _hidden_files(self) -> list[Path]:
+        """The hidden YAML files, which Flux reads like any other."""
+        skipped = self.tree.listing.skipped
+        names = [name for name, reason in skipped.items() if reason is Reason.HIDDEN and name.endswith(_SUFFIXES)]
+        return list(filter(files.is_file, map(files.locate, names)))
+
+    def _entries(self, directory: Path, is_ignored: Callable[[Path], bool] = lambda _: False) -> list[Path]:
+        """Return the kustomization in a directory, or else the YAML files and topmost kustomizations below it."""
+        tree = self.tree
+        for file in (directory / name for name in kustomize.FILE_NAMES):
+            if file in tree.listing.found and kustomize.is_kustomization(tree, file) and not is_ignored(file):
+                return [file]
+        hidden = [path for path in self._hidden_files if directory in path.parents]
+        below = [path for path in (*tree.below(directory), *hidden) if not is_ignored(path)]
+        kustomizations = {path for path in below if kustomize.is_kustomization(tree, path)}
         tops = {path.parent for path in kustomizations}
         return [
             path
             for path in below
-            if tops.isdisjoint(path.parent.parents if path in kustomizations else path.parents)
-            and (path in kustomizations or self.tree.has_manifests(path))
+            if (path in kustomizations and tops.isdisjoint(path.parent.parents))
+            or (path.suffix in _SUFFIXES and tops.isdisjoint(path.parents))
         ]
 
-    def _substitute(self, value: JsonObject, overlay: Overlay, inputs: list[Input]) -> list[Input]:
-        values = self._variables(value, overlay)
-        if values is None:
-            return inputs
-        inputs, post_build = substitute_all(inputs, values | self.tree.options.variables), value["spec"]["postBuild"]
-        # Without any variables, Flux does not substitute. An optional source may exist only in the cluster.
-        has_optional = any(value_at(it, "optional") is True for it in items_at(post_build, "substituteFrom"))
-        is_strict = (values or post_build.get("substituteStrategy") == "Always") and OTHERS not in values
-        if not (is_strict and self.tree.options.follow_releases) or has_optional:
-            return inputs
-        known = values.keys() | self.tree.options.variables.keys()
-        unset = [error for it in documents.objects(inputs) for error in _unset_variables(it, known)]
-        if self._may_lack_variables or not self.tree.is_whole:  # Another Kustomization may patch in more sources.
-            self.tree.warnings += [(file, str(error)) for file, error in unset]
-            return inputs
-        return inputs + unset
 
-    def _variables(self, value: JsonObject, overlay: Overlay) -> dict[str, str] | None:
-        """Return the variables of a Flux Kustomization, or None if it does not substitute."""
-        if not isinstance(post_build := value["spec"].get("postBuild"), dict):
-            return None
-        own, written = [it for it in self.tree.built if it.origin.overlay == overlay], self.tree.objects(*self._files)
-        found: dict[str, str] = {}
-        for reference in items_at(post_build, "substituteFrom"):
-            for objects in (own, self.tree.built, written):
-                if sources := [it.value for it in objects if _is_source(it.value, reference, value)]:
-                    found |= _agreed(map(data, sources))
-                    break
-            else:
-                if value_at(reference, "optional") is not True:
-                    found = {OTHERS: UNKNOWN}  # The cluster has this source, and it can override any earlier value.
-        found |= _strings(post_build.get("substitute"))
-        # The value of an encrypted or unresolved entry is unknown, but it still overrides earlier ones.
-        return {name: UNKNOWN if "ENC[" in it or "${" in it else it.replace("\n", "") for name, it in found.items()}
+def _is_kustomization(document: Document) -> bool:
+    return group_kind(document.value) == _KIND and isinstance(document.value.get("spec"), dict)
 
 
-def _is_kustomization(value: JsonObject) -> bool:
-    return group_kind(value) == _KIND and isinstance(value.get("spec"), dict)
-
-
-def _unset_variables(document: Document, known: Collection[str]) -> Iterable[Input]:
-    """Report the variables that make kustomize-controller fail the build, as it does by default from version 1.9."""
-    for name in sorted(each for each in document.unresolved or () if each not in known):
-        path = next((at for at, it in causes.scalars(document.value) if f"${{{name}" in str(it)), ())
-        message = f"{display_name(document.value)}: Flux has no value for ${{{name}}}; set it, or write $${{{name}}}"
-        yield Input(document.file, DocumentError(message, document.line(causes.field_path(path))))
-
-
-def find_object(tree: Tree, referrer: Document, reference: Json) -> Document | None:
-    """Return the built object that a reference names. Of several, it is the one that is deployed nearest to it."""
-    namespace = string_at(reference, "namespace") or string_at(referrer.value, "metadata", "namespace")
-    holder = {"metadata": {"namespace": namespace}}
-
-    def nearness(it: Document) -> tuple[bool, bool, int]:
-        is_same_namespace = string_at(it.value, "metadata", "namespace") == namespace
-        shared = {*Path(it.file).parents} & {*Path(referrer.file).parents}
-        return it.origin.overlay == referrer.origin.overlay, is_same_namespace, len(shared)
-
-    found = max((it for it in tree.built if _is_source(it.value, reference, holder)), key=nearness, default=None)
-    return variables.substitute(found, tree.options.variables) if found and found.unresolved is None else found
-
-
-def repository(tree: Tree, referrer: Document, reference: Json) -> repositories.Repository:
-    """Return the repository that the ``sourceRef`` of an object names."""
-    spec = source.value.get("spec") if (source := find_object(tree, referrer, reference)) else None
-    revisions = (string_at(spec, "ref", field) for field in ("commit", "name", "semver", "tag", "branch"))
-    is_git = string_at(reference, "kind") in ("GitRepository", "") and not value_at(spec, "include")
-    url, revision = string_at(spec, "url"), next(filter(None, revisions), "")
-    return repositories.Repository(tree, files.locate(referrer.file), url, revision, is_git=is_git)
-
-
-def transformations(spec: Json, directory: Path) -> JsonObject:
-    """Return the kustomize fields that a Flux Kustomization adds to the kustomization in ``directory``."""
-    fields: JsonObject = {name: spec[field] for field, name in _SAME_NAMES.items() if string_at(spec, field)}
-    components = [directory / name for name in items_at(spec, "components") if isinstance(name, str)]
-    optional = value_at(spec, "ignoreMissingComponents") is True
-    present = [str(path) for path in components if not optional or os.path.isdir(path)]  # noqa: PTH112
-    return fields | ({"components": present} if present else {}) | patches(spec)
-
-
-def patches(spec: Json) -> JsonObject:
-    """Return the kustomize fields for the ``images``, inline ``patches`` and ``commonMetadata`` in a spec."""
-    inline = [it for it in items_at(spec, "patches") if string_at(it, "patch")]
-    found = [{name: patch[name] for name in ("patch", "target") if name in patch} for patch in inline]
-    metadata = {name: _strings(value_at(spec, "commonMetadata", name)) for name in ("labels", "annotations")}
-    if metadata := {name: values for name, values in metadata.items() if values}:
-        patch = {"apiVersion": "v1", "kind": "Any", "metadata": {"name": "any"} | metadata}
-        found.append({"patch": json.encode(patch).decode(), "target": {"kind": ".*"}})
-    return {name: field for name, field in (("images", items_at(spec, "images")), ("patches", found)) if field}
-
-
-def _agreed(mappings: Iterable[Mapping[str, str]]) -> dict[str, str]:
-    """Merge sets of variables. Those that have different values become unknown."""
-    values: dict[str, set[str]] = {}
-    for mapping in mappings:
-        for name, text in mapping.items():
-            values.setdefault(name, set()).add(text)
-    return {name: min(texts) if len(texts) == 1 else UNKNOWN for name, texts in values.items()}
-
-
-def _is_source(value: JsonObject, reference: Json, kustomization: JsonObject) -> bool:
-    if value.get("kind") != string_at(reference, "kind"):
+def _is_in_own_path(tree: Tree, document: Document, directory: Path) -> bool:
+    """Return whether a Kustomization that no other one has built comes from the directory that it builds."""
+    if document.origin.tool is not Tool.UNKNOWN:
         return False
-    namespaces = {string_at(it, "metadata", "namespace") for it in (value, kustomization)} - {""}  # May be set later.
-    return string_at(value, "metadata", "name") == string_at(reference, "name") and len(namespaces) < 2
+    overlay = document.origin.overlay
+    place = (
+        files.locate(document.file).parent if overlay.is_plain else files.real(tree.working_directory / overlay.path)
+    )
+    return place.is_relative_to(directory)
 
 
-def data(source: JsonObject) -> dict[str, str]:
-    """Return the entries of a ConfigMap or Secret. Those that cannot be decoded are `UNKNOWN`."""
-    entries = _strings(source.get("data"))
-    if source["kind"] == "Secret":
-        entries = {name: _decode(text) for name, text in entries.items()} | _strings(source.get("stringData"))
-    return entries
+def _source_root(document: Document, directory: Path) -> Path:
+    """Return the directory that the path of a Kustomization is relative to, given where the path leads."""
+    path = Path(os.path.normpath(string_at(document.value, "spec", "path").lstrip("/") or "."))
+    return (directory, *directory.parents)[min(len(path.parts), len(directory.parents))]
 
 
-def _decode(text: str) -> str:
-    try:
-        return base64.b64decode(text, validate=True).decode()
-    except (binascii.Error, ValueError):
-        return UNKNOWN
+def _area(root: Path, directory: Path) -> Path | None:
+    """Return the second-level directory, such as ``apps/shop``, that a directory is in.
+
+    A first-level one, such as ``kubernetes``, often has files that are applied by hand too.
+    """
+    parts = directory.relative_to(root).parts
+    return root.joinpath(*parts[:2]) if len(parts) > 1 else None
 
 
-def _strings(value: Json) -> dict[str, str]:
-    return {name: text for name, text in value.items() if isinstance(text, str)} if isinstance(value, dict) else {}
+def _overlay(tree: Tree, document: Document, directory: Path) -> Overlay:
+    """Return the overlay of all that descends from the same first Kustomization."""
+    if _is_in_own_path(tree, document, directory):
+        return tree.overlay(directory)
+    if document.origin.overlay == NO_OVERLAY:
+        return tree.overlay(files.locate(document.file).parent)
+    return document.origin.overlay
+
+
+def _without_bases(tree: Tree, directories: Sequence[Path]) -> list[Path]:
+    """Return the directories that none of the others includes."""
+    if len(directories) == 1:
+        return list(directories)
+    included = set()
+    for file in (directory / name for directory in directories for name in kustomize.FILE_NAMES):
+        if file in tree.listing.found:
+            included |= {path.parent for path in kustomize.Sources(tree, file).kustomizations if path != file}
+    return [directory for directory in directories if directory not in included]
+
+
+def _maybe_with_namespace(item: Input, cause: Unchecked) -> Input:
+    """Record that an object without a namespace may get one from a patch to its Kustomization."""
+    file, document = item
+    if not isinstance(document, Document) or string_at(document.value, "metadata", "namespace"):
+        return item
+    assumption = Assumption(cause, in_namespace(document, "default").value)
+    return Input(file, replace(document, assumptions=(*document.assumptions, assumption)))

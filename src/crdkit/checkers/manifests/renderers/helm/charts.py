@@ -1,215 +1,232 @@
-"""Finds Helm charts and their dependencies in the checkout, or has Helm fetch them into the user's cache."""
+"""Finds Helm charts and their dependencies, and reads them into memory."""
 
 from __future__ import annotations
 
-import hashlib
+import io
 import os
-import re
-import shutil
-import tempfile
-import time
-from collections.abc import Callable
+import posixpath
+import tarfile
+import zlib
+from collections.abc import Iterator
 from functools import cached_property
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeAlias
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
-from crdkit.checkers.manifests import files
+from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import DocumentError, NoInput
-from crdkit.checkers.manifests.renderers import programs
-from crdkit.checkers.manifests.renderers.base import Incomplete
+from crdkit.checkers.manifests.renderers.helm import downloads
 from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
+Package: TypeAlias = dict[str, bytes]
+"""The files of a chart and its dependencies, by their paths."""
 CHART: Final = "Chart.yaml"
+VALUES: Final = "values.yaml"
 _MAX_CHARTS: Final = 200
-_RANGE_SECONDS: Final = 3600
-"""How long the chart that a version range selects is cached."""
-_EXACT: Final = re.compile(r"v?\d++\.\d++\.\d++(?:[-+][\w.+-]++)?|sha256:\w++")
-_LOOPBACK: Final = re.compile(r"oci://(?:localhost|127\.0\.0\.1|\[::1\])[:/]")
-_NOT_FOUND: Final = re.compile(r"not found in |: not found|(?i:could not locate a version)")
+_ALWAYS_IGNORED: Final = (".git", "/requirements.yaml", "/requirements.lock")
+"""The templates must not read the credentials in ``.git``. The requirements move to `CHART`."""
 
 
 class Chart:
     """The chart in a directory. ``files`` are all files and links below it, none of which may leave ``checkout``."""
 
     def __init__(self, tree: Tree, directory: Path, checkout: files.Checkout) -> None:
-        self.file, self.directory, self.checkout, self._tree = directory / CHART, directory, checkout, tree
+        self.directory = directory
+        self.file = directory / CHART
+        self.checkout = checkout
+        self._tree = tree
         self.files = [
             Path(parent, name)
             for parent, directories, names in os.walk(directory, followlinks=False)
             for name in (*names, *(name for name in directories if Path(parent, name).is_symlink()))
         ]
         self.metadata = self._read(CHART)
-        self.missing: dict[str, str] = {}
-        """Why each dependency that `parts` lacks is not available."""
+        self.unavailable: dict[str, Unchecked] = {}
+        """Why each of the chart's own dependencies is not in `dependencies`, by its name."""
 
     def _read(self, name: str) -> JsonObject:
-        if not (file := self.directory / name).is_file():
+        file = self.directory / name
+        if not file.is_file():
             return {}
         self.checkout.check(file)
         return next((document.value for document in self._tree.objects(file)), {})
 
     @cached_property
-    def parts(self) -> list[tuple[Path, Chart]]:
-        """The chart and the dependencies to add, each with its place in a copy. Raises `NoInput` or `DocumentError`."""
-        parts = [(Path(), self)]
-        for place, chart in parts:  # The list grows meanwhile.
-            parts += [(place / "charts" / f"dependency-{n}", it) for n, it in enumerate(chart.dependencies)]
-            self.missing |= chart.missing
+    def parts(self) -> list[tuple[str, Chart]]:
+        """The chart and its dependencies, each with its prefix in `package`. Raises `NoInput` or `DocumentError`."""
+        parts = [("", self)]
+        for prefix, chart in parts:  # The list grows meanwhile.
+            for number, dependency in enumerate(chart.dependencies):
+                parts.append((f"{prefix}charts/dependency-{number}/", dependency))
             if len(parts) > _MAX_CHARTS:
                 raise NoInput(f"the chart's dependencies form a cycle, or are more than {_MAX_CHARTS}")
         return parts
 
-    @cached_property
-    def templates(self) -> bytes:
-        """The text of the templates of all `parts`."""
-        found = (file for _, chart in self.parts for file in chart.files if "templates" in file.parts)
-        return b"".join(self._tree.content(file) for file in found if file.is_file())
+    @property
+    def missing(self) -> dict[str, Unchecked]:
+        """Why each dependency that `parts` lacks is not available, by its name."""
+        return {name: cause for _, chart in self.parts for name, cause in chart.unavailable.items()}
 
     @property
-    def has_crds(self) -> bool:
-        """Whether the chart may install CRDs."""
-        has_directory = any((chart.directory / "crds").is_dir() for _, chart in self.parts)
-        return has_directory or b"kind: CustomResourceDefinition" in self.templates
+    def declared(self) -> list[JsonObject]:
+        """The entries of ``dependencies``."""
+        return items_at(self._read("requirements.yaml") or self.metadata, "dependencies")
 
     @cached_property
     def dependencies(self) -> list[Chart]:
         """The dependencies that ``charts`` lacks, in their locked versions. Raises `NoInput` or `DocumentError`."""
         self._check_links()
         locked = items_at(self._read("Chart.lock") or self._read("requirements.lock"), "dependencies")
-        versions = {string_at(entry, "name"): string_at(entry, "version") for entry in locked}
+        locked_versions = {string_at(entry, "name"): string_at(entry, "version") for entry in locked}
         present = [entry.name for entry in self.directory.glob("charts/*")]
         present += [string_at(self._read(f"charts/{name}/{CHART}"), "name") for name in present]
         found = []
-        for entry in self._declared():
-            name, repository, version = (string_at(entry, key) for key in ("name", "repository", "version"))
-            if any(_is_chart_named(name, each) for each in present):
+        for entry in self.declared:
+            name = string_at(entry, "name")
+            if any(_is_chart_named(name, other) for other in present):
                 continue
             try:
-                if repository.startswith("file://"):
-                    found.append(local(self._tree, self.directory / repository.removeprefix("file://"), self.checkout))
-                else:
-                    version = version if _EXACT.fullmatch(version) else versions.get(name, version)
-                    found.append(remote(self._tree, repository, name, version))
-            except Incomplete as error:
-                self.missing[name] = error.reason
+                found.append(self._dependency(entry, locked_versions))
+            except NotChecked as error:
+                cause = error.record
+                self.unavailable[name] = Unchecked(Reason.MISSING_DEPENDENCY, cause.detail, cause.message)
         return list(dict.fromkeys(found))
 
-    def _declared(self) -> list[JsonObject]:
-        return items_at(self._read("requirements.yaml") or self.metadata, "dependencies")
+    def _dependency(self, entry: JsonObject, locked_versions: dict[str, str]) -> Chart:
+        name = string_at(entry, "name")
+        repository = string_at(entry, "repository")
+        version = string_at(entry, "version")
+        if repository.startswith("file://"):
+            return local(self._tree, self.directory / repository.removeprefix("file://"), self.checkout)
+        if not downloads.is_exact(version):
+            version = locked_versions.get(name, version)
+        return remote(self._tree, repository, name, version)
 
     def _check_links(self) -> None:
         """Raise `NoInput` if a link would let the templates read a file outside the checkout, or may be a cycle."""
-        pending, seen = [file for file in self.files if file.is_symlink()], set[Path]()
-        own = len(pending)
+        pending = [file for file in self.files if file.is_symlink()]
+        own_links = len(pending)
+        seen = set()
         for index, link in enumerate(pending):  # The list grows meanwhile.
             self.checkout.check(link)
-            if (target := files.real(link)) in seen and index >= own:
+            target = files.real(link)
+            if target in seen and index >= own_links:
                 raise NoInput(f"the link {link.name} leads to a directory that the chart has already")
             if target.is_dir() and target not in seen:
                 seen.add(target)
                 pending += [entry for entry in target.rglob("*") if entry.is_symlink()]
 
     @cached_property
-    def needs_copy(self) -> bool:
-        """Whether Helm must get a `copy`, for its dependencies or because the templates could read ``.git``."""
-        has_links = any(file.is_symlink() or ".git" in file.parts for file in self.files)
-        return bool(self.parts[1:] or self.missing or has_links)
+    def package(self) -> Package:
+        """What Helm would load, with packaged dependencies unpacked. Raises `NoInput` or `DocumentError`."""
+        package = {}
+        size = 0
+        pending = [chart.own_files(prefix) for prefix, chart in self.parts]
+        for contents in pending:  # The list grows meanwhile.
+            for name, content in contents:
+                size += len(content)
+                if size > documents.MAX_BYTES or len(pending) > _MAX_CHARTS:
+                    raise NoInput(f"the chart is larger than {documents.MAX_BYTES} bytes, or has too many dependencies")
+                if _is_packaged_dependency(name):
+                    pending.append(_unpack(name, content))
+                else:
+                    package[name] = content
+        return package
 
-    def copy(self, target: Path, rewrite: Callable[[bytes], bytes] = bytes) -> Path:
-        """Copy the chart with the available dependencies, and ``rewrite`` its templates. Raises `OSError`."""
-        for place, chart in self.parts:
-            chart.copy_files(target / place)
-        for file in filter(Path.is_file, target.glob("**/templates/**/*")) if rewrite is not bytes else ():
-            file.write_bytes(rewrite(file.read_bytes()))
-        return target
+    def own_files(self, prefix: str) -> Iterator[tuple[str, bytes]]:
+        """Yield the files that ``helm package`` would take, with only the available dependencies declared."""
+        from pathspec import GitIgnoreSpec  # noqa: PLC0415 (most runs have no charts)
 
-    def copy_files(self, target: Path) -> None:
-        """Copy the files that ``helm package`` would, and declare only the available dependencies."""
-        from pathspec import GitIgnoreSpec  # noqa: PLC0415 (most charts need no copy)
-
-        text = self._tree.content(file) if (file := self.directory / ".helmignore").is_file() else b""
-        patterns = [line for line in text.decode(errors="replace").splitlines() if not set(line) & set("!\\[")]
-        ignored = GitIgnoreSpec.from_lines([*patterns, ".git", "/requirements.yaml", "/requirements.lock"])
-
-        def ignore(parent: str, names: list[str]) -> list[str]:
+        ignore_file = self.directory / ".helmignore"
+        text = self._tree.content(ignore_file).decode(errors="replace") if ignore_file.is_file() else ""
+        # Helm gets the file too, and applies the patterns whose meaning differs from git's.
+        patterns = [line for line in text.splitlines() if set(line).isdisjoint("!\\[")]
+        ignored = GitIgnoreSpec.from_lines([*patterns, *_ALWAYS_IGNORED])
+        for parent, directories, names in os.walk(self.directory, followlinks=True):
             place = Path(parent).relative_to(self.directory)
-            paths = {name: (place / name).as_posix() + "/" * Path(parent, name).is_dir() for name in names}
-            return [name for name, path in paths.items() if ignored.match_file(path)]
+            directories[:] = [name for name in directories if not ignored.match_file(f"{(place / name).as_posix()}/")]
+            for name in names:
+                path = (place / name).as_posix()
+                if not ignored.match_file(path) and files.is_file(Path(parent, name)):
+                    yield prefix + path, self._tree.raw_content(Path(parent, name))
+        available = [entry for entry in self.declared if string_at(entry, "name") not in self.unavailable]
+        if available != items_at(self.metadata, "dependencies"):
+            yield prefix + CHART, json.encode(self.metadata | {"dependencies": available})
 
-        shutil.copytree(self.directory, target, ignore=ignore)
-        kept = [entry for entry in self._declared() if string_at(entry, "name") not in self.missing]
-        is_changed = kept != items_at(self.metadata, "dependencies")
-        text = json.encode(self.metadata | {"dependencies": kept}) if is_changed else self._tree.content(self.file)
-        (target / CHART).write_bytes(text)
+    @cached_property
+    def templates(self) -> bytes:
+        """The text of all templates in `package`."""
+        return b"\n".join(content for name, content in self.package.items() if is_template(name))
+
+    @property
+    def has_crds(self) -> bool:
+        """Whether the chart may install CRDs."""
+        has_directory = any("/crds/" in f"/{name}" for name in self.package)
+        return has_directory or b"kind: CustomResourceDefinition" in self.templates
+
+
+def is_template(name: str) -> bool:
+    """Return whether a path in a package is that of a template."""
+    return "/templates/" in f"/{name}"
+
+
+def _is_packaged_dependency(name: str) -> bool:
+    directories = name.split("/")[:-1]
+    return name.endswith(".tgz") and len(directories) % 2 == 1 and set(directories[::2]) == {"charts"}
+
+
+def _unpack(name: str, data: bytes) -> Iterator[tuple[str, bytes]]:
+    """Yield the files of a packaged chart, in a directory that takes its place. Raises `NoInput`."""
+    try:
+        with tarfile.open(fileobj=io.BytesIO(data)) as archive:
+            for member in archive:
+                path = posixpath.normpath(member.name.replace("\\", "/").partition("/")[2] or ".")
+                if member.offset_data + member.size > documents.MAX_BYTES or path.startswith(("/", "..")):
+                    raise NoInput(f"{name} is too large, or has a path that leads out of it")
+                if member.isfile() and (file := archive.extractfile(member)):
+                    yield f"{name}.unpacked/{path}", file.read()
+    except (OSError, EOFError, tarfile.TarError, zlib.error) as error:
+        raise NoInput(f"cannot unpack {name}: {error}") from error
 
 
 def local(tree: Tree, directory: Path, checkout: files.Checkout) -> Chart:
-    """Return the chart in a directory of a checkout. Raises `Incomplete` if there is none, or `NoInput`."""
+    """Return the chart in a directory of a checkout. Raises `NotChecked` if there is none, or `NoInput`."""
     if not (checkout.contains(directory) and files.is_file(directory / CHART)):
-        raise Incomplete(f"chart not in the checkout: {directory.name}")
-    if (directory := files.real(directory)) not in tree.charts:
-        tree.charts[directory] = Chart(tree, directory, checkout)
-    return tree.charts[directory]  # type: ignore[no-any-return]
+        raise NotChecked(Reason.PATH_NOT_IN_CHECKOUT, f"{directory.name}/{CHART}")
+    directory = files.real(directory)
+    return tree.once((Chart, directory), lambda: Chart(tree, directory, checkout))
 
 
 def remote(tree: Tree, repository: str, name: str, version: str, *, is_insecure: bool = False) -> Chart:
     """Return a chart from a Helm or OCI repository. ``version`` may be a range, or in OCI a digest.
 
-    Raises `DocumentError` if the repository lacks it, and `Incomplete` if it cannot be fetched for another reason.
+    Raises `DocumentError` if the repository lacks it, and `NotChecked` if it cannot be fetched for another reason.
     """
-    place = f"{repository.rstrip('/')}/{name}"
+    reference = downloads.Reference(repository, name, version, is_insecure)
+    if "${" in reference.place + version:
+        raise NotChecked(Reason.VARIABLE, f"{reference.place} {version}")
     if not repository.startswith(("https://", "http://", "oci://", "@", "alias:")):  # Others would need a plugin.
-        raise Incomplete(f"chart not in a Helm or OCI repository: {place}")
-    if "${" in place + version:
-        raise Incomplete(f"variable without a value: {place} {version}")
+        raise NotChecked(Reason.CHART_NOT_FETCHED, f"{reference.place.lstrip('/')} is not in a Helm or OCI repository")
     if not tree.options.allow_remote:
-        raise Incomplete(f"chart needs --allow-remote: {place}")
-    if (key := (place, version)) not in tree.charts:
-        arguments = [f"--version={version}", "--", re.sub("^(@|alias:)", "", place)]
-        if repository.startswith("http"):
-            arguments = [f"--repo={repository}", *arguments[:2], name]
-        elif version.startswith("sha256:"):
-            arguments = ["--", f"{place}@{version}"]
-        arguments = ["--plain-http", *arguments] if is_insecure or _LOOPBACK.match(place) else arguments
+        raise NotChecked(Reason.REMOTE_CHART, reference.place)
+
+    def fetch() -> Path | Exception:
         try:
-            tree.charts[key] = _cached(key, arguments)
-        except (DocumentError, OSError) as error:
-            tree.charts[key] = str(error)
-    if isinstance(result := tree.charts[key], Path):
-        return local(tree, result, files.Checkout(result, is_repository=True))
-    if _NOT_FOUND.search(result):
-        raise DocumentError(result, 1)
-    raise Incomplete(f"chart not fetched: {result}", is_suspicious=True)
+            return downloads.fetch(tree.cache, reference)
+        except (DocumentError, NotChecked) as error:
+            return error
 
-
-def _cached(key: tuple[str, str], arguments: list[str]) -> Path:
-    """Return the directory of a chart in the cache, after running ``helm pull`` if it is not there."""
-    import platformdirs  # noqa: PLC0415 (start-up time)
-
-    period = 0 if _EXACT.fullmatch(key[1]) else int(time.time() // _RANGE_SECONDS)
-    cache = platformdirs.user_cache_path("crdkit", appauthor=False, ensure_exists=True) / "charts"
-    target = cache / f"{hashlib.sha256(json.encode(key)).hexdigest()[:32]}-{period}"
-    if not target.exists():
-        cache.mkdir(exist_ok=True)
-        with tempfile.TemporaryDirectory(dir=cache) as temporary:
-            command = ["helm", "pull", "--untar", f"--untardir={temporary}/chart", f"--destination={temporary}"]
-            try:
-                # A URL in the repository's index could otherwise make Helm run a plugin.
-                programs.run([*command, *arguments], allow_remote=True, HELM_PLUGINS=f"{temporary}/none")
-            except DocumentError as error:
-                raise DocumentError(str(error).replace(f"{temporary}{os.sep}", ""), 1) from error
-            for chart in Path(temporary).glob(f"chart/*/{CHART}") if not target.exists() else ():
-                chart.parent.rename(target)
-        for stale in cache.glob(f"{target.name.partition('-')[0]}-*"):
-            if stale != target:
-                shutil.rmtree(stale, ignore_errors=True)
-    return target
+    result = tree.once(reference, fetch)
+    if isinstance(result, Exception):
+        raise result
+    return local(tree, result, files.Checkout(result, is_repository=True))
 
 
 def _is_chart_named(name: str, entry: str) -> bool:
     """Return whether an entry of a ``charts`` directory, such as ``redis`` or ``redis-1.2.3.tgz``, is this chart."""
-    version = entry.removeprefix(f"{name}-") if entry.startswith(f"{name}-") and entry.endswith(".tgz") else ""
-    return entry == name or version.removeprefix("v")[:1].isdecimal()
+    if entry.startswith(f"{name}-") and entry.endswith(".tgz"):
+        return entry.removeprefix(f"{name}-").removeprefix("v")[:1].isdecimal()
+    return entry == name

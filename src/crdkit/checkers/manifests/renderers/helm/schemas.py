@@ -1,62 +1,150 @@
-"""Finds the references in a chart's ``values.schema.json`` files that Helm must not follow."""
+"""Makes each ``values.schema.json`` of a chart self-contained, so that Helm reads no other file and no URL."""
 
 from __future__ import annotations
 
-import io
 import os
 import re
-import tarfile
-import zlib
-from collections.abc import Iterator
-from functools import lru_cache
-from pathlib import Path
+from functools import partial
 from typing import Final
-from urllib.parse import unquote, urljoin, urlsplit
+from urllib.parse import unquote, urldefrag, urljoin, urlsplit
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.checkers.manifests import causes, documents
-from crdkit.checkers.manifests.renderers.helm.charts import Chart
+from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.apimachinery.patch.json_patch import split_pointer
+from crdkit.checkers.manifests import causes, sources
+from crdkit.checkers.manifests.documents import NoInput
+from crdkit.checkers.manifests.renderers.helm.charts import Chart, Package
+from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
-_NAMES: Final = ("values.schema.json", ".tgz")
+SCHEMA: Final = "values.schema.json"
 _REFERENCES: Final = ("$ref", "$dynamicRef", "$recursiveRef", "$schema", "$id", "id")
+_IDENTITY: Final = ("$id", "$schema")
+_BUNDLE: Final = "x-remote-schemas"
+_CONDITIONS: Final = ("oneOf", "not", "if")
+"""The keywords under which a schema that accepts more can make the whole accept less."""
 _LOOPBACK: Final = re.compile(r"localhost|127\..*+|[^:]*+:.*+")
 """The hosts for which Go uses no proxy, so that `programs.run` cannot keep Helm from them."""
-_MAX_NESTING: Final = 5
+_MAX_BUNDLED: Final = 2000
 
 
-@lru_cache(maxsize=16)
-def unsafe_reference(chart: Chart, *, allow_remote: bool) -> str:
-    """Return a reference to a local file or, unless ``allow_remote``, to this machine, or else an empty string."""
-    own = (file for _, part in chart.parts for file in part.files)
-    paths = [it for file in own for it in (file.rglob("*") if file.is_dir() else [file]) if it.name.endswith(_NAMES)]
+def is_schema(name: str) -> bool:
+    """Return whether a path in a package is that of a schema."""
+    return name.rpartition("/")[2] == SCHEMA
+
+
+def prepared(tree: Tree, chart: Chart) -> tuple[Package, list[Unchecked]]:
+    """Return the package of a chart with self-contained schemas, and why parts of them are not used."""
+    return tree.once((prepared, chart.directory), partial(_prepare, tree, chart))
+
+
+def _prepare(tree: Tree, chart: Chart) -> tuple[Package, list[Unchecked]]:
+    package = dict(chart.package)
+    unchecked = []
+    for name, content in chart.package.items():
+        if not (is_schema(name) and content.strip()):
+            continue
+        try:
+            bundler = _Bundler(tree, json.decode(content))
+            package[name] = json.encode(bundler.bundle())
+            unchecked += bundler.unavailable
+        except json.JsonError:
+            package[name] = b"{"  # Helm rejects it, without following a reference that only its parser would find.
+        except NotChecked as error:
+            del package[name]
+            unchecked.append(error.record)
+        except (ValueError, RecursionError) as error:
+            del package[name]
+            unchecked.append(Unchecked(Reason.UNUSABLE_SCHEMA, name, str(error)))
+    return package, list(dict.fromkeys(unchecked))
+
+
+class _Bundler:
+    """Copies the remote parts of one schema into it. A part that is not available accepts any value."""
+
+    def __init__(self, tree: Tree, schema: Json) -> None:
+        self.unavailable: list[Unchecked] = []
+        self._tree = tree
+        self._schema = schema
+        self._base = string_at(schema, "$id")
+        identifiers = (str(value) for path, value in causes.scalars(schema) if path[-1:] == ("$id",))
+        self._own_urls = {urldefrag(urljoin(self._base, identifier)).url for identifier in identifiers}
+        self._numbers: dict[str, int] = {}
+        self._parts: dict[str, Json] = {}
+
+    def bundle(self) -> Json:
+        """Return the self-contained schema. Raises `NotChecked` if it must not be used."""
+        schema = self._visit(self._schema, self._base, is_remote=False)
+        if self._parts:
+            schema[_BUNDLE] = self._parts
+        for path, value in causes.scalars(schema):
+            if path and path[-1] in _REFERENCES and _is_unsafe(str(value)):
+                raise NotChecked(Reason.UNUSABLE_SCHEMA, str(value))
+        text = json.encode(schema)
+        if self.unavailable and any(f'"{keyword}":'.encode() in text for keyword in _CONDITIONS):
+            raise NotChecked(*self.unavailable[0])
+        return schema
+
+    def _visit(self, value: Json, base: str, *, is_remote: bool) -> Json:
+        if isinstance(value, list):
+            return [self._visit(item, base, is_remote=is_remote) for item in value]
+        if not isinstance(value, dict):
+            return value
+        result: dict[str, Json] = {}
+        for name, item in value.items():
+            if name == "$ref" and isinstance(item, str):
+                result |= self._reference(item, base)
+            elif name == "$schema" and isinstance(item, str) and urlsplit(item).hostname != "json-schema.org":
+                continue  # Helm would download it.
+            elif not (is_remote and name in _IDENTITY and isinstance(item, str)):
+                result[name] = self._visit(item, base, is_remote=is_remote)
+        return result
+
+    def _reference(self, reference: str, base: str) -> dict[str, str]:
+        """Return the entry that takes the place of a ``$ref``."""
+        target = urljoin(base, reference)
+        url, fragment = urldefrag(target)
+        is_built_in = urlsplit(url).hostname == "json-schema.org"
+        if not url.startswith(("https://", "http://")) or url in self._own_urls or is_built_in:
+            return {"$ref": reference}
+        if target not in self._numbers:
+            if len(self._numbers) > _MAX_BUNDLED:
+                raise NotChecked(Reason.UNUSABLE_SCHEMA, f"it has more than {_MAX_BUNDLED} remote parts")
+            number = self._numbers[target] = len(self._numbers)
+            self._parts[str(number)] = self._visit(self._resolve(url, fragment), url, is_remote=True)
+        return {"$ref": f"#/{_BUNDLE}/{self._numbers[target]}"}
+
+    def _resolve(self, url: str, fragment: str) -> Json:
+        part = self._tree.once((_download, url), partial(_download, self._tree, url))
+        if isinstance(part, Unchecked):
+            self.unavailable.append(part)
+            return {}
+        try:
+            if fragment and not fragment.startswith("/"):
+                raise KeyError(fragment)
+            for token in split_pointer(unquote(fragment)):
+                part = part[int(token) if isinstance(part, list) else token]
+        except (LookupError, TypeError, ValueError):
+            self.unavailable.append(Unchecked(Reason.UNUSABLE_SCHEMA, f"{url}#{fragment}", "no such part was found"))
+            return {}
+        return part
+
+
+def _download(tree: Tree, url: str) -> Json:
+    """Return the schema at a URL, or an `Unchecked`."""
+    if not tree.options.allow_remote:
+        return Unchecked(Reason.REMOTE_SCHEMA, url)
     try:
-        for file in filter(Path.is_file, paths):
-            for schema in _schemas(file.name, documents.read_bytes(str(file)), _MAX_NESTING):
-                for path, value in causes.scalars(json.decode(schema)):
-                    if path and path[-1] in _REFERENCES and _is_unsafe(str(value), allow_remote=allow_remote):
-                        return str(value)
-    except (ValueError, OSError, EOFError, tarfile.TarError, zlib.error) as error:
-        return f"unreadable: {error}"
-    return ""
+        return json.decode(tree.cache.download(url, sources.download))
+    except (NoInput, json.JsonError) as error:
+        return Unchecked(Reason.UNUSABLE_SCHEMA, message=str(error))
 
 
-def _schemas(name: str, data: bytes, depth: int) -> Iterator[bytes]:
-    """Yield a schema, or those in a packaged chart. Raises `ValueError` if that is too large."""
-    if not name.endswith(".tgz"):
-        yield from filter(None, [data.strip()])
-        return
-    with tarfile.open(fileobj=io.BytesIO(data)) as archive:
-        for member in archive:
-            if not depth or member.offset_data + member.size > documents.MAX_BYTES:
-                raise ValueError(f"{name} is too large")
-            inner = os.path.normpath(member.name)
-            if member.isfile() and inner.endswith(_NAMES) and (file := archive.extractfile(member)):
-                yield from _schemas(inner, file.read(), depth - 1)
-
-
-def _is_unsafe(reference: str, *, allow_remote: bool) -> bool:
+def _is_unsafe(reference: str) -> bool:
+    """Return whether a reference may lead to a local file or to this machine."""
     url = urlsplit(urljoin("file:///", reference))
-    if _LOOPBACK.fullmatch(url.hostname or "") and not allow_remote:
+    if _LOOPBACK.fullmatch(url.hostname or ""):
         return True
     # Helm resolves a relative reference from the root directory, unless it is to a part of the same schema.
     top = os.path.normpath(unquote(url.path)).strip("/").partition("/")[0]

@@ -1,4 +1,4 @@
-"""Renders the Helm charts in a repository, and traces the objects back to their templates."""
+"""Renders the charts that no release deploys, with the values that the repository has for them."""
 
 from __future__ import annotations
 
@@ -7,8 +7,9 @@ import itertools
 import os
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Final
 
@@ -16,17 +17,26 @@ from typing_extensions import override
 
 from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
-from crdkit.checkers.manifests.origin import Origin, Substitution, Tool
-from crdkit.checkers.manifests.renderers.base import Build, Renderer, failed_build
-from crdkit.checkers.manifests.renderers.helm.charts import CHART, Chart
-from crdkit.checkers.manifests.renderers.helm.template import Release, Rendering, is_in_crds_directory
-from crdkit.checkers.manifests.tree import Tree, at_start_of
+from crdkit.checkers.manifests.origin import Assumption, Origin, Overlay, Substitution, Tool
+from crdkit.checkers.manifests.renderers import plain
+from crdkit.checkers.manifests.renderers.base import Build, Renderer, Stage, Task, at_line, failed_build
+from crdkit.checkers.manifests.renderers.helm import charts, releases, template
+from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart
+from crdkit.checkers.manifests.renderers.helm.rendering import Release, Rendering
+from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 
-_RELEASE_KIND: Final = re.compile(rb"kind\"?: *+[\"']?(?:Application|HelmRelease)\b")
+_RELEASE_KIND: Final = re.compile(rb"kind\"?: *+[\"']?(?:Application|ApplicationSet|HelmRelease)\b")
+_RELEASE_KINDS: Final = ("Application", "ApplicationSet", "HelmRelease")
+_TEST_VALUES: Final = "ci/*-values.yaml"
+"""The value files that chart-testing installs a chart with."""
+_OTHER_VALUES: Final = ("values[-._]*.y*ml", "*[-._]values.y*ml", "values/*.y*ml")
+_EXAMPLE_VALUES: Final = ("ci/*.y*ml", "example*/*values*.y*ml")
+"""Value files that nothing installs the chart with, but which show what it may need."""
 
 
 class Helm(Renderer):
-    """Claims the files of charts, and renders each chart once with each set of values, unless a release has."""
+    """Claims the files of charts, and renders each chart once with each set of values."""
 
     marker_files = (CHART,)
 
@@ -34,105 +44,209 @@ class Helm(Renderer):
         super().__init__(tree)
         self._charts: list[Chart] = []
         self._claimed: set[Path] = set()
-        self._deploying: set[Chart] = set()
-        """The charts with releases among their templates."""
+        self._deploying: dict[Chart, bytes] = {}
+        """The charts with releases among their templates, each with the text of those."""
 
     @override
     def claim(self, paths: Sequence[Path]) -> Collection[Path]:
         """Take the files of charts. Raises `NoInput` if value files are missing."""
-        offered, tree = set(paths), self.tree
+        tree = self.tree
+        offered = set(paths)
         for path in sorted(paths, key=lambda path: len(path.parts)):  # A chart claims its subcharts.
             if path.name == CHART and path not in self._claimed:
-                self._charts.append(chart := Chart(tree, path.parent, tree.scope(path).checkout))
+                chart = charts.local(tree, path.parent, tree.scope(path).checkout)
+                self._charts.append(chart)
                 self._claimed.update(file for file in chart.files if file in offered and self._is_part_of(chart, file))
-        for pattern in tree.options.helm_values if self._charts and not tree.options.is_base else ():
-            if not any(self._value_sets(chart, [pattern]) for chart in self._charts):
-                raise NoInput(f"--helm-values {pattern} matches no file")
+        if self._charts and not tree.options.is_base:
+            for pattern in tree.options.helm_values:
+                if not any(self._requested_values(chart, [pattern]) for chart in self._charts):
+                    raise NoInput(f"--helm-values {pattern} matches no file")
         return self._claimed
 
     def _is_part_of(self, chart: Chart, path: Path) -> bool:
         """Return whether a file belongs to the chart above it, unlike an example, and record why it may be unused."""
         tree = self.tree
-        if path.relative_to(chart.directory).parts[0] in ("templates", "crds", "charts"):
-            tree.skip([path], "renders nothing with these values")
-            self._deploying.update([chart] if _RELEASE_KIND.search(tree.content(path)) else ())
-            return True
-        is_template = b"{{" in tree.content(path)
-        is_complete = not is_template and (path.stem.lower() == "kustomization" or tree.has_manifests(path))
-        if path != chart.file and (path.name == CHART or is_complete):
+        place = path.relative_to(chart.directory)
+        content = tree.content(path)
+        if place.parts[0] in ("templates", "crds", "charts"):
+            reason = Reason.RENDERS_NOTHING
+            if _RELEASE_KIND.search(content):
+                self._deploying[chart] = self._deploying.get(chart, b"") + content
+        elif path == chart.file:
+            reason = Reason.NOT_BUILT
+        elif path.name == CHART or (b"{{" not in content and _is_deployable(tree, path)):
             return False
-        tree.skip([path], "not a manifest")
+        elif any(Path("/", place).match(f"/{pattern}") for pattern in (*_OTHER_VALUES, *_EXAMPLE_VALUES)):
+            reason = Reason.UNUSED_VALUES
+        else:
+            reason = Reason.NOT_A_MANIFEST
+        is_library = chart.metadata.get("type") == "library"
+        tree.ledger.skip([path], Reason.LIBRARY_CHART if is_library else reason)
         return True
 
     @override
-    def late_builds(self) -> Iterable[Build]:
-        """Render the charts, which see the CRDs of other builds. Those that may deploy other charts come first."""
-        while self._charts:
-            charts = [chart for chart in self._charts if chart in self._deploying][:1] or self._charts
-            self._charts = [chart for chart in self._charts if chart not in charts]
-            if builds := [build for chart in sorted(charts, key=lambda it: it.file) for build in self._builds(chart)]:
-                return builds
-        return ()
+    def tasks(self) -> Iterable[Task]:
+        for chart in sorted(self._charts, key=lambda chart: chart.file):
+            if chart.metadata.get("type") != "library":
+                yield Task(self._stage(chart), partial(self._builds, chart))
+
+    def _stage(self, chart: Chart) -> Stage:
+        if chart not in self._deploying:
+            return Stage.CHART
+        is_named = partial(_has_path, b"/" + os.fsencode(chart.directory.name))
+        is_nested = any(is_named(text) for other, text in self._deploying.items() if other is not chart)
+        return Stage.NESTED_CHART if is_nested else Stage.ROOT_CHART
+
+    @cached_property
+    def _dependencies(self) -> set[Chart]:
+        """The charts that other charts of the input depend on, and give their values to."""
+        found: set[Chart] = set()
+        for chart in self._charts:
+            with suppress(NoInput, DocumentError):  # The chart's own build reports it.
+                found.update(part for _, part in chart.parts[1:])
+        return found
 
     def _builds(self, chart: Chart) -> list[Build]:
-        tree = self.tree
-        if chart.metadata.get("type") == "library":
-            tree.reasons |= dict.fromkeys(self._claimed.intersection(chart.files), "library chart")
-            return []
-        value_sets = self._value_sets(chart, tree.options.helm_values)
-        is_deployed = chart.directory in tree.deployed and chart.directory not in tree.named
         try:
-            for file in (file for values in value_sets for file in values):
-                chart.checkout.around(file).check(file)
-            return [self._prepare(chart, values) for values in value_sets or [()] * (not is_deployed)]
+            return list(self._builds_by_values(chart))
         except (NoInput, DocumentError) as error:
             return [failed_build(chart.file, chart.files, str(error))]
 
-    def _value_sets(self, chart: Chart, patterns: Sequence[str]) -> list[tuple[Path, ...]]:
+    def _builds_by_values(self, chart: Chart) -> Iterator[Build]:
+        """Yield a build for each set of values: those that the user names, or else those that the repository has."""
+        tree = self.tree
+        if requested := self._requested_values(chart, tree.options.helm_values):
+            yield from (self._prepare(chart, paths) for paths in requested)
+            return
+        is_named = chart.directory in tree.named
+        if not tree.options.follow_releases:
+            yield self._prepare(chart, ())
+            return
+        tested = self._value_files(chart, [_TEST_VALUES])
+        yield from (self._prepare(chart, [path]) for path in tested)
+        if not is_named and (chart.file in tree.ledger.deployed or chart in self._dependencies):
+            return
+        tested_targets = set(map(files.real, tested))
+        others = [path for path in self._value_files(chart, _OTHER_VALUES) if files.real(path) not in tested_targets]
+        others = [path for path in others if self._has_values(chart, path)]
+        for path in others:
+            build = self._prepare(chart, [path], may_need=[other for other in others if other != path])
+            yield replace(build, is_fallback=not is_named)
+        if not (tested or others):
+            examples = [path for path in self._value_files(chart, _EXAMPLE_VALUES) if self._has_values(chart, path)]
+            yield replace(self._prepare(chart, (), may_need=examples), is_fallback=not is_named)
+
+    def _value_files(self, chart: Chart, patterns: Sequence[str]) -> list[Path]:
+        """Return the files of a chart that match some patterns, apart from its defaults and excluded files."""
+        found = {path for pattern in patterns for path in chart.directory.glob(pattern)}
+        return sorted(path for path in found if path in self._claimed and path != chart.directory / VALUES)
+
+    def _has_values(self, chart: Chart, path: Path) -> bool:
+        """Return whether a file has values, and is not a template for them or encrypted."""
+        try:
+            values = releases.read_values(self.tree, path, chart.checkout)
+        except NoInput:
+            return b"{{" not in self.tree.content(path)  # Otherwise its build reports the mistake.
+        return not any("sops" in document.value or "$schema" in document.value for document in values)
+
+    def _requested_values(self, chart: Chart, patterns: Sequence[str]) -> list[tuple[Path, ...]]:
         """Return the value files for each rendering that ``--helm-values`` asks for.
 
         A pattern is relative to the chart, or else to the working directory. Commas separate files to combine.
         """
 
         def matching(pattern: str) -> list[Path]:
-            roots = chart.directory, self.tree.working_directory
-            found = ([root / name for name in glob.glob(pattern, root_dir=root)] for root in roots)  # noqa: PTH207
-            return sorted(map(files.locate, next(filter(None, found), [])))
+            for root in (chart.directory, self.tree.working_directory):
+                if names := glob.glob(pattern, root_dir=root):  # noqa: PTH207
+                    return sorted(files.locate(root / name) for name in names)
+            return []
 
-        return [each for pattern in patterns for each in itertools.product(*map(matching, pattern.split(",")))]
+        return [paths for pattern in patterns for paths in itertools.product(*map(matching, pattern.split(",")))]
 
-    def _prepare(self, chart: Chart, values: Sequence[Path]) -> Build:
-        tree, directory = self.tree, chart.directory
+    def _read(self, paths: Sequence[Path]) -> list[Document]:
+        values = []
+        for path in paths:
+            files.Checkout.around(path).check(path)
+            values += releases.read_values(self.tree, path, files.Checkout(files.real(path).parent, is_repository=True))
+        return values
+
+    def _prepare(self, chart: Chart, paths: Sequence[Path], may_need: Sequence[Path] | None = None) -> Build:
+        """Return the build with some value files. ``may_need`` has other files, if the values may be incomplete."""
+        tree = self.tree
+        directory = chart.directory
         names = ", ".join(
-            os.path.relpath(file, directory if directory in file.parents else tree.working_directory) for file in values
+            os.path.relpath(path, directory if directory in path.parents else tree.working_directory) for path in paths
         )
-        label = tree.name(directory) + (f" with {names}" if values else "")
-        prefix = f"with {names}: " if names else ""
-        flags = ["--include-crds", *(f"--values={file}" for file in values), *tree.options.helm_option]
-        rendering, sources = Rendering(tree, Release(chart=chart, flags=flags)), [directory / "values.yaml", *values]
-        reason = next(iter(chart.missing.values()), "")
-        remedy = reason if tree.options.allow_remote else "run 'helm dependency build'"
-        warning = f"dependencies not checked: {', '.join(chart.missing)}; {remedy}"
+        label = f"{tree.name(directory)} with {names}" if paths else tree.name(directory)
+        origin = self._origin(label, tree.overlay(directory)._replace(variant=names))
+        release = Release(
+            chart=chart,
+            tool=origin.tool,
+            values=self._read(paths),
+            flags=["--include-crds", *tree.options.helm_option],
+            may_need_values=may_need is not None,
+            other_values=self._read(may_need or ()),
+        )
+
+        def locate(error: DocumentError) -> Input:
+            prefix = f"with {names}: " if names else ""
+            message = f"{prefix}{error} (if it needs options, use --helm-values or --helm-option)"
+            return Input(tree.name(chart.file), DocumentError(message, 1))
+
         return Build(
             file=chart.file,
-            sources=[chart.file, *sources],
-            origin=Origin(label, tree.overlay(directory)._replace(variant=names), Substitution.NEVER, tool=Tool.CHART),
-            run=rendering.run,
-            trace=partial(self._trace, chart, [file for file in sources if file.is_file()]),
-            locate=lambda error: Input(tree.name(chart.file), DocumentError(prefix + str(error), 1)),
-            warnings=[warning] if reason else [],
-            unchecked=reason,
+            sources=[chart.file, directory / VALUES, *paths, *map(files.real, paths)],
+            origin=origin,
+            run=Rendering(tree, release).run,
+            trace=partial(self._trace, chart, release.values),
+            locate=locate,
+            assumption=None
+            if may_need is None or directory in tree.named
+            else tree.ledger.partly_deployed.get(directory),
             has_crds=chart.has_crds,
             depends_on_version=True,
         )
 
-    def _trace(self, chart: Chart, values: Sequence[Path], rendered: Sequence[Document]) -> Iterator[Input]:
-        """Attribute each rendered object to its template, or to the values if that is not in the checkout."""
+    def _origin(self, label: str, overlay: Overlay) -> Origin:
+        """Return the origin of a chart's objects. The installed Helm deploys them, unless Argo CD is in use."""
+        origin = Origin(label, overlay, Substitution.NEVER, tool=Tool.CHART)
+        uses_argo = (
+            self._deploying or self.tree.built.of_kind("Application") or self.tree.built.of_kind("ApplicationSet")
+        )
+        if uses_argo or not self.tree.options.follow_releases:
+            return origin
+        options = ("ServerSideApply=true",) if template.version_numbers() >= (4, 0) else ()
+        return origin._replace(tool=Tool.HELM, sync_options=options)
+
+    def _trace(self, chart: Chart, values: Sequence[Document], rendered: Sequence[Document]) -> Iterator[Input]:
+        """Attribute each rendered object to its template, or to the chart if that is not in the checkout."""
+        tree = self.tree
+        defaults = tree.objects(chart.directory / VALUES) if files.is_file(chart.directory / VALUES) else []
+        own_files = set(chart.files)
         for document in rendered:
-            template = chart.directory / document.file
-            document.is_kept |= is_in_crds_directory(document)
-            if document.file.startswith("charts/") and template not in chart.files:
-                yield at_start_of(self.tree.name(chart.file), replace(document, values=self.tree.objects(*values)))
-            else:
-                self.tree.used.add(template)
-                yield at_start_of(self.tree.name(template), document)
+            file = chart.directory / document.template
+            if file not in own_files:
+                file = chart.file
+            tree.ledger.used.add(file)
+            placed = at_line(tree.name(file), 1, document)
+            placed.is_kept |= document.is_in_crds_directory
+            has_no_better_place = file == chart.file or document.value.get("kind") in _RELEASE_KINDS
+            if (
+                document.value.get("kind") in _RELEASE_KINDS
+                and not (defaults or values)
+                and b".Values" in chart.templates
+            ):
+                placed.assumptions += (
+                    Assumption(Unchecked(Reason.DEMANDS_VALUES)),
+                )  # It passes on values that it lacks.
+            placed.values = [*defaults, *values] if has_no_better_place and not placed.assumptions else values
+            yield Input(placed.file, placed)
+
+
+def _is_deployable(tree: Tree, path: Path) -> bool:
+    return path.stem.lower() == "kustomization" or plain.has_manifests(tree, path)
+
+
+def _has_path(ending: bytes, text: bytes) -> bool:
+    """Return whether a text has a path with an ending."""
+    return any(word.strip(b"\"'").endswith(ending) for word in text.split())

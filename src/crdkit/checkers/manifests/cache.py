@@ -1,0 +1,122 @@
+"""Keeps downloads and renderings in the user's cache directory, unless a checkout could have supplied them."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import os
+import tempfile
+import time
+from collections.abc import Callable, Iterable
+from functools import cache
+from pathlib import Path
+from typing import Final
+
+from crdkit.checkers.manifests import files
+
+_DAY_SECONDS: Final = 24 * 60 * 60
+_UNUSED_SECONDS: Final = 14 * _DAY_SECONDS
+"""How long a rendering is kept after its last use."""
+
+
+class Cache:
+    """The cache for reading some ``checkouts``.
+
+    If the user's cache directory lies in one of them or in any git repository, a pull request could add entries to
+    it. A temporary directory then takes its place, as it does if the directory cannot be written. Create the cache
+    before forking, so that all processes share that directory.
+    """
+
+    def __init__(self, checkouts: Iterable[Path] = ()) -> None:
+        import platformdirs  # noqa: PLC0415 (start-up time)
+
+        self.root = platformdirs.user_cache_path("crdkit", appauthor=False)
+        if _is_in_checkout(self.root, checkouts) or not _make_directory(self.root):
+            self.root = Path(_temporary_directory().name)
+
+    def path(self, section: str, *key: bytes) -> Path:
+        """Return the place of an entry, which depends on every byte of its key."""
+        digest = hashlib.sha256()
+        for part in key:
+            digest.update(b"%d:" % len(part))
+            digest.update(part)
+        _make_directory(self.root / section)
+        return self.root / section / digest.hexdigest()
+
+    def rendering(self, key: Iterable[bytes], render: Callable[[], bytes]) -> bytes:
+        """Return the output for a key, calling ``render`` if it is not stored yet. A failure is not stored."""
+        path = self.path("renderings", *key)
+        with contextlib.suppress(OSError):  # A missing or damaged entry is replaced below.
+            checksum, _, output = path.read_bytes().partition(b"\n")
+            if checksum == _checksum(output):
+                path.touch()
+                return output
+        output = render()
+        write(path, _checksum(output) + b"\n" + output)
+        _remove_unused(path.parent)
+        return output
+
+    def download(self, url: str, fetch: Callable[[str], bytes]) -> bytes:
+        """Return the content at a URL, calling ``fetch`` unless it has succeeded within a day."""
+        path = self.path("downloads", url.encode(errors="replace"))
+        with contextlib.suppress(OSError):
+            if _age(path) < _DAY_SECONDS:
+                return path.read_bytes()
+        content = fetch(url)
+        write(path, content)
+        return content
+
+
+def write(path: Path, content: bytes) -> None:
+    """Replace a cache file atomically. If it cannot be written, the next run repeats the work."""
+    with contextlib.suppress(OSError):
+        temporary = path.with_suffix(f".{os.getpid()}")
+        temporary.write_bytes(content)
+        temporary.replace(path)
+
+
+def _is_in_checkout(directory: Path, checkouts: Iterable[Path]) -> bool:
+    roots = [files.real(root) for root in checkouts]
+    for path in (files.absolute(directory), files.real(directory)):
+        if files.Checkout.around(path).is_repository or any(map(path.is_relative_to, roots)):
+            return True
+    return False
+
+
+def _make_directory(path: Path) -> bool:
+    """Create a directory that only the user can read, since renderings contain Secrets. Return if it is writable."""
+    try:
+        path.mkdir(mode=0o700, parents=True, exist_ok=True)
+    except OSError:
+        return False
+    return os.access(path, os.W_OK)
+
+
+@cache
+def _temporary_directory() -> tempfile.TemporaryDirectory[str]:
+    """Return a directory that is removed when the process exits."""
+    import atexit  # noqa: PLC0415 (rarely needed)
+
+    directory = tempfile.TemporaryDirectory(prefix="crdkit-cache-", ignore_cleanup_errors=True)
+    atexit.register(directory.cleanup)
+    return directory
+
+
+def _checksum(content: bytes) -> bytes:
+    return hashlib.sha256(content).hexdigest().encode()
+
+
+def _age(path: Path) -> float:
+    return time.time() - path.stat().st_mtime
+
+
+def _remove_unused(directory: Path) -> None:
+    """Delete the entries that have not been used for a long time. This runs at most once a day."""
+    marker = directory / "last-cleanup"
+    with contextlib.suppress(OSError):  # Another process may be doing the same.
+        if marker.exists() and _age(marker) < _DAY_SECONDS:
+            return
+        marker.touch()
+        for entry in directory.iterdir():
+            if _age(entry) > _UNUSED_SECONDS:
+                entry.unlink()

@@ -1,0 +1,126 @@
+"""Generates the Applications of each Argo CD ApplicationSet.
+
+See https://argo-cd.readthedocs.io/en/stable/operator-manual/applicationset/.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.validation import names
+from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at, value_at
+from crdkit.apimachinery.patch import merge_patch
+from crdkit.checkers.manifests import files
+from crdkit.checkers.manifests.documents import Document, Input, NoInput
+from crdkit.checkers.manifests.identity import GroupKind
+from crdkit.checkers.manifests.origin import Origin, Tool
+from crdkit.checkers.manifests.renderers import repositories
+from crdkit.checkers.manifests.renderers.argo import generators
+from crdkit.checkers.manifests.renderers.argo.templates import Templates
+from crdkit.checkers.manifests.renderers.base import Build, Stage, failure
+from crdkit.checkers.manifests.renderers.deployers import Deployer
+from crdkit.checkers.report.unchecked import NotChecked, Unchecked
+
+_METADATA_FIELDS: Final = ("name", "labels", "annotations", "finalizers")
+_ACTION: Final = re.compile(r"\{\{[^{}]*+\}\}")
+
+
+class ApplicationSets(Deployer):
+    """Generates Applications, which are then built like those that are written out."""
+
+    kind = GroupKind("argoproj.io", "ApplicationSet")
+    tool = Tool.UNKNOWN
+    stage = Stage.ARGO_CD
+
+    @override
+    def prepare(self, owner: Document, origin: Origin) -> Iterable[Build]:
+        spec = owner.value["spec"]
+        templates = Templates(self.tree, spec)
+        parameters = generators.Generators(self.tree, files.locate(owner.file), templates).parameters
+        applications: list[JsonObject] = []
+        for generator in items_at(spec, "generators"):
+            template = _template(spec, generator)
+            try:
+                applications += _applications(owner, templates, template, parameters(generator))
+            except NotChecked as error:
+                self.tree.ledger.mark(owner, error.record)
+                self._mark_paths(owner, template, error.record)
+        valid = []
+        counts = Counter(string_at(application, "metadata", "name") for application in applications)
+        for name, count in counts.items():
+            if problems := names.dns1123_subdomain(name):
+                yield failure(
+                    owner, f'the Application name "{name}" is invalid: {problems[0]}', "spec.template.metadata.name"
+                )
+            elif count > 1:
+                yield failure(owner, f'{count} Applications are named "{name}"', "spec.template.metadata.name")
+            else:
+                valid.append(name)
+        place = f"{owner.list_path}.spec.template".lstrip(".")
+        inputs = [
+            Input(owner.file, replace(owner, value=application, list_path=place, duplicates=(), assumptions=()))
+            for application in applications
+            if application["metadata"].get("name") in valid
+        ]
+        yield Build(file=origin.ancestors[-1], origin=origin, trace=lambda _: inputs)
+
+    def _mark_paths(self, owner: Document, template: JsonObject, cause: Unchecked) -> None:
+        """Record that the directories which a template may name are deployed with unknown settings."""
+        for source in (value_at(template, "spec", "source"), *items_at(template, "spec", "sources")):
+            pattern = _ACTION.sub("*", string_at(source, "path"))
+            if pattern.strip("*/") and isinstance(value_at(source, "helm"), dict):
+                for directory in repositories.directories(self.tree, files.locate(owner.file), pattern):
+                    self.tree.ledger.partly_deployed[directory] = cause
+
+
+def _template(spec: JsonObject, generator: Json) -> JsonObject:
+    """Return the template of an ApplicationSet, with what a generator's own template sets."""
+    shared = spec.get("template")
+    own = value_at(generator, generators.type_of(generator), "template")
+    template = shared if isinstance(shared, dict) else {}
+    return generators.overridden(template, _without_empty_fields(own)) if isinstance(own, dict) else template
+
+
+def _without_empty_fields(value: JsonObject) -> JsonObject:
+    return {
+        name: _without_empty_fields(item) if isinstance(item, dict) else item for name, item in value.items() if item
+    }
+
+
+def _applications(
+    owner: Document, templates: Templates, template: JsonObject, parameter_sets: Sequence[JsonObject]
+) -> Iterator[JsonObject]:
+    """Yield an Application for each set of parameters. Raises `NoInput`, `DocumentError` or `NotChecked`."""
+    patch_template = string_at(owner.value, "spec", "templatePatch")
+    for rendered, patch in templates.render([template, patch_template], parameter_sets):
+        application = _patched(rendered, patch) if patch.strip() else rendered
+        given = application.get("metadata")
+        metadata = {name: value_at(given, name) for name in _METADATA_FIELDS if value_at(given, name)}
+        if namespace := string_at(owner.value, "metadata", "namespace"):
+            metadata["namespace"] = namespace
+        yield {
+            "apiVersion": owner.value["apiVersion"],
+            "kind": "Application",
+            "metadata": metadata,
+            "spec": application.get("spec"),
+        }
+
+
+def _patched(application: JsonObject, text: str) -> JsonObject:
+    """Apply a rendered ``templatePatch``, which cannot change the project."""
+    try:
+        patch = yaml.read(text.encode(), strict_merges=False).value or {}
+    except yaml.YamlError as error:
+        raise NoInput(f"the templatePatch is malformed: {error}") from error
+    if not isinstance(patch, dict):
+        raise NoInput("the templatePatch is not a mapping")
+    patched = merge_patch.apply_patch(deep_copy(application), patch)
+    return generators.overridden(patched, {"spec": {"project": string_at(application, "spec", "project")}})

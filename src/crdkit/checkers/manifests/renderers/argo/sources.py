@@ -1,0 +1,225 @@
+"""Reads the settings of one source of an Argo CD Application.
+
+See https://argo-cd.readthedocs.io/en/stable/user-guide/helm/ and .../kustomize/.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from itertools import takewhile
+from pathlib import Path
+from typing import Final
+
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import items_at, string_at, value_at
+from crdkit.checkers.manifests import files, globs, sources
+from crdkit.checkers.manifests.documents import Document, NoInput
+from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests.renderers.helm import releases
+from crdkit.checkers.manifests.renderers.helm.charts import Chart
+from crdkit.checkers.manifests.renderers.helm.rendering import Release
+from crdkit.checkers.manifests.renderers.kustomize import edits
+from crdkit.checkers.manifests.renderers.repositories import Repository
+from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
+
+_HELM_OPTIONS: Final = {"kubeVersion": "--kube-version", "namespace": "--namespace"}
+_GLOB: Final = frozenset("*?[")
+_VARIABLE: Final = re.compile(r"\$\{?((?:ARGOCD|KUBE)_\w++)\}?")
+_UNESCAPED_COMMA: Final = re.compile(r"(?<!\\),")
+_COMMIT: Final = "abcdef0"
+"""Stands for the variables of the build environment that describe the commit."""
+
+
+class Source:
+    """The source ``spec`` at a field ``path`` of an Application."""
+
+    def __init__(self, tree: Tree, application: Document, path: str, spec: JsonObject) -> None:
+        self.application = application
+        self.spec = dict(spec)
+        self.name = string_at(application.value, "metadata", "name")
+        self.namespace = string_at(application.value, "spec", "destination", "namespace")
+        self._path = path
+        self._tree = tree
+        self._file = files.locate(application.file)
+        self.checkout = tree.scope(self._file).checkout
+        self.repository = self._repository(spec)
+
+    def _repository(self, source: Json) -> Repository:
+        return Repository(self._tree, self._file, string_at(source, "repoURL"), string_at(source, "targetRevision"))
+
+    def has_settings(self, tool: str) -> bool:
+        """Return whether the source has settings for ``helm``, ``kustomize`` or ``directory``, and so selects it."""
+        settings = self.spec.get(tool)
+        return isinstance(settings, dict) and any(settings.values())
+
+    def override(self, directory: Path) -> None:
+        """Merge in the parameters from the hidden files in the source's directory."""
+        for name in (".argocd-source.yaml", f".argocd-source-{self.name}.yaml"):
+            file = directory / name
+            if self.checkout.contains(file) and files.is_file(file):
+                for document in self._tree.objects(file):
+                    settings = {tool: fields for tool, fields in document.value.items() if isinstance(fields, dict)}
+                    self.spec = edits.edited(self.spec, settings)
+
+    def expand(self, text: str) -> str:
+        """Replace the variables of Argo CD's build environment."""
+        known = {
+            "ARGOCD_APP_NAME": self.name,
+            "ARGOCD_APP_NAMESPACE": self.namespace,
+            "ARGOCD_APP_PROJECT_NAME": string_at(self.application.value, "spec", "project"),
+            "ARGOCD_APP_SOURCE_PATH": string_at(self.spec, "path"),
+            "ARGOCD_APP_SOURCE_REPO_URL": self.repository.url,
+            "ARGOCD_APP_SOURCE_TARGET_REVISION": self.repository.revision,
+            "KUBE_VERSION": str(self._tree.options.kube),
+        }
+        return _VARIABLE.sub(lambda match: known.get(match[1], _COMMIT), text)
+
+    def kustomize_changes(self, directory: Path) -> JsonObject:
+        """Return the changes that Argo CD makes to the kustomization in a directory."""
+        options = self.spec.get("kustomize")
+        changes = edits.changes_of(options, directory)
+        changes["namespace"] = string_at(options, "namespace")
+        changes["commonAnnotations"] = self._expanded(value_at(options, "commonAnnotations"))
+        if labels := self._expanded(value_at(options, "commonLabels")):
+            selects = value_at(options, "labelWithoutSelector") is not True
+            templates = value_at(options, "labelIncludeTemplates") is True
+            changes["labels"] = [{"pairs": labels, "includeSelectors": selects, "includeTemplates": templates}]
+        changes["images"] = [_image(self.expand(text)) for text in items_at(options, "images") if isinstance(text, str)]
+        changes["replicas"] = [_replicas(entry) for entry in items_at(options, "replicas") if isinstance(entry, dict)]
+        return {name: change for name, change in changes.items() if change}
+
+    def _expanded(self, mapping: Json) -> dict[str, str]:
+        return {name: self.expand(text) for name, text in edits.strings(mapping).items()}
+
+    def release(self, chart: Chart, root: Path, other_revision: Unchecked | None) -> Release:
+        """Return the release of a chart in the repository at ``root``. Raises `NoInput` if a file is missing."""
+        helm = self.spec.get("helm")
+        missing_input = other_revision
+        values = []
+        for name in items_at(helm, "valueFiles"):
+            try:
+                values += self._value_files(self.expand(str(name)), chart, root)
+            except NotChecked as error:
+                missing_input = missing_input or Unchecked(Reason.VALUES_NOT_IN_INPUT, f"{name}: {error.record}")
+        if isinstance(inline := value_at(helm, "valuesObject"), dict):
+            values.append(releases.embedded(self.application, f"{self._path}.helm.valuesObject", inline))
+        elif text := string_at(helm, "values"):
+            values += releases.parse_embedded(self.application, f"{self._path}.helm.values", text)
+        return Release(
+            chart=chart,
+            tool=Tool.ARGO_CD,
+            name=string_at(helm, "releaseName") or self.name or "a",
+            values=values,
+            flags=self._helm_flags(),
+            file_parameters=dict(
+                self._file_parameter(entry, chart, root) for entry in items_at(helm, "fileParameters")
+            ),
+            missing_input=missing_input,
+        )
+
+    def parameters(self) -> list[Document]:
+        """Return the Helm parameters as values, with their lines."""
+        return [
+            releases.embedded(
+                self.application,
+                f"{self._path}.helm.parameters[{index}]",
+                {string_at(entry, "name"): self.expand(string_at(entry, "value"))},
+            )
+            for index, entry in enumerate(items_at(self.spec, "helm", "parameters"))
+        ]
+
+    def _helm_flags(self) -> list[str]:
+        helm = self.spec.get("helm")
+        flags = ["--skip-tests", *(f"--api-versions={api}" for api in items_at(helm, "apiVersions"))]
+        if value_at(helm, "skipSchemaValidation") is True:
+            flags.append("--skip-schema-validation")
+        if value_at(helm, "skipCrds") is not True:
+            flags.append("--include-crds")
+        flags += [f"{flag}={string_at(helm, field)}" for field, flag in _HELM_OPTIONS.items() if string_at(helm, field)]
+        for entry in items_at(helm, "parameters"):
+            text = self.expand(string_at(entry, "value"))
+            if not (text.startswith("{") and text.endswith("}")):  # That would be a list.
+                text = _UNESCAPED_COMMA.sub(r"\\,", text)
+            flag = "--set-string" if value_at(entry, "forceString") is True else "--set"
+            flags.append(f"{flag}={string_at(entry, 'name')}={text}")
+        return flags
+
+    def _file_parameter(self, entry: Json, chart: Chart, root: Path) -> tuple[str, bytes]:
+        name = string_at(entry, "name")
+        path, checkout = self._resolve(string_at(entry, "path"), chart, root)
+        could_name_another = not set(name).isdisjoint(",=")
+        if could_name_another or not (checkout.contains(path) and files.is_file(path)):
+            raise NoInput(f"the file {path.name} is not in the checkout")
+        return name, self._tree.raw_content(path)
+
+    def _value_files(self, name: str, chart: Chart, root: Path) -> list[Document]:
+        if name.startswith(("https://", "http://")) and self._tree.options.allow_remote:
+            try:
+                text = sources.download(name)
+            except sources.NotFound:
+                raise
+            except NoInput as error:
+                raise NotChecked(Reason.CHART_NOT_FETCHED, message=str(error)) from error
+            return releases.parse_values(text, name, 1)
+        if "://" in name:
+            raise (
+                NotChecked(Reason.REMOTE_CHART)
+                if name.startswith("http")
+                else NotChecked(Reason.NOT_RENDERED, "a plugin")
+            )
+        path, checkout = self._resolve(name, chart, root)
+        paths = _matching(path, checkout) or [path]
+        if value_at(self.spec, "helm", "ignoreMissingValueFiles") is True:
+            paths = list(filter(files.is_file, paths))
+        return [document for file in paths for document in releases.read_values(self._tree, file, checkout)]
+
+    def _resolve(self, name: str, chart: Chart, root: Path) -> tuple[Path, files.Checkout]:
+        """Return a file that is relative to the chart, to the repository or to a ``$ref``, and where it must be."""
+        first, _, rest = name.partition("/")
+        if not first:
+            return files.absolute(root / rest.lstrip("/")), chart.checkout
+        if not first.startswith("$"):
+            return files.absolute(chart.directory / name), chart.checkout
+        all_sources = items_at(self.application.value, "spec", "sources")
+        other = next((source for source in all_sources if string_at(source, "ref") == first[1:]), None)
+        if other is None:
+            raise NoInput(f"no source has the ref {first[1:]}")
+        repository = self._repository(other)
+        if repository.other_revision:
+            raise NotChecked(*repository.other_revision)
+        top = rest.partition("/")[0]
+        may_be_missing = repository.is_own or not _GLOB.isdisjoint(top)
+        other_root, _ = repository.find("." if may_be_missing else top)
+        return files.absolute(other_root / rest), self.checkout
+
+
+def _matching(pattern: Path, checkout: files.Checkout) -> list[Path]:
+    """Return the files that match a path with wildcards, those of each directory before those below it."""
+    directory = Path(*takewhile(_GLOB.isdisjoint, pattern.parts))
+    if directory == pattern or not checkout.contains(directory):
+        return []
+    relative_pattern = pattern.relative_to(directory).as_posix()
+    paths = [Path(parent, name) for parent, _, names in os.walk(directory) for name in names]
+    found = [
+        path
+        for path in paths
+        if globs.matches_path(relative_pattern, path.relative_to(directory).as_posix(), double_star=True)
+    ]
+    return sorted(found, key=lambda path: (path.parent.parts, path.name))
+
+
+def _image(text: str) -> JsonObject:
+    """Return the kustomize entry for ``[OLD=]NAME[:TAG][@DIGEST]``."""
+    old, _, new = text.rpartition("=")
+    name, _, digest = new.partition("@")
+    tag = ""
+    if ":" in name.rpartition("/")[2]:
+        name, _, tag = name.rpartition(":")
+    return {"name": old or name, "newName": name, "newTag": tag, "digest": digest}
+
+
+def _replicas(entry: JsonObject) -> JsonObject:
+    count = string_at(entry, "count")
+    return entry | {"count": int(count[:12])} if count.isdecimal() else entry

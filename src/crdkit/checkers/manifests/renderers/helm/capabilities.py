@@ -1,0 +1,61 @@
+"""Decides which APIs a chart finds in ``.Capabilities.APIVersions``."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from functools import cache
+from typing import Final
+
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apimachinery.scheme.kinds import all_kinds
+from crdkit.checkers.manifests.identity import builtin_groups, defined_kind, group_kind, served_versions
+from crdkit.checkers.manifests.renderers.helm.charts import Chart
+from crdkit.checkers.manifests.tree import Tree
+
+_API_NAME: Final = re.compile(rb'"([a-z0-9-]++(?>\.[a-z0-9-]++)++/v[0-9][\w/]*+)')
+
+
+def apis(tree: Tree, chart: Chart, *, is_deployed: bool) -> tuple[list[str], list[str]]:
+    """Return the APIs that the cluster is known to serve, and the others that a chart looks for and that may exist.
+
+    Each is ``group/version`` or ``group/version/Kind``. A chart that ``is_deployed`` shares its cluster with others.
+    """
+    quoted = tree.once((apis, chart.directory), lambda: {name.decode() for name in _API_NAME.findall(chart.templates)})
+    groups = {_group(api) for api in quoted} - builtin_groups()
+    custom = set(_custom_apis(tree, chart, groups, is_deployed=is_deployed)) if groups else set()
+    known = custom | {api.rpartition("/")[0] for api in custom} | _built_in_apis(tree.options.kube)
+    # If a CRD says which versions are served, the others are not.
+    defined = {_group(api) for api in custom} | set(map(_without_version, custom))
+    possible = [api for api in quoted - known if _group(api) in groups and _without_version(api) not in defined]
+    return sorted(known), sorted(possible)
+
+
+def _custom_apis(tree: Tree, chart: Chart, groups: set[str], *, is_deployed: bool) -> Iterator[str]:
+    """Yield the custom APIs that have a CRD. The cluster of a release also has those that plain manifests use."""
+    yield from tree.custom_apis(groups)
+    for crd in tree.built.of_kind("CustomResourceDefinition"):
+        kind = defined_kind(crd.value)
+        if kind.group in groups and (is_deployed or not crd.template):
+            yield from (f"{api_version}/{kind.kind}" for api_version in served_versions(crd.value))
+    if is_deployed:
+        # The objects of a CRD that the chart itself installs can only come after it.
+        foreign = {group for group in groups if f"group: {group}".encode() not in chart.templates}
+        for document in tree.built:
+            if not document.template and group_kind(document.value).group in foreign:
+                yield f"{document.value['apiVersion']}/{group_kind(document.value).kind}"
+
+
+@cache
+def _built_in_apis(kube: KubeVersion) -> frozenset[str]:
+    kinds = all_kinds(kube)
+    return frozenset(api for kind in kinds for api in (kind.api_version, f"{kind.api_version}/{kind.kind}"))
+
+
+def _group(api: str) -> str:
+    return api.partition("/")[0]
+
+
+def _without_version(api: str) -> str:
+    """Return ``group`` or ``group/Kind``."""
+    return "/".join(api.split("/")[::2])

@@ -1,0 +1,112 @@
+"""Has Helm fetch charts from Helm and OCI repositories into the cache."""
+
+from __future__ import annotations
+
+import re
+import shutil
+import tempfile
+import time
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.checkers.manifests.cache import Cache
+from crdkit.checkers.manifests.documents import DocumentError
+from crdkit.checkers.manifests.renderers import programs
+from crdkit.checkers.report.unchecked import NotChecked, Reason
+
+_RANGE_SECONDS: Final = 3600
+"""How long the chart that a version range selects is cached."""
+_EXACT: Final = re.compile(r"v?\d++\.\d++\.\d++(?:[-+][\w.+-]++)?|sha256:\w++")
+_LOOPBACK: Final = re.compile(r"oci://(?:localhost|127\.0\.0\.1|\[::1\])[:/]")
+
+
+def is_exact(version: str) -> bool:
+    """Return whether a version is not a range."""
+    return _EXACT.fullmatch(version) is not None
+
+
+class Reference(NamedTuple):
+    """A chart in a repository. ``version`` may be a range, or in OCI a digest."""
+
+    repository: str
+    name: str
+    version: str
+    is_insecure: bool = False
+
+    @property
+    def place(self) -> str:
+        """The repository and the name, as one URL."""
+        return f"{self.repository.rstrip('/')}/{self.name}"
+
+    def arguments(self) -> list[str]:
+        """Return the arguments that name the chart in ``helm pull``."""
+        flags = ["--plain-http"] if self.is_insecure or _LOOPBACK.match(self.place) else []
+        if self.repository.startswith("http"):
+            return [*flags, f"--repo={self.repository}", f"--version={self.version}", "--", self.name]
+        if self.version.startswith("sha256:"):
+            return [*flags, "--", f"{self.place}@{self.version}"]
+        return [*flags, f"--version={self.version}", "--", self.place.removeprefix("@").removeprefix("alias:")]
+
+
+def fetch(cache: Cache, reference: Reference) -> Path:
+    """Return the directory of a chart in the cache, after running ``helm pull`` if it is not there.
+
+    Raises `DocumentError` if the repository lacks the chart, and `NotChecked` if it fails for another reason.
+    """
+    period = 0 if is_exact(reference.version) else int(time.time() // _RANGE_SECONDS)
+    entry = cache.path("charts", json.encode([reference.place, reference.version]))
+    target = entry.with_name(f"{entry.name}-{period}")
+    if target.exists():
+        return target
+    try:
+        _pull(reference, target)
+    except (DocumentError, OSError) as error:
+        if _is_absent(reference):
+            raise DocumentError(str(error), 1) from error
+        raise NotChecked(Reason.CHART_NOT_FETCHED, reference.place, str(error)) from error
+    for stale in entry.parent.glob(f"{entry.name}-*"):
+        if stale != target:
+            shutil.rmtree(stale, ignore_errors=True)
+    return target
+
+
+def _pull(reference: Reference, target: Path) -> None:
+    with tempfile.TemporaryDirectory(dir=target.parent) as temporary:
+        flags = ["--untar", f"--untardir={temporary}/chart", f"--destination={temporary}"]
+        _helm(temporary, "pull", *flags, *reference.arguments())
+        for file in Path(temporary).glob("chart/*/Chart.yaml"):
+            if not target.exists():  # Another process may have been faster.
+                file.parent.rename(target)
+
+
+def _is_absent(reference: Reference) -> bool:
+    """Return whether a repository responds, and does not have a chart that could not be pulled."""
+    with tempfile.TemporaryDirectory(prefix="crdkit-") as temporary:
+        try:
+            if reference.repository.startswith("http"):
+                return reference.name not in _search(reference, temporary)
+            _helm(temporary, "show", "chart", *reference._replace(version=">=0.0.0-0").arguments())
+        except (DocumentError, json.JsonError):
+            return False
+        try:  # The registry has another version. Asking again rules out a short outage.
+            _helm(temporary, "show", "chart", *reference.arguments())
+        except DocumentError:
+            return True
+    return False
+
+
+def _search(reference: Reference, temporary: str) -> list[str]:
+    """Return the names of the charts in a Helm repository that have a version in the reference's range."""
+    settings = f"--repository-config={temporary}/repositories.yaml", f"--repository-cache={temporary}"
+    _helm(temporary, "repo", "add", *settings, "--", "source", reference.repository)
+    output = _helm(temporary, "search", "repo", *settings, f"--version={reference.version}", "--output=json")
+    return [entry["name"].removeprefix("source/") for entry in json.decode(output)]
+
+
+def _helm(temporary: str, *arguments: str) -> bytes:
+    try:
+        # A URL in the repository's index could otherwise make Helm run a plugin.
+        return programs.run(["helm", *arguments], allow_remote=True, HELM_PLUGINS=f"{temporary}/none")
+    except DocumentError as error:
+        raise DocumentError(str(error).replace(temporary, "$TMPDIR"), 1) from error

@@ -1,0 +1,290 @@
+"""Renders one release of a chart, and decides whether a failure is the release's fault."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import field, replace
+from functools import partial
+from typing import Final
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.identity import defined_kind, group_kind, object_key
+from crdkit.checkers.manifests.origin import Assumption, Tool
+from crdkit.checkers.manifests.renderers.base import Output
+from crdkit.checkers.manifests.renderers.helm import alternatives, capabilities, schemas, storage, template
+from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative
+from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart, Package
+from crdkit.checkers.manifests.renderers.helm.template import Attempt
+from crdkit.checkers.manifests.renderers.programs import ProgramError
+from crdkit.checkers.manifests.tree import Tree
+from crdkit.checkers.manifests.variables import StandIns
+from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
+
+_UPGRADE: Final = re.compile(rb"\.Release\.(?:IsUpgrade|IsInstall|Revision)\b")
+_REVISION: Final = re.compile(rb"(?<![\w$.)])[\w$.]*+(?<=\.Release\.Revision)")
+_LIST_ITEM: Final = re.compile(r"^- .*+(?>\n ++.*+)*+", re.MULTILINE)
+"""An item of the list in which Helm reports the violations of a schema, with the items below it."""
+_GROUP_OF_ITEMS: Final = re.compile(r"- at '[^'\n]*+': validation failed\n")
+_POSITION: Final = re.compile(r"(?<=[a-z])(:[0-9]++):[0-9]++")
+"""The line and column after the name of a template."""
+
+
+@record(kw_only=True)
+class Release:
+    """A chart with its values, in increasing precedence, and other ``flags`` for Helm."""
+
+    chart: Chart
+    tool: Tool
+    name: str = ""
+    values: Sequence[Document] = ()
+    flags: Sequence[str] = ()
+    file_parameters: Mapping[str, bytes] = field(default_factory=dict)
+    unknown: frozenset[str] = frozenset()
+    """The variables without a value."""
+    missing_input: Unchecked | None = None
+    """Set if the chart or some of its values may differ from those that are deployed."""
+    may_need_values: bool = False
+    """Whether nothing says that the values are all that the chart is installed with."""
+    other_values: Sequence[Document] = ()
+    """The value files that ``values`` may be meant to be combined with."""
+    has_defaults: bool = True
+    """Whether the chart's values.yaml applies."""
+    version_metadata: str = ""
+    """What Flux puts after a ``+`` in the chart's version."""
+    post_render: Callable[[list[Document]], list[Document]] = list
+
+
+class Rendering:
+    """A release in the emulated cluster. Raises `NoInput` or `DocumentError` if the chart is unusable."""
+
+    def __init__(self, tree: Tree, release: Release) -> None:
+        self._tree = tree
+        self._release = release
+        self._chart = release.chart
+        self._package, unused_schemas = schemas.prepared(tree, release.chart)
+        self._unchecked = [*release.chart.missing.values(), *unused_schemas]
+        self._cache = tree.cache if tree.options.has_only_safe_flags else None
+        self._possible_apis: list[str] = []
+        self._helm_3_defaults: Package = {}
+        if release.tool is Tool.ARGO_CD:
+            compute = partial(alternatives.dependency_defaults, self._package)
+            self._helm_3_defaults = tree.once((alternatives.dependency_defaults, release.chart), compute)
+        template.version()  # Before the builds are divided among processes.
+
+    def run(self) -> Output:
+        """Return the objects. Raises `DocumentError` if the release would fail, or `NotChecked` if it may."""
+        release = self._release
+        attempt, objects = self._first_success(self._attempt())
+        if self._tree.options.follow_releases:
+            objects = self._with_optional_objects(attempt, objects)
+        for alternative in self._other_values(attempt):
+            objects = self._compared(objects, alternative)
+        if release.missing_input:
+            self._unchecked.append(release.missing_input)
+            objects = _assuming(objects, release.missing_input)
+        if release.tool in (Tool.HELM, Tool.HELM_CONTROLLER):
+            storage.check_size(attempt, objects)
+        objects = release.post_render(objects)
+        if self._tree.options.is_update and release.tool is not Tool.ARGO_CD:
+            objects = self._with_upgrade(attempt, objects)
+        return Output(objects, self._unchecked)
+
+    def _attempt(self) -> Attempt:
+        """Return the inputs as they are known. This runs late, to see the CRDs of the earlier builds."""
+        release = self._release
+        known, self._possible_apis = capabilities.apis(self._tree, self._chart, is_deployed=bool(release.name))
+        flags = [f"--api-versions={','.join(known)}", f"--kube-version={self._tree.options.kube}.0"]
+        attempt = Attempt(
+            package=self._package,
+            name=release.name,
+            values=[document.value for document in release.values],
+            flags=[*flags, "--namespace=default", *release.flags],
+            file_parameters=release.file_parameters,
+            stand_ins=StandIns(release.unknown),
+        )
+        if not release.has_defaults:
+            attempt = attempt.with_files({VALUES: b""})
+        if release.version_metadata:
+            metadata = json.decode(self._package[CHART]) if self._chart.missing else self._chart.metadata
+            version = f"{string_at(metadata, 'version').partition('+')[0]}+{release.version_metadata}"
+            attempt = attempt.with_files({CHART: json.encode(metadata | {"version": version})})
+        return attempt
+
+    def _try(self, attempt: Attempt) -> list[Document] | ProgramError:
+        try:
+            return attempt.run(self._cache)
+        except ProgramError as error:
+            return error
+
+    def _first_success(self, attempt: Attempt) -> tuple[Attempt, list[Document]]:
+        """Return an attempt that Helm accepts, with its objects. The schemas and the templates are tried in turn."""
+        result = self._try(attempt)
+        if isinstance(result, ProgramError) and any(map(schemas.is_schema, attempt.package)):
+            unvalidated = alternatives.without_schemas(attempt)
+            next_result = self._try(unvalidated)
+            if not (isinstance(next_result, ProgramError) and str(next_result) == str(result)):
+                cause, _, _ = self._explain(result, self._schema_alternatives(attempt))
+                self._unchecked.append(cause)
+                if isinstance(next_result, list):
+                    next_result = _assuming(next_result, cause)
+            attempt = unvalidated
+            result = next_result
+        if isinstance(result, list):
+            return attempt, result
+        cause, rescued, objects = self._explain(result, self._template_alternatives(attempt))
+        if rescued is None:
+            for other in self._unchecked:
+                if other.message:  # The schema's complaint must not be lost.
+                    cause = cause._replace(message=f"{other.message}; {cause.message}")
+            raise NotChecked(*cause)
+        self._unchecked.append(cause)
+        return rescued, _assuming(objects, cause)
+
+    def _explain(
+        self, failure: ProgramError, candidates: Iterable[Alternative]
+    ) -> tuple[Unchecked, Attempt | None, list[Document]]:
+        """Return what a failure may depend on, and an attempt without it and its objects, if there is a usable one.
+
+        Raises the failure if one of its problems remains under all alternatives.
+        """
+        if not failure.stderr:  # Helm has not run, or has not reported it.
+            raise failure
+        remaining = _problems(failure)
+        cause = None
+        for alternative in candidates:
+            result = self._try(alternative.attempt) if alternative.attempt else []
+            explanation = alternative.cause._replace(message=str(failure))
+            if isinstance(result, list):
+                if alternative.attempt and alternative.is_usable:
+                    return explanation, alternative.attempt, result
+                remaining = set()
+            elif not alternative.may_break or _POSITION.findall(result.stderr) == _POSITION.findall(failure.stderr):
+                remaining &= _problems(result)
+                if not remaining and alternative.attempt and not alternative.may_break:
+                    explanation = explanation._replace(message=f"{failure}; without that: {result}")
+            if not remaining:
+                cause = cause or explanation
+        if cause is None:
+            raise failure
+        return cause, None, []
+
+    def _schema_alternatives(self, attempt: Attempt) -> Iterator[Alternative]:
+        release = self._release
+        yield from alternatives.variables_for_schema(attempt)
+        yield from (other for other in alternatives.missing_dependencies(attempt, self._chart) if other.attempt)
+        yield from self._combined_values(attempt)
+        if release.missing_input and release.missing_input.reason is Reason.OTHER_REVISION:
+            yield Alternative(release.missing_input)
+        elif release.missing_input or release.may_need_values:
+            cause = release.missing_input or Unchecked(Reason.DEMANDS_VALUES)
+            yield Alternative(cause, alternatives.without_demands(attempt))
+
+    def _template_alternatives(self, attempt: Attempt) -> Iterator[Alternative]:
+        release = self._release
+        has_lookup = release.tool is not Tool.ARGO_CD  # Argo CD renders without a cluster.
+        yield from alternatives.cluster_state(attempt, self._chart, self._possible_apis, has_lookup=has_lookup)
+        yield from alternatives.variables_for_templates(attempt)
+        yield from self._combined_values(attempt)
+        yield from alternatives.missing_dependencies(attempt, self._chart)
+        yield from alternatives.helm_3(attempt, self._helm_3_defaults)
+        if release.missing_input or release.may_need_values:
+            cause = release.missing_input or Unchecked(Reason.DEMANDS_VALUES)
+            yield Alternative(cause, alternatives.without_demands(attempt))
+        if release.missing_input:
+            yield Alternative(release.missing_input)
+        if release.may_need_values:
+            yield from alternatives.null_defaults(attempt)
+            yield Alternative(Unchecked(Reason.RELEASE_NAME), attempt.with_flags("--name-template=a"))
+
+    def _combined_values(self, attempt: Attempt) -> Iterator[Alternative]:
+        if others := [document.value for document in self._release.other_values]:
+            combined = replace(attempt, values=[*others, *attempt.values])
+            yield Alternative(Unchecked(Reason.COMBINED_VALUES), combined)
+
+    def _other_values(self, attempt: Attempt) -> Iterator[Alternative]:
+        """Yield the alternatives that can change the objects of a rendering that has succeeded."""
+        yield from self._combined_values(attempt)
+        yield from alternatives.helm_3(attempt, self._helm_3_defaults)
+        if self._release.may_need_values and not self._release.values:
+            yield from alternatives.null_defaults(attempt)
+        for alternative in alternatives.missing_dependencies(attempt, self._chart):
+            if alternative.attempt and alternative.attempt.package.get(VALUES) != attempt.package.get(VALUES):
+                yield alternative
+
+    def _compared(self, objects: list[Document], alternative: Alternative) -> list[Document]:
+        """Return the objects, each with its form under an alternative if that differs."""
+        others = self._try(alternative.attempt) if alternative.attempt else []
+        if isinstance(others, ProgramError):
+            return objects
+        result = []
+        for document in objects:
+            from_template = [other.value for other in others if other.template == document.template]
+            namesakes = [value for value in from_template if object_key(value) == object_key(document.value)]
+            if from_template and document.value not in from_template:
+                assumption = Assumption(alternative.cause, (namesakes or from_template)[0])
+                result.append(replace(document, assumptions=(*document.assumptions, assumption)))
+            else:
+                result.append(document)
+        return result
+
+    def _with_optional_objects(self, attempt: Attempt, objects: list[Document]) -> list[Document]:
+        """Add the custom resources that the chart renders only if the cluster has their CRDs."""
+        if not (self._possible_apis and b".APIVersions" in self._chart.templates):
+            return objects
+        others = self._try(attempt.with_flags(f"--api-versions={','.join(self._possible_apis)}"))
+        if isinstance(others, ProgramError):
+            return objects
+        # Helm adds a chart's own CRDs to the cluster, so the second rendering says nothing new about their groups.
+        groups = {api.partition("/")[0] for api in self._possible_apis}
+        groups -= {defined_kind(document.value).group for document in objects if not document.is_in_crds_directory}
+        optional = [document for document in others if group_kind(document.value).group in groups]
+        inherited = objects[0].assumptions if objects else ()
+        kept = [document for document in objects if group_kind(document.value).group not in groups]
+        return kept + [replace(document, assumptions=inherited) for document in optional]
+
+    def _with_upgrade(self, attempt: Attempt, installed: list[Document]) -> list[Document]:
+        """Return the objects of an upgrade, and as creates those that only an install has."""
+        objects = installed
+        if _UPGRADE.search(self._chart.templates):
+            # Helm has no flag for the revision, which is often in the name of a Job.
+            upgrade = attempt.with_flags("--is-upgrade").with_templates(lambda text: _REVISION.sub(b"999", text))
+            result = self._try(upgrade)
+            if isinstance(result, ProgramError):
+                self._unchecked.append(Unchecked(Reason.ONLY_AS_INSTALL, message=str(result)))
+                return installed
+            known = {object_key(document.value): document.assumptions for document in installed}
+            upgraded = [
+                replace(document, assumptions=known.get(object_key(document.value), ()))
+                for document in self._release.post_render(result)
+            ]
+            values = {object_key(document.value): document.value for document in upgraded}
+            only_installed = [item for item in installed if values.get(object_key(item.value)) != item.value]
+            objects = [*(replace(document, is_kept=True) for document in only_installed), *upgraded]
+        if alternatives.LOOKUP.search(self._chart.templates):  # It keeps generated passwords.
+            for document in objects:
+                document.is_kept |= document.value.get("immutable") is True
+        return objects
+
+
+def _assuming(objects: list[Document], cause: Unchecked) -> list[Document]:
+    """Return objects whose errors may be due to a cause. Those of variables are recognized by their fields instead."""
+    if cause.reason is Reason.VARIABLE:
+        return objects
+    assumption = Assumption(cause._replace(message=""))
+    return [replace(document, assumptions=(*document.assumptions, assumption)) for document in objects]
+
+
+def _problems(failure: ProgramError) -> set[str]:
+    """Return the items of the list in Helm's message, or else the whole message, without the columns in it."""
+    problems = set()
+    pending = _LIST_ITEM.findall(failure.stderr)
+    for item in pending:  # The list grows meanwhile.
+        if heading := _GROUP_OF_ITEMS.match(item):  # The items below it are independent of each other.
+            pending += _LIST_ITEM.findall(item[heading.end() - 1 :].replace("\n  ", "\n"))
+        else:
+            problems.add(item)
+    return problems or {_POSITION.sub(r"\1", failure.stderr)}

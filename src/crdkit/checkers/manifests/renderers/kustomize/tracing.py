@@ -1,0 +1,117 @@
+"""Traces the objects in the output of kustomize back to their source files."""
+
+from __future__ import annotations
+
+import posixpath
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import items_at, string_at
+from crdkit.checkers.manifests import files
+from crdkit.checkers.manifests.documents import Document, Input
+from crdkit.checkers.manifests.identity import GroupKind, group_kind, object_key
+from crdkit.checkers.manifests.renderers.base import at_line
+from crdkit.checkers.manifests.renderers.kustomize.sources import Sources
+from crdkit.checkers.manifests.renderers.kustomize.workspace import ROOT
+from crdkit.checkers.manifests.tree import Tree
+
+_ORIGIN: Final = "config.kubernetes.io/origin"
+
+
+class _Reading(NamedTuple):
+    """A written object that a rendered one may be, and the prefix and suffix that its name would have been given."""
+
+    original: Document
+    affixes: tuple[str, str]
+
+
+def wrapper(content: JsonObject, directory: str) -> JsonObject:
+    """Return a kustomization with the output of another, in which each object has an origin annotation."""
+    result = {name: value for name, value in content.items() if name.lower() == "sortoptions"}
+    metadata = [option for name in content if name.lower() == "buildmetadata" for option in items_at(content, name)]
+    return result | {"resources": [directory], "buildMetadata": [*metadata, "originAnnotations"]}
+
+
+def with_origin(document: Document, root: Path) -> Document:
+    """Move the path in an object's origin annotation to its ``file``. ``root`` is the workspace's original."""
+    try:
+        origin = yaml.read(string_at(document.value, "metadata", "annotations", _ORIGIN).encode()).value
+    except yaml.YamlError:
+        origin = None
+    if isinstance(origin, dict):
+        metadata = document.value["metadata"]
+        del metadata["annotations"][_ORIGIN]
+        if not metadata["annotations"]:
+            del metadata["annotations"]
+    path = string_at(origin, "path") or string_at(origin, "configuredIn")
+    if not path or "\0" in path or string_at(origin, "configuredBy", "kind").endswith("Transformer"):
+        return document  # A patch has replaced all annotations.
+    local = files.locate(root / posixpath.normpath(path).removeprefix(f"../{ROOT}/"))
+    return replace(document, file=string_at(origin, "repo") or str(local))
+
+
+def trace(tree: Tree, sources: Sources, fallback: Path, rendered: Sequence[Document]) -> Iterator[Input]:
+    """Attribute each rendered object to its place in a source file, or else to the start of ``fallback``."""
+    known = {str(path): path for path in sources.files}
+    groups: dict[tuple[str, GroupKind], list[Document]] = {}
+    for document in rendered:
+        groups.setdefault((document.file, group_kind(document.value)), []).append(document)
+    originals: dict[int, Document] = {}
+    for (file, kind), group in groups.items():
+        if file and file not in known:
+            continue
+        paths = [known[file]] if file else sources.resources
+        written = [document for document in tree.objects(*paths) if group_kind(document.value) == kind]
+        originals |= {id(document): original for document, original in _pairs(group, written)}
+    patches = [patch for patch in _patches(tree, sources) if patch.value.get("kind") == "HelmRelease"]
+    for document in rendered:
+        if original := originals.get(id(document)):
+            own_patches = [patch for patch in patches if is_same_object(patch.value, original.value)]
+            yield Input(original.file, replace(original, value=document.value, values=own_patches))
+        else:
+            file = tree.name(known.get(document.file, fallback))
+            yield Input(file, at_line(file, 1, document))
+
+
+def _patches(tree: Tree, sources: Sources) -> list[Document]:
+    paths = [path for path in sources.others if path.suffix in (".yaml", ".yml", ".json")]
+    return tree.objects(*paths)
+
+
+def is_same_object(left: JsonObject, right: JsonObject) -> bool:
+    """Return whether two manifests have the same kind and name."""
+    return all(string_at(left, *path) == string_at(right, *path) for path in (("kind",), ("metadata", "name")))
+
+
+def _pairs(rendered: Sequence[Document], written: Sequence[Document]) -> Iterator[tuple[Document, Document]]:
+    """Yield the objects of one kind from one file with their originals, leaving out any that are ambiguous.
+
+    kustomize adds the same prefix and suffix to all their names, so those that explain the most names are assumed.
+    """
+    if len(written) == 1:
+        yield from ((document, written[0]) for document in rendered)
+        return
+    all_readings = [list(_readings(document, written)) for document in rendered]
+    counts = Counter(affixes for readings in all_readings for affixes in {reading.affixes for reading in readings})
+    for document, readings in zip(rendered, all_readings, strict=True):
+        namespace = object_key(document.value).namespace
+        scores = [
+            (counts[affixes], object_key(original.value).namespace == namespace) for original, affixes in readings
+        ]
+        if scores and scores.count(max(scores)) == 1:
+            yield document, readings[scores.index(max(scores))].original
+
+
+def _readings(document: Document, written: Sequence[Document]) -> Iterator[_Reading]:
+    name = string_at(document.value, "metadata", "name")
+    for original in written:
+        written_name = string_at(original.value, "metadata", "name")
+        start = name.find(written_name)
+        while 0 <= start < len(name):
+            yield _Reading(original, (name[:start], name[start + len(written_name) :]))
+            start = name.find(written_name, start + 1)

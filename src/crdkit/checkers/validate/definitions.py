@@ -1,0 +1,66 @@
+"""Finds the objects that are defined twice, and the custom resources that are installed before their CRDs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from pathlib import PurePath
+
+from crdkit.checkers.dry_run.crd import is_crd
+from crdkit.checkers.manifests import exclusions
+from crdkit.checkers.manifests.identity import defined_kind
+from crdkit.checkers.manifests.origin import NO_OVERLAY, Tool
+from crdkit.checkers.report.findings import Finding, Severity
+from crdkit.checkers.validate import updates
+from crdkit.checkers.validate.assumptions import weigh_without_alternatives
+from crdkit.checkers.validate.plan import Role, Step, grouped
+
+
+def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding]:
+    """Warn about each manifest that has the same kind, namespace and name as an earlier one for the same cluster.
+
+    Harmless duplicates get no warning. A CRD, policy or other object that affects validation may be repeated with
+    identical content. An ordinary object may appear once in each Helm chart or kustomize overlay.
+    """
+    seen: dict[object, Step] = {}
+    for step in steps:
+        document = step.document
+        if not step.is_context and (step.role is Role.EXISTING or document.is_kept):
+            continue  # These are never applied together.
+        overlay = NO_OVERLAY if is_one_cluster else step.overlay
+        unit = "" if step.is_context else document.origin.label or _applied_with(document.file)
+        scope = step.key, step.role, overlay, unit
+        previous = seen.get(scope)
+        seen[scope] = step
+        if previous is None or not step.key.name:
+            continue
+        message = f"also defined at {previous.document.file}:{previous.document.line()}"
+        if not step.is_context:
+            yield step.finding("", message)
+        elif previous.document.value != document.value and previous.document.source is not document.source:
+            yield step.finding("", f"{message}; the last definition is used")
+
+
+def _applied_with(file: str) -> str:
+    """Return what identifies the plain manifests that are applied together: a directory, or one example or test."""
+    return file if exclusions.test_directory(file) else str(PurePath(file).parent)
+
+
+def installed_too_early(steps: Sequence[Step], checked: Sequence[Step]) -> Iterator[Finding]:
+    """Yield an error for each custom resource whose only CRD is among the templates of the same Helm release.
+
+    Helm looks up the kinds of all templates before it creates any of them.
+    See https://helm.sh/docs/chart_best_practices/custom_resource_definitions/.
+    """
+    all_crds = (step for step in steps if is_crd(step.document.value))
+    crds_by_kind = grouped(all_crds, lambda step: defined_kind(step.document.value))
+    for step in checked:
+        document = step.document
+        if document.origin.tool not in (Tool.HELM, Tool.HELM_CONTROLLER) or updates.is_hook(document):
+            continue
+        crds = crds_by_kind.get(step.key.group_kind, [])
+        own = [crd.document for crd in crds if crd.document.origin == document.origin]
+        if not own or own[0].is_in_crds_directory:
+            continue
+        if all(crd.role is Role.CHECKED and crd.document.template == own[0].template for crd in crds):
+            message = f"Helm cannot install it together with its CRD from {own[0].template}; move that to crds/"
+            yield weigh_without_alternatives(step.finding("kind", message, Severity.ERROR), [document])

@@ -1,0 +1,92 @@
+"""Decides how an object reaches the API server: as Flux, Argo CD or Helm sends it, or else as the user has said.
+
+See https://argo-cd.readthedocs.io/en/stable/user-guide/sync-options/ and
+https://fluxcd.io/flux/components/kustomize/kustomizations/#controlling-the-apply-behavior-of-resources.
+"""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method
+from crdkit.checkers.dry_run.result import ValidationError
+from crdkit.checkers.dry_run.write import FieldValidation
+from crdkit.checkers.manifests import kubectl_apply
+from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.identity import builtin_groups, group_kind
+from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.validate import updates
+
+_FIELD_MANAGERS: Final = {
+    Tool.HELM: "helm",
+    Tool.KUSTOMIZE_CONTROLLER: "kustomize-controller",
+    Tool.HELM_CONTROLLER: "helm-controller",
+    Tool.ARGO_CD: "argocd-controller",
+}
+_SENT_AS_WRITTEN_BY_FLUX: Final = ("APIService", "ClusterRole", "CustomResourceDefinition", "Role")
+"""The built-in kinds that kustomize-controller does not convert to their Go types and back."""
+_NO_NAMESPACE: Final = {
+    Tool.KUSTOMIZE_CONTROLLER: "Flux has no default namespace; set one here, or targetNamespace in the Kustomization",
+    Tool.ARGO_CD: "Argo CD has no default namespace; set one here, or in the destination of the Application",
+}
+
+
+class Delivery(NamedTuple):
+    """How one object is sent. ``validation`` is what unknown fields amount to, unless the user has said otherwise."""
+
+    deployer: Deployer
+    validation: FieldValidation = FieldValidation.STRICT
+    tool: Tool = Tool.UNKNOWN
+    """The tool whose method applies."""
+    normalizes: bool = False
+    """Whether the tool drops nulls and unknown fields first."""
+
+    def prepared(self, manifest: JsonObject) -> JsonObject:
+        """Return a manifest as the tool sends it."""
+        if self.tool is Tool.KUSTOMIZE_CONTROLLER:
+            manifest = {name: value for name, value in manifest.items() if name != "status"}
+        prepared: JsonObject = kubectl_apply.created(manifest) if self.normalizes else manifest
+        return prepared
+
+    def errors(self, document: Document, manifest: JsonObject, *, is_namespaced: bool) -> list[ValidationError]:
+        """Return why the tool would not send a manifest at all."""
+        errors = []
+        if is_namespaced and self.tool in _NO_NAMESPACE and not string_at(manifest, "metadata", "namespace"):
+            message = f"Required value: {_NO_NAMESPACE[self.tool]}"
+            errors.append(ValidationError("metadata.namespace", message, "FieldValueRequired"))
+        is_server_side = self.deployer.method is Method.SERVER_SIDE
+        if self.tool is Tool.ARGO_CD and is_server_side and "force=true" in updates.sync_options(document):
+            message = "Argo CD cannot combine the sync option Force=true with ServerSideApply=true"
+            errors.append(ValidationError("metadata.annotations", message, "BadRequest"))
+        return errors
+
+
+def of(document: Document, chosen: Deployer) -> Delivery:
+    """Return how an object is sent. ``chosen`` is what the user has said about objects whose tool is not known."""
+    tool = document.origin.tool
+    if tool not in _FIELD_MANAGERS or (tool is Tool.HELM and chosen != DEFAULT_DEPLOYER):
+        return Delivery(chosen)
+    deployer = Deployer(_method(document), _FIELD_MANAGERS[tool], force_conflicts=True)
+    group, kind = group_kind(document.value)
+    normalizes = (
+        tool is Tool.KUSTOMIZE_CONTROLLER and group in builtin_groups() and kind not in _SENT_AS_WRITTEN_BY_FLUX
+    )
+    # Only server-side apply rejects unknown fields, since none of these tools asks for strict field validation.
+    # A chart on its own may also be installed by another version of Helm than this one.
+    is_strict = (deployer.method is Method.SERVER_SIDE and not normalizes) or tool is Tool.HELM
+    return Delivery(deployer, FieldValidation.STRICT if is_strict else FieldValidation.WARN, tool, normalizes)
+
+
+def _method(document: Document) -> Method:
+    options = updates.sync_options(document)
+    is_argo = document.origin.tool is Tool.ARGO_CD
+    has_name = string_at(document.value, "metadata", "name")
+    if not has_name and (updates.is_hook(document) or document.origin.tool in (Tool.HELM, Tool.HELM_CONTROLLER)):
+        return Method.CREATE
+    if "replace=true" in options and "replace=false" not in options:
+        return Method.CREATE_OR_UPDATE
+    if "serversideapply=true" in options and "serversideapply=false" not in options:
+        return Method.SERVER_SIDE
+    return Method.CLIENT_SIDE if is_argo else Method.CREATE_OR_UPDATE

@@ -1,0 +1,178 @@
+"""Checks what each Argo CD Application deploys against what its AppProject permits.
+
+See https://argo-cd.readthedocs.io/en/stable/user-guide/projects/.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import items_at, string_at, value_at
+from crdkit.checkers.manifests import globs
+from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.identity import GroupKind
+from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests.renderers.argo.applications import OWN_CLUSTER
+from crdkit.checkers.report.findings import Finding, Severity
+from crdkit.checkers.validate.assumptions import weigh_without_alternatives
+from crdkit.checkers.validate.plan import Step, grouped
+
+_APPLICATION: Final = GroupKind("argoproj.io", "Application")
+_PROJECT: Final = GroupKind("argoproj.io", "AppProject")
+
+
+class _Demand(NamedTuple):
+    """Something that an object needs its project to permit, and the field that asks for it."""
+
+    field: str
+    description: str
+    is_permitted: Callable[[Json], bool]
+    """Takes the spec of the project."""
+
+
+def findings(
+    steps: Sequence[Step], checked: Sequence[Step], is_namespaced: Callable[[GroupKind], bool | None]
+) -> Iterator[Finding]:
+    """Yield an error for each of the ``checked`` Applications and their objects that no project in ``steps`` permits.
+
+    ``is_namespaced`` returns None for a kind whose scope is not known.
+    """
+    projects = grouped((step for step in steps if step.key.group_kind == _PROJECT), lambda step: step.key.name)
+    if not projects:
+        return
+    extended = _extended_projects(steps)
+    for step in checked:
+        for application, demand in _demands(step, is_namespaced):
+            name = string_at(application.value, "spec", "project") or "default"
+            namesakes = [project.document for project in projects.get(name, ())]
+            own = [project for project in namesakes if project.origin.overlay == application.origin.overlay]
+            candidates = own or namesakes
+            specs = [project.value.get("spec") for project in candidates]
+            if "${" in demand.description or b"${" in json.encode(specs):
+                continue
+            if specs and not any(map(demand.is_permitted, specs)):
+                severity = Severity.WARNING if extended & {name, "*"} else Severity.ERROR
+                message = f"{demand.description} is not permitted in the project {name}"
+                finding = Finding(step.subject, step.document.line(demand.field), severity, "", message)
+                yield weigh_without_alternatives(finding, [step.document, *candidates])
+
+
+def _extended_projects(steps: Sequence[Step]) -> set[str]:
+    """Return the projects to which a Secret adds a repository or a cluster, and ``*`` if there are global projects."""
+    names = set()
+    for value in (step.document.value for step in steps):
+        if string_at(value, "metadata", "labels", "argocd.argoproj.io/secret-type"):
+            names.add(string_at(value, "stringData", "project"))
+            if value_at(value, "data", "project"):
+                names.add("*")
+        elif string_at(value, "data", "globalProjects"):
+            names.add("*")
+    return names
+
+
+def _demands(step: Step, is_namespaced: Callable[[GroupKind], bool | None]) -> Iterator[tuple[Document, _Demand]]:
+    document = step.document
+    if step.key.group_kind == _APPLICATION:
+        yield from ((document, demand) for demand in _application_demands(document.value))
+    if document.owner and document.origin.tool is Tool.ARGO_CD:
+        scope = is_namespaced(step.key.group_kind)
+        yield from ((document.owner, demand) for demand in _object_demands(step, document.owner.value, scope))
+
+
+def _application_demands(application: JsonObject) -> Iterator[_Demand]:
+    listed = {f"spec.sources[{index}]": item for index, item in enumerate(items_at(application, "spec", "sources"))}
+    for path, source in (listed or {"spec.source": value_at(application, "spec", "source")}).items():
+        if url := string_at(source, "repoURL"):
+            yield _Demand(f"{path}.repoURL", f"the repository {url}", partial(_permits_source, url))
+    destination = value_at(application, "spec", "destination")
+    if cluster := string_at(destination, "name") or string_at(destination, "server"):
+        namespace = string_at(destination, "namespace")
+        description = f'the destination {cluster} with the namespace "{namespace}"'
+        yield _Demand("spec.destination", description, partial(_permits_destination, destination, namespace))
+
+
+def _object_demands(step: Step, application: JsonObject, is_namespaced: bool | None) -> Iterator[_Demand]:
+    scopes = (True, False) if is_namespaced is None else (is_namespaced,)
+
+    def permits_kind(project: Json) -> bool:
+        return any(_permits_kind(step, project, is_namespaced=scope) for scope in scopes)
+
+    yield _Demand("kind", f"the kind {step.key.group_kind}", permits_kind)
+    destination = value_at(application, "spec", "destination")
+    namespace = string_at(step.document.value, "metadata", "namespace")
+    if is_namespaced and namespace not in ("", string_at(destination, "namespace")):
+        permits = partial(_permits_destination, destination, namespace)
+        yield _Demand("metadata.namespace", f'the namespace "{namespace}"', permits)
+
+
+def _permits_source(url: str, project: Json) -> bool:
+    """Return whether a pattern of ``sourceRepos`` allows a URL, and none with ``!`` forbids it."""
+    is_allowed = False
+    for entry in map(str, items_at(project, "sourceRepos")):
+        pattern = _normalized(entry.removeprefix("!"))
+        match = (
+            globs.matches_text if pattern == "*" or "**" in pattern else partial(globs.matches_path, double_star=True)
+        )
+        is_match = match(pattern, _normalized(url))
+        if is_match and entry.startswith("!"):
+            return False
+        is_allowed |= is_match or entry.startswith("!")
+    return is_allowed
+
+
+def _normalized(url: str) -> str:
+    """Return the form in which Argo CD compares the URLs of repositories."""
+    url = url.strip().lower().removesuffix(".git")
+    if "@" in url and "://" not in url:
+        return url.replace(":", "/", 1)
+    return url.removeprefix("ssh://")
+
+
+def _permits_destination(destination: Json, namespace: str, project: Json) -> bool:
+    """Return whether an entry of ``destinations`` allows a cluster and namespace, and none with ``!`` forbids it."""
+    cluster = {"name": string_at(destination, "name"), "server": string_at(destination, "server").rstrip("/")}
+    if cluster["server"] == OWN_CLUSTER[1]:
+        cluster["name"] = ""  # It can be renamed.
+    elif cluster["name"] == OWN_CLUSTER[0]:
+        cluster["server"] = OWN_CLUSTER[1]
+    is_allowed = False
+    for entry in items_at(project, "destinations"):
+        patterns = {field: string_at(entry, field) for field in cluster if string_at(entry, field)}
+        known = {field: _allows(pattern, cluster[field]) for field, pattern in patterns.items() if cluster[field]}
+        # Only Argo CD knows which name belongs to which server.
+        may_be_cluster = any(known.values()) or len(known) < len(patterns)
+        namespace_pattern = string_at(entry, "namespace")
+        is_namespace = _allows(namespace_pattern, namespace)
+        if may_be_cluster and is_namespace:
+            is_allowed = True
+        elif (is_namespace and any(patterns[field].startswith("!") for field in known)) or (
+            namespace_pattern.startswith("!") and known.get("server")
+        ):
+            return False
+    return is_allowed
+
+
+def _allows(pattern: str, text: str) -> bool:
+    name = pattern.removeprefix("!")
+    return (name == "*" or globs.matches_text(name, text)) != pattern.startswith("!")
+
+
+def _permits_kind(step: Step, project: Json, *, is_namespaced: bool) -> bool:
+    """Return whether the lists of a project allow an object. Only namespaced kinds are allowed by default."""
+    prefix = "namespaceResource" if is_namespaced else "clusterResource"
+    if any(_is_listed(step, entry) for entry in items_at(project, f"{prefix}Blacklist")):
+        return False
+    if is_namespaced and value_at(project, f"{prefix}Whitelist") is None:
+        return True
+    return any(_is_listed(step, entry) for entry in items_at(project, f"{prefix}Whitelist"))
+
+
+def _is_listed(step: Step, entry: Json) -> bool:
+    group, kind = step.key.group_kind
+    pairs = (string_at(entry, "group"), group), (string_at(entry, "kind"), kind)
+    is_named = globs.matches_text(string_at(entry, "name") or "*", step.key.name or "?")
+    return is_named and all(pattern == "*" or globs.matches_text(pattern, text) for pattern, text in pairs)

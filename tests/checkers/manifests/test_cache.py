@@ -1,0 +1,173 @@
+"""Renderings are reused only if all their inputs are the same."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.manifests.cache import Cache
+from crdkit.checkers.manifests.renderers import programs
+from tests.checkers.crontabs import make_crd
+from tests.checkers.manifests.charts import application, chart, helm_release
+from tests.checkers.manifests.repository import commit, config_map, deployed, flux, load, write
+from tests.support.programs import needs_helm, needs_kustomize
+
+PARTS = (
+    *(".Values.a", ".Release.Name", '.Files.Get "file.txt"', 'include "helper" .', ".Chart.Version"),
+    *(".Capabilities.KubeVersion.Minor", '.Capabilities.APIVersions.Has "example.com/v1"'),
+)
+TEMPLATE = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  a: x" + "".join(
+    f"{{{{ {part} }}}}" for part in PARTS
+)
+CHART = chart(template=TEMPLATE, dependencies=[{"name": "lib", "version": "1.0.0", "repository": "file://../lib"}])
+CHART |= {"c/file.txt": "a", "c/extra.yaml": "b: c", "c/parameter": "a"}
+CHART |= chart("lib", "", type="library") | {"lib/templates/_a.tpl": '{{ define "helper" }}a{{ end }}'}
+APPLICATION = application(helm={"valueFiles": ["extra.yaml"]})
+KUSTOMIZATION = {
+    "k/kustomization.yaml": {
+        "resources": ["../base"],
+        "components": ["../part"],
+        "patches": [{"path": "patch.yaml"}],
+        "configMapGenerator": [{"name": "b", "envs": [".env"]}],
+    },
+    "k/.env": "a=a",
+    "k/patch.yaml": config_map("a", b="a"),
+    "base/kustomization.yaml": {"resources": ["a.yaml"]},
+    "base/a.yaml": config_map("a", a="a"),
+    "part/kustomization.yaml": {
+        "apiVersion": "kustomize.config.k8s.io/v1alpha1",
+        "kind": "Component",
+        "namespace": "a",
+    },
+}
+
+
+@pytest.fixture
+def runs(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    """Record each run of ``helm template`` and of kustomize."""
+    commands = []
+    run = programs.run
+
+    def recording(command: Sequence[str], **options: Any) -> bytes:
+        if command[1] in ("template", "build", "kustomize"):
+            commands.append(command[1])
+        return run(command, **options)
+
+    monkeypatch.setattr(programs, "run", recording)
+    return commands
+
+
+@needs_helm
+@pytest.mark.parametrize(
+    ("owner", "change", "options"),
+    [
+        (APPLICATION, {"c/templates/a.yaml": TEMPLATE + "b"}, {}),
+        (APPLICATION, {"c/values.yaml": "a: b"}, {}),
+        (APPLICATION, {"c/file.txt": "b"}, {}),
+        (APPLICATION, {"c/.helmignore": "file.txt"}, {}),
+        (APPLICATION, {"c/Chart.yaml": CHART["c/Chart.yaml"] | {"version": "2.0.0"}}, {}),
+        (APPLICATION, {"lib/templates/_a.tpl": '{{ define "helper" }}b{{ end }}'}, {}),
+        (APPLICATION, {"c/extra.yaml": "a: b"}, {}),
+        (APPLICATION, {"c/.argocd-source.yaml": {"helm": {"releaseName": "b"}}}, {}),
+        (APPLICATION, {"crd.yaml": make_crd()}, {}),
+        (APPLICATION, {}, {"kube": KubeVersion.parse("1.33")}),
+        (application(helm={"fileParameters": [{"name": "a", "path": "/text"}]}), {"text": "b"}, {}),
+        (helm_release(values={"a": "${A}"}), {}, {"substitute": ("A=b",)}),
+        (helm_release(), {"owner.yaml": helm_release(values={"a": "b"})}, {}),
+        ("", {}, {"helm_option": ("--set=a=b",)}),
+    ],
+)
+def test_each_input_of_a_chart_counts(owner: object, change: dict[str, Any], options: dict[str, Any]) -> None:
+    write(CHART | {"owner.yaml": owner, "text": "a"})
+    before = deployed("ConfigMap")
+    write(change)
+    assert deployed("ConfigMap", **options) not in (before, [])
+
+
+@needs_kustomize
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"k/.env": "a=b"},
+        {"k/patch.yaml": config_map("a", b="b")},
+        {"base/a.yaml": config_map("a", a="b")},
+        {"base/kustomization.yaml": {"resources": ["a.yaml"], "nameSuffix": "b"}},
+        {"part/kustomization.yaml": KUSTOMIZATION["part/kustomization.yaml"] | {"namespace": "b"}},
+        {"flux.yaml": flux("k", targetNamespace="b")},
+        {".sourceignore": "a.yaml"},
+    ],
+)
+def test_each_input_of_a_kustomization_counts(change: dict[str, Any]) -> None:
+    def result() -> list[object]:
+        return [getattr(document, "value", "error") for file, document in load().inputs if file != "flux.yaml"]
+
+    write(KUSTOMIZATION | {"flux.yaml": flux("k")})
+    before = result()
+    write(change)
+    assert result() != before
+    assert "error" not in before
+
+
+@needs_helm
+@needs_kustomize
+def test_nothing_is_rendered_again_in_a_second_run_or_another_revision(runs: list[str]) -> None:
+    write(KUSTOMIZATION | chart() | {"owner.yaml": helm_release()})
+    commit()
+    first = deployed()
+    assert len(runs) == 2
+    assert deployed() == deployed("Service", "old:.") == first
+    assert len(runs) == 2
+
+
+@needs_helm
+def test_another_version_of_the_program_renders_again(runs: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+    write(chart())
+    load()
+    wrapper = f'#!/bin/sh\n[ "$1" = version ] && echo v4.99.0 || exec {shutil.which("helm")} "$@"\n'
+    write({"../bin/helm": wrapper})
+    Path("../bin/helm").chmod(0o700)
+    monkeypatch.setenv("PATH", str(Path("../bin").resolve()), prepend=os.pathsep)
+    load()
+    assert len(runs) == 2
+
+
+@needs_helm
+def test_a_flag_that_reads_a_file_turns_the_cache_off() -> None:
+    write(chart())
+    for port in (81, 82):
+        write({"../values.yaml": {"port": port}})
+        assert deployed(helm_option=("--values=../values.yaml",))[0]["spec"]["ports"][0]["port"] == port
+
+
+def test_a_damaged_entry_is_replaced() -> None:
+    cache = Cache()
+    cache.rendering([b"key"], lambda: b"first")
+    entry = cache.path("renderings", b"key")
+    entry.write_bytes(entry.read_bytes()[:-1])
+    assert cache.rendering([b"key"], lambda: b"second") == b"second"
+    assert cache.rendering([b"key"], lambda: b"third") == b"second"
+
+
+def test_unused_entries_are_removed() -> None:
+    cache = Cache()
+    old = cache.path("renderings", b"old")
+    old.touch()
+    os.utime(old, (0, 0))
+    cache.rendering([b"new"], lambda: b"")
+    assert not old.exists()
+
+
+@pytest.mark.parametrize("is_repository", [True, False])
+def test_a_checkout_cannot_supply_the_cache(monkeypatch: pytest.MonkeyPatch, *, is_repository: bool) -> None:
+    if is_repository:
+        Path(".git").mkdir()
+    monkeypatch.setenv("XDG_CACHE_HOME", str(Path(".cache").absolute()))
+    cache = Cache([] if is_repository else [Path()])
+    assert not cache.root.is_relative_to(Path.cwd())
+    assert not Path(".cache").exists()
