@@ -14,7 +14,7 @@ from crdkit.checkers.manifests.documents import Document, Input, ScanResult
 from crdkit.checkers.manifests.identity import defined_kind, group_kind
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.validate import validator
-from crdkit.checkers.validate.library import CRDLibrary
+from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.plan import Plan
 from crdkit.checkers.validate.runner import Settings
 

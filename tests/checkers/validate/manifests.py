@@ -10,7 +10,7 @@ from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.origin import Origin, Overlay
-from crdkit.checkers.validate.library import CRDLibrary
+from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.plan import Plan, Step
 from tests.checkers.manifests.repository import obj
 

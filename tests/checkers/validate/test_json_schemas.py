@@ -8,7 +8,7 @@ import pytest
 
 import crdkit
 from crdkit.checkers.manifests.identity import GroupKind
-from crdkit.checkers.validate import json_schemas
+from crdkit.checkers.validate.crd_sources import json_schemas
 from tests.checkers.manifests.repository import obj
 
 KIND = GroupKind("a.k8s.io", "Widget")

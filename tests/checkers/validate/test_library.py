@@ -14,8 +14,9 @@ from crdkit.checkers.manifests import documents, sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.validate import coverage, crd_cache
-from crdkit.checkers.validate.library import CRDLibrary
+from crdkit.checkers.validate import coverage
+from crdkit.checkers.validate.crd_sources import crd_cache
+from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.runner import Settings
 from crdkit.checkers.validate.validator import validate
 from tests.checkers.crontabs import crontab, make_crd, schema, version

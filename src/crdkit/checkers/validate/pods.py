@@ -16,8 +16,9 @@ from crdkit.checkers.dry_run.cluster import Deployer, Method, TargetCluster
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.identity import GroupKind, group_kind
-from crdkit.checkers.validate import rule_reads, workloads
+from crdkit.checkers.validate import workloads
 from crdkit.checkers.validate.plan import Stage, Step
+from crdkit.checkers.validate.unknown_values import rule_reads
 
 _LIMIT_RANGE: Final = GroupKind("", "LimitRange")
 _TOKEN_VOLUME: Final = "kube-api-access-xxxxx"  # noqa: S105 (the name of a volume)

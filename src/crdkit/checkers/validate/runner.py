@@ -32,21 +32,11 @@ from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kin
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.findings import Finding, Report, Severity
 from crdkit.checkers.report.unchecked import Reason, Unchecked
-from crdkit.checkers.validate import (
-    assumptions,
-    crd_cache,
-    delivery,
-    gate_hints,
-    guesses,
-    json_schemas,
-    placeholders,
-    pods,
-    rule_reads,
-    unknown_kinds,
-    updates,
-)
+from crdkit.checkers.validate import assumptions, delivery, gate_hints, pods, unknown_kinds, updates
+from crdkit.checkers.validate.crd_sources import crd_cache, json_schemas
 from crdkit.checkers.validate.plan import Plan, Role, Step
 from crdkit.checkers.validate.results import result_findings
+from crdkit.checkers.validate.unknown_values import guesses, placeholders, rule_reads
 
 _CATALOG_DIFFERS: Final = "If your cluster's CRDs differ from the catalog's, give them with an earlier --crds."
 _FIELDS_DROPPED: Final = (

@@ -15,7 +15,7 @@ from crdkit.checkers.manifests import documents, git, loading, sources
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import Report, Severity
 from crdkit.checkers.validate import coverage, live, validator, versions
-from crdkit.checkers.validate.library import CRDLibrary
+from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.runner import Settings
 from crdkit.cli import inputs, options, reporting
 

@@ -15,7 +15,7 @@ from crdkit.checkers.manifests.documents import Document, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind, served_versions
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.renderers import MARKER_FILES
-from crdkit.checkers.validate import catalog, crd_cache
+from crdkit.checkers.validate.crd_sources import catalog, crd_cache
 
 CATALOG_HINT: Final = (
     "To download the missing CRDs, add: --crds "

@@ -50,7 +50,7 @@ class Rule(NamedTuple):
 
     def reads(self, path: Sequence[str | int], *, is_present: bool) -> bool:
         """Return whether the rule may read the value at a path. ``has()`` counts only for an absent one."""
-        from crdkit.checkers.validate import cel_reads  # noqa: PLC0415 (start-up time)
+        from crdkit.checkers.validate.unknown_values import cel_reads  # noqa: PLC0415 (start-up time)
 
         reads = cel_reads.find((self.expression, *self.conditions), self.variables)
         return reads.includes(path[len(self.location) :], is_present=is_present)

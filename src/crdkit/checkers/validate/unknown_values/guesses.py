@@ -17,7 +17,7 @@ from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.manifests import lines, variables
 from crdkit.checkers.manifests.causes import field_path, scalars
 from crdkit.checkers.validate.results import RULES_NOT_CHECKED
-from crdkit.checkers.validate.rule_reads import Rule, may_depend_on
+from crdkit.checkers.validate.unknown_values.rule_reads import Rule, may_depend_on
 
 _Path: TypeAlias = tuple[str | int, ...]
 _CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")

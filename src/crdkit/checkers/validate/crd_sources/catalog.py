@@ -16,7 +16,7 @@ from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import cache, crossplane, documents, files, sources
 from crdkit.checkers.manifests.documents import Document, Input, NoInput, Source
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind
-from crdkit.checkers.validate import crd_cache, json_schemas
+from crdkit.checkers.validate.crd_sources import crd_cache, json_schemas
 
 CACHE_SECONDS: Final = 24 * 60 * 60
 _PLACEHOLDER: Final = re.compile(r"\{\{ *\.(\w+) *\}\}|\{(\w+)\}")

@@ -12,7 +12,7 @@ from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.origin import Substitution
 from crdkit.checkers.report.unchecked import Reason, Unchecked
-from crdkit.checkers.validate import guesses
+from crdkit.checkers.validate.unknown_values import guesses
 
 
 class Outcome(NamedTuple):

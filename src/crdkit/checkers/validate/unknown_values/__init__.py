@@ -1,0 +1,1 @@
+"""Validates objects with variables or encrypted fields, whose values are not known."""
