@@ -48,6 +48,7 @@ subtrees:
   - file: docs/reference/python
   - file: docs/reference/pytest
   - file: docs/reference/compatibility
+  - file: docs/reference/gitops
   - file: docs/reference/platforms
   - file: docs/reference/schemas
   - file: docs/reference/controllers

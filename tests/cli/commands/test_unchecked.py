@@ -218,3 +218,8 @@ def test_release_needs_a_recent_helm(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_every_reason_has_an_example() -> None:
     assert set(Reason) == {*EXAMPLES, *OF_OTHER_COMMANDS, Reason.NO_HELM}
+
+
+def test_every_reason_is_documented() -> None:
+    page = (Path(__file__).parents[3] / "docs/reference/gitops.md").read_text()
+    assert [reason for reason in Reason if f"| `{reason.text.format('...')}` |" not in page] == []

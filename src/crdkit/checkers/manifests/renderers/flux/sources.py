@@ -114,9 +114,8 @@ def _parse(directory: Path, lines: Iterable[str]) -> list[_Pattern]:
             spec = GitIgnoreSpec.from_lines([line.removeprefix("!")])
         except (ValueError, re.error):  # In Flux, a malformed pattern matches nothing.
             continue
-        for pattern in spec.patterns:
-            if pattern.regex:  # Comments and empty lines have none.
-                patterns.append(_Pattern(f"{directory.as_posix()}/", pattern.regex, line.startswith("!")))
+        regexes = filter(None, (pattern.regex for pattern in spec.patterns))  # Comments and empty lines have none.
+        patterns += [_Pattern(f"{directory.as_posix()}/", regex, line.startswith("!")) for regex in regexes]
     return patterns
 
 
