@@ -35,7 +35,7 @@ def document(text: str, substitution: Substitution = Substitution.POSSIBLE) -> D
         ("${EMPTY:=3}", 3, ""),
         ("${M:=${N}}", 2, ""),
         ("${M:=${O}}", "${O}", "O"),
-        ("$${N} $N $$N", "${N} $N $$N", ""),
+        ("$${N} $N $$N", "${N} $N $N", ""),
         ("${M}-${N}", "${M}-2", "M"),
         ("${SECRET:=3}", "${SECRET:=3}", "SECRET"),
         ("${N/2/3}", "${N/2/3}", "N"),

@@ -74,3 +74,13 @@ def test_a_cluster_may_be_permitted_by_its_other_name(entry: dict[str, str], *, 
     spec = {"project": "team", "destination": {"name": "prod", "namespace": "a"}}
     project = obj("AppProject", "team", ARGO, spec={"destinations": [entry | {"namespace": "*"}]})
     assert bool(findings(obj("Application", "a", ARGO, spec=spec), project)) is is_error
+
+
+@pytest.mark.parametrize("places", [("dev/a.yaml", "prod/a.yaml"), ("dev", "prod")])
+def test_each_cluster_has_its_own_project(places: tuple[str, str]) -> None:
+    application = obj("Application", "a", ARGO, spec={"destination": {"name": "a", "namespace": "shop"}})
+    inputs = []
+    for place, pattern in zip(places, ("*", "prod-*"), strict=True):
+        project = obj("AppProject", "default", ARGO, spec={"destinations": [{"name": "*", "namespace": pattern}]})
+        inputs += placed(place, application, project)
+    assert [finding.file for finding in validate(inputs, Settings()).findings] == [places[1]]

@@ -367,3 +367,20 @@ def test_each_failed_value_file_is_named() -> None:
     output = run("c", "--helm-values", "ci/*.yaml")[1]
     assert "error: with ci/a.yaml: " in output
     assert "error: with ci/b.yaml: " in output
+
+
+def test_the_release_name_does_not_excuse_a_change_to_an_immutable_field() -> None:
+    def template(app: str) -> str:
+        return json.dumps(deployment(app=app) | {"metadata": {"name": "{{ .Release.Name }}"}})
+
+    write(chart(template=template("a")))
+    commit()
+    write(chart(template=template("b")))
+    status, output = run(".", "--against", "HEAD")
+    assert (status, "field is immutable" in output) == (1, True)
+
+
+def test_projects_apply_although_applications_are_ignored() -> None:
+    write(chart() | {"a.yaml": stream(application(), obj("AppProject", "default", "argoproj.io/v1alpha1", spec={}))})
+    status, output = run(".", "--ignore-kind", "Application")
+    assert (status, "is not permitted in the project default" in output) == (1, True)

@@ -55,6 +55,7 @@ def nested_application(name: str) -> dict[str, Any]:
     return chart(template=json.dumps(application("c", name))) | {"app.yaml": application()}
 
 
+SITES = {"directories": [{"path": "sites/*"}]}
 CRD = {"crd.yaml": make_crd()}
 CRONTAB = {"a.yaml": crontab()}
 CATALOG = (".", "--crds=../catalog/{kind}.json")
@@ -115,7 +116,7 @@ EXAMPLES = {
         {"r.yaml": stream(FROM_REPOSITORY, flux_source("HelmRepository", "s3://a"))},
         {"r.yaml": stream(FROM_REPOSITORY, flux_source("HelmRepository", "https://a"))},
     ),
-    Reason.MISSING_DEPENDENCY: Example(depending_on("file://../d"), chart("d", "")),
+    Reason.MISSING_DEPENDENCY: Example(depending_on("https://example.com"), chart("c/charts/d", "")),
     Reason.REMOTE_SCHEMA: Example(with_schema("https://example.com/a"), with_schema("#/definitions/a")),
     Reason.UNUSABLE_SCHEMA: Example(with_schema(Path(__file__).as_uri()), with_schema("#/definitions/a")),
     Reason.OTHER_REPOSITORY: Example(
@@ -138,6 +139,10 @@ EXAMPLES = {
         {"r.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec={"generators": [{"clusters": {}}]})},
         {"r.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec={"generators": [{"list": {}}]})},
     ),
+    Reason.NO_MATCH: Example(
+        {"r.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec={"generators": [{"git": SITES}]})},
+        {"sites/a/README": ""},
+    ),
     Reason.NESTED: Example(nested_application("{{ .Release.Name }}a"), nested_application("a")),
     Reason.CLUSTER_STATE: Example(
         chart(template='{{ if not (.Capabilities.APIVersions.Has "example.com/v1") }}{{ fail "a" }}{{ end }}'), CRD
@@ -150,7 +155,7 @@ EXAMPLES = {
         depending_on("file://../d")
         | chart("d", NULL_PORT)
         | {"d/values.yaml": "ports: {a: 1, b: null}", "r.yaml": application(helm={"values": "d: {a: b}"})},
-        {"d/values.yaml": "ports: {a: 1, b: 0, c: null}"},
+        {"d/values.yaml": "ports: {a: 1, b: 0}"},
     ),
     Reason.RELEASE_NAME: Example(chart(template=LONG_NAME), chart(template=LONG_NAME.replace("a" * 55, "a" * 62))),
     Reason.NOT_DEPLOYED: Example(listing("a.yaml") | {"k/b.yaml": service(0)}, listing("a.yaml", "b.yaml")),

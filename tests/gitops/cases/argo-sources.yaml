@@ -85,6 +85,11 @@ cases:
     like: kustomization
     files:
       argocd/web.yaml: {spec: {source: {kustomize: {namePrefix: Prod_}}}}
+  kustomize-invalid-patch-file:
+    like: kustomization
+    files:
+      web/patch.yaml: "- {op: add, path: /spec/replicas, value: -1}"
+      argocd/web.yaml: {spec: {source: {kustomize: {patches: [{target: {kind: Deployment}, path: patch.yaml}]}}}}
   kustomize-invalid-patch:
     like: kustomization
     files:

@@ -88,6 +88,27 @@ cases:
     like: variable
     files:
       web/settings.yaml: {<<: *config-map, data: {replicas: "${REPLICAS}"}}
+  variable-breaks-yaml:
+    like: variable
+    files:
+      web/settings.yaml: {<<: *config-map, data: {host: "${HOST}"}}
+      clusters/prod/web.yaml: {spec: {postBuild: {substitute: {HOST: "*.example.com"}}}}
+  variable-with-quotes:
+    like: variable-breaks-yaml
+    files:
+      clusters/prod/web.yaml: {spec: {postBuild: {substitute: {HOST: "'*.example.com'"}}}}
+  variable-malformed:
+    like: variable
+    files:
+      web/settings.yaml: {<<: *config-map, data: {script: "echo ${HOSTS[@]}"}}
+  variable-escaped:
+    like: variable
+    files:
+      web/settings.yaml: {<<: *config-map, data: {script: "echo $${HOSTS[@]} $$HOME"}}
+  variable-name-with-dash:
+    like: variable
+    files:
+      clusters/prod/web.yaml: {spec: {postBuild: {substitute: {cluster-name: prod}}}}
   variable-disabled:
     like: variable-becomes-number
     files:

@@ -146,6 +146,8 @@ kustomize-overrides:
 kustomize-invalid-prefix: {verdict: rejected, message: 'Deployment.apps "Prod_web" is invalid: metadata.name: Invalid value:
     "Prod_web": a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, ''-'' or ''.'', and must
     start and end with an alphanumeric character (e.g. ''example.com'', regex used for validation is ''[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*'')'}
+kustomize-invalid-patch-file: {verdict: rejected, message: 'Deployment.apps "web" is invalid: spec.replicas: Invalid value:
+    -1: must be greater than or equal to 0'}
 kustomize-invalid-patch: {verdict: rejected, message: 'Deployment.apps "web" is invalid: spec.replicas: Invalid value: -1:
     must be greater than or equal to 0'}
 chart:

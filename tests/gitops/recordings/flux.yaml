@@ -193,6 +193,56 @@ variable-default:
             - {image: 'web:1', name: web}
 variable-becomes-number: {verdict: rejected, message: "\u2717 ConfigMap/shop/settings dry-run failed: failed to create typed\
     \ patch object (shop/settings; /v1, Kind=ConfigMap): .data.replicas: expected string, got &value.valueUnstructured{Value:2}"}
+variable-breaks-yaml: {verdict: rejected, message: "\u2717 var substitution failed for 'settings': envsubst error: YAMLToJSON:\
+    \ yaml: line 3: did not find expected alphabetic or numeric character"}
+variable-with-quotes:
+  verdict: accepted
+  objects:
+    Deployment shop/web:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: {name: web}
+      spec:
+        replicas: 2
+        selector:
+          matchLabels: {app: web}
+        template:
+          metadata:
+            labels: {app: web}
+          spec:
+            containers:
+            - {image: 'web:1', name: web}
+    ConfigMap shop/settings:
+      apiVersion: v1
+      data: {host: '*.example.com'}
+      kind: ConfigMap
+      metadata: {name: settings}
+variable-malformed: {verdict: rejected, message: "\u2717 var substitution failed for 'settings': envsubst error: variable\
+    \ substitution failed: missing closing brace"}
+variable-escaped:
+  verdict: accepted
+  objects:
+    Deployment shop/web:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: {name: web}
+      spec:
+        replicas: 2
+        selector:
+          matchLabels: {app: web}
+        template:
+          metadata:
+            labels: {app: web}
+          spec:
+            containers:
+            - {image: 'web:1', name: web}
+    ConfigMap shop/settings:
+      apiVersion: v1
+      data: {script: 'echo ${HOSTS[@]} $HOME'}
+      kind: ConfigMap
+      metadata: {name: settings}
+variable-name-with-dash: {verdict: rejected, message: "\u2717 var substitution failed for 'web': envsubst error: 'cluster-name'\
+    \ var name is invalid, must match '^[_[:alpha:]][_[:alpha:][:digit:]]*$'"}
 variable-disabled:
   verdict: accepted
   objects:

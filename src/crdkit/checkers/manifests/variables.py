@@ -6,13 +6,14 @@ See https://fluxcd.io/flux/components/kustomize/kustomizations/#post-build-varia
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import string_at
+from crdkit.checkers.manifests import causes
 from crdkit.checkers.manifests.documents import Document, Input
 from crdkit.checkers.manifests.origin import Substitution
 
@@ -21,7 +22,8 @@ UNKNOWN: Final = "${?}"
 """The value of a variable that is set in the cluster, but not readable in the input. Its default does not apply."""
 OTHERS: Final = "*"
 """The name that stands for all variables that are not listed."""
-_TOKEN: Final = re.compile(rf"\$\$(?=\{{)|{VARIABLE.pattern}")
+_TOKEN: Final = re.compile(rf"\$\$|{VARIABLE.pattern}")
+_MALFORMED: Final = re.compile(r"\$\{(?!#?\w++[:=,^/#%}])[^\s}]{0,20}+\}?")
 _UNKNOWN_VALUE: Final = re.compile(rf"{VARIABLE.pattern}|ENC\[AES256_GCM,[^\]\[]*+\]")
 _FIRST_STAND_IN: Final = 31_613
 """Valid as a port and as a node port."""
@@ -32,7 +34,12 @@ _SWITCH: Final = "kustomize.toolkit.fluxcd.io/substitute"
 
 def may_have_variables(document: Document) -> bool:
     """Return whether an object contains ``${``, and neither its origin nor a label rules out substitution."""
-    if document.origin.substitution is Substitution.NEVER or b"${" not in json.encode(document.value):
+    substitution = document.origin.substitution
+    if substitution is Substitution.NEVER:
+        return False
+    text = json.encode(document.value)
+    has_escapes = substitution is Substitution.POST_BUILD and b"$$" in text  # Flux makes them one dollar sign.
+    if b"${" not in text and not has_escapes:
         return False
     switches = (string_at(document.value, "metadata", field, _SWITCH) for field in ("labels", "annotations"))
     return "disabled" not in switches
@@ -59,30 +66,59 @@ def substitute(document: Document, values: Mapping[str, str]) -> Document:
         return document
     unresolved: set[str] = set()
 
-    def expand(match: re.Match[str]) -> str:
+    def visit(value: Json) -> Json:
+        if isinstance(value, dict):
+            return {_expand(name, values, unresolved): visit(item) for name, item in value.items()}
+        if isinstance(value, list):
+            return [visit(item) for item in value]
+        if not isinstance(value, str) or (text := _expand(value, values, unresolved)) == value:
+            return value
+        return text if _is_quoted(value, document) else _parse_scalar(text)
+
+    value = visit(document.value)
+    return replace(document, value=value, unresolved=frozenset(unresolved))
+
+
+def _expand(text: str, values: Mapping[str, str], unresolved: set[str]) -> str:
+    """Return a text with its variables replaced, and add those that stay to ``unresolved``."""
+
+    def replacement(match: re.Match[str]) -> str:
         name = match["name"]
         operation = match["operation"]
         if name is None:
             return "$"
         value = values.get(name, values.get(OTHERS))
         if value != UNKNOWN and (default := _DEFAULT.match(operation)):
-            return value or _TOKEN.sub(expand, operation[default.end() :])
+            return value or _expand(operation[default.end() :], values, unresolved)
         if value is not None and value != UNKNOWN and not operation and "#" not in match[0]:
             return value
         unresolved.add(name)
         return match[0]
 
-    def visit(value: Json) -> Json:
-        if isinstance(value, dict):
-            return {_TOKEN.sub(expand, name): visit(item) for name, item in value.items()}
-        if isinstance(value, list):
-            return [visit(item) for item in value]
-        if not isinstance(value, str) or (text := _TOKEN.sub(expand, value)) == value:
-            return value
-        return text if _is_quoted(value, document) else _parse_scalar(text)
+    return _TOKEN.sub(replacement, text)
 
-    value = visit(document.value)
-    return replace(document, value=value, unresolved=frozenset(unresolved))
+
+def faults(document: Document, values: Mapping[str, str]) -> Iterator[tuple[str, str]]:
+    """Yield the field and a message for each string of an object on which the substitution of Flux would fail."""
+    if not may_have_variables(document):
+        return
+    for path, text in causes.scalars(document.value):
+        if not (isinstance(text, str) and "${" in text):
+            continue
+        if malformed := _MALFORMED.search(text.replace("$$", "")):
+            yield causes.field_path(path), f"Flux cannot parse the variable in {malformed[0]}; write $${{ to keep it"
+        elif not _is_quoted(text, document):
+            result = _expand(text, values, set())
+            if "${" not in result and not _is_well_formed(result, is_item=isinstance(path[-1], int)):
+                yield causes.field_path(path), f"{text} is not valid YAML after substitution; put quotes in the value"
+
+
+def _is_well_formed(text: str, *, is_item: bool) -> bool:
+    try:
+        yaml.read(f"- {text}".encode() if is_item else f"value: {text}".encode())
+    except yaml.YamlError:
+        return False
+    return True
 
 
 class StandIns:

@@ -80,6 +80,7 @@ class Reason(enum.Enum):
     SOURCE_NOT_IN_INPUT = "source not in the input", Level.COUNTED, "add it to the paths to check"
     VALUES_NOT_IN_INPUT = "values not in the input", Level.COUNTED
     NOT_RENDERED = "{} is not rendered", Level.COUNTED
+    NO_MATCH = "the git generator matches nothing", Level.WARNING
     NESTED = "too deeply nested", Level.COUNTED
 
     # Assumptions on which a failure may depend.

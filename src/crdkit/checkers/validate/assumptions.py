@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
-from typing import Final
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
@@ -18,23 +18,40 @@ _ABOUT_VALUES: Final = (Reason.VALUES_NOT_IN_INPUT, Reason.DEMANDS_VALUES)
 """More values can fill a field in, but they do not correct its name."""
 
 
-async def weigh(
-    document: Document, findings: list[Finding], check: Callable[[JsonObject], Awaitable[list[Finding]]]
-) -> list[Finding]:
-    """Return the findings of an object, with warnings in place of the errors that may depend on an assumption.
+class Weighed(NamedTuple):
+    """The findings of an object, and the assumptions for which some of its errors have become warnings."""
 
-    ``check`` returns the findings of another form of the object.
+    findings: list[Finding]
+    causes: list[Unchecked]
+
+
+async def weigh(
+    document: Document, findings: list[Finding], check: Callable[[Assumption], Awaitable[list[Finding]]]
+) -> Weighed:
+    """Put warnings in place of the errors of an object that may depend on an assumption.
+
+    ``check`` returns the findings of an assumption's alternative.
     """
     if not any(finding.severity is Severity.ERROR for finding in findings):
-        return findings
-    for cause, alternative in _assumptions(document):
-        if alternative is None:
-            findings = [finding if _is_certain(finding, cause) else _as_warning(finding, cause) for finding in findings]
+        return Weighed(findings, [])
+    causes = []
+    for assumption in _assumptions(document):
+        cause = assumption.cause
+        if assumption.alternative is None:
+            weighed = [finding if _is_certain(finding, cause) else _as_warning(finding, cause) for finding in findings]
         else:
-            others = await check(alternative)
-            shared = {_identity(finding) for finding in others if finding.severity is Severity.ERROR}
-            findings = [item if _identity(item) in shared else _as_warning(item, cause) for item in findings]
-    return findings
+            shared = {_identity(other) for other in await check(assumption) if other.severity is Severity.ERROR}
+            weighed = [finding if _identity(finding) in shared else _as_warning(finding, cause) for finding in findings]
+        if weighed != findings:
+            causes.append(cause)
+        findings = weighed
+    return Weighed(findings, causes)
+
+
+def with_shortest_release_name(manifest: JsonObject) -> JsonObject:
+    """Return an object of a chart as it would be in a release with a name of one letter."""
+    renamed: JsonObject = json.decode(json.encode(manifest).replace(RELEASE_NAME.encode(), b"a"))
+    return renamed
 
 
 def weigh_without_alternatives(finding: Finding, documents: Iterable[Document]) -> Finding:
@@ -51,9 +68,8 @@ def _assumptions(document: Document) -> list[Assumption]:
     if other_tools.is_base_of_bundle(document.value):
         assumptions.append(Assumption(Unchecked(Reason.NOT_DEPLOYED, "the Operator SDK completes it")))
     if document.origin.tool in (Tool.CHART, Tool.HELM):
-        text = json.encode(document.value)
-        if RELEASE_NAME.encode() in text:  # An error that the shortest name causes too is certain.
-            renamed = json.decode(text.replace(RELEASE_NAME.encode(), b"a"))
+        renamed = with_shortest_release_name(document.value)
+        if renamed != document.value:
             assumptions.append(Assumption(Unchecked(Reason.RELEASE_NAME), renamed))
     return assumptions
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.checkers.manifests import documents, exclusions, files
-from crdkit.checkers.manifests.documents import Document, DocumentSyntaxError, Input
+from crdkit.checkers.manifests.documents import DocumentSyntaxError, Input
 from crdkit.checkers.manifests.ledger import Unrendered
 from crdkit.checkers.manifests.loading import Manifests
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
@@ -87,13 +87,14 @@ def exclusion_hint(findings: Iterable[Finding], inputs: Iterable[Input]) -> list
     """Return the setting that would leave out the invalid files which look like tests or templates."""
     errors = [finding for finding in findings if finding.severity is Severity.ERROR]
     invalid = {finding.file for finding in errors}
-    with_invalid_objects = {finding.file for finding in errors if finding.subject.name}
+    with_invalid_objects = {
+        finding.file for finding in errors if finding.subject.name and "(rendered from" not in finding.subject.name
+    }
     is_template = cache(lambda file: _NOT_FOR_A_CLUSTER.search(documents.read_bytes(file)) is not None)
     patterns = set()
     for file, item in inputs:
-        is_plain_object = isinstance(item, Document) and not item.origin.label
-        is_malformed = isinstance(item, DocumentSyntaxError) and file in invalid
-        if (is_malformed or (is_plain_object and file in with_invalid_objects)) and files.is_file(Path(file)):
+        is_invalid = file in (invalid if isinstance(item, DocumentSyntaxError) else with_invalid_objects)
+        if is_invalid and files.is_file(Path(file)):
             if directory := exclusions.test_directory(file):
                 patterns.add(directory)
             elif is_template(file):

@@ -29,7 +29,7 @@ from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import kubectl_apply
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind, served_versions
-from crdkit.checkers.manifests.origin import Tool
+from crdkit.checkers.manifests.origin import Assumption, Tool
 from crdkit.checkers.report.findings import Finding, Report, Severity
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate import assumptions, delivery, gate_hints, pods, unknown_kinds, updates
@@ -148,24 +148,38 @@ class Runner:
             step = step._replace(document=updates.with_ignored_fields(step.document, old.value))
         if step.previous and (problem := await self._store_old(step, step.previous)):
             report.findings.append(_not_an_update(step, problem))
-        validation = self._settings.validation or self._delivery(step).validation
-
-        async def findings_of(alternative: JsonObject) -> list[Finding]:
-            other = step._replace(document=replace(step.document, value=alternative))
-            result = (await self._outcome(other, old, Report(), store=False)).result
-            return list(result_findings(other.document, step.subject, result, validation))
-
         store = self._settings.store or (step.is_context and self._inputs[step.key].subject == step.subject)
         outcome = await self._outcome(step, old, report, store=store)
-        findings = list(result_findings(step.document, step.subject, outcome.result, validation))
+        await self._forget_old(step)
+        findings = self._findings(step, outcome.result)
         if not self._settings.store:
-            findings = await assumptions.weigh(step.document, findings, findings_of)
+            findings, causes = await assumptions.weigh(step.document, findings, partial(self._try, step, old))
+            for cause in causes:
+                report.add_partial(step.subject, cause)
         report.findings += findings
-        if step.previous and (resource := self._cluster.find(step.previous.value)):
-            await self._cluster.forget(resource, step.previous.value)
         self._record(step, outcome, report)
         if report is self._report and not self._settings.store:
             self._gate_hints.add(step, outcome.result)
+
+    def _findings(self, step: Step, result: ValidationResult) -> list[Finding]:
+        validation = self._settings.validation or self._delivery(step).validation
+        return list(result_findings(step.document, step.subject, result, validation))
+
+    async def _try(self, step: Step, old: Document | None, assumption: Assumption) -> list[Finding]:
+        """Return the findings of an object's alternative form, as an update if the object is one."""
+        step = step._replace(document=replace(step.document, value=assumption.alternative or {}))
+        if step.previous and assumption.cause.reason is Reason.RELEASE_NAME:
+            old = replace(step.previous, value=assumptions.with_shortest_release_name(step.previous.value))
+            step = step._replace(previous=old)
+        if step.previous:
+            await self._store_old(step, step.previous)
+        outcome = await self._outcome(step, old, Report(), store=False)
+        await self._forget_old(step)
+        return self._findings(step, outcome.result)
+
+    async def _forget_old(self, step: Step) -> None:
+        if step.previous and (resource := self._cluster.find(step.previous.value)):
+            await self._cluster.forget(resource, step.previous.value)
 
     async def _outcome(self, step: Step, old: Document | None, report: Report, *, store: bool) -> placeholders.Outcome:
         """Return the response to an object, without the errors that its unknown values may cause."""
@@ -203,8 +217,7 @@ class Runner:
         result = await self._apply(step, step.document.value, Deployer(Method.CREATE), report, store=False)
         if result.code == 409:
             result = replace(result, errors=[])
-        validation = self._settings.validation or self._delivery(step).validation
-        report.findings += result_findings(step.document, step.subject, result, validation)
+        report.findings += self._findings(step, result)
         self._record(step, placeholders.Outcome(result), report)
         if old.value.get("spec") != step.document.value.get("spec") and not old.is_stored:
             message = "Helm does not upgrade the CRDs in crds/, so the existing one stays"

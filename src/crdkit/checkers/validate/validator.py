@@ -74,8 +74,9 @@ def _findings_between_objects(plan: Plan, steps: Sequence[Step], settings: Setti
     checked = [step for step in not_ignored if step.role is Role.CHECKED]
     yield from definitions.repeated(not_ignored, is_one_cluster=settings.store)
     yield from definitions.installed_too_early(steps, checked)
-    yield from references.findings(current, checked)
-    yield from projects.findings(current, checked, plan.is_namespaced)
+    # --ignore-kind Application stands in for a missing CRD, and what an Application deploys is checked all the same.
+    yield from references.findings(current)
+    yield from projects.findings(current, plan.is_namespaced)
     for step in steps:
         if step.role is Role.EXISTING and (field := missing_identity_field(step.document.value)):
             yield step.finding(field, f"existing object ignored: {field} is missing or not a string")

@@ -40,6 +40,10 @@ class Stage(enum.IntEnum):
     CHART = enum.auto()
 
 
+class CertainFailure(DocumentError):
+    """A build fails whatever values it is given, as when a template cannot be parsed."""
+
+
 class Output(NamedTuple):
     """The objects that a program has rendered, and why there may be more."""
 

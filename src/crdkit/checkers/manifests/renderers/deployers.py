@@ -40,7 +40,11 @@ class Deployer(Renderer):
 
     def is_same_place(self, document: Document, other: Document) -> bool:
         """Return whether two objects with the same name and spec would have the same results."""
-        return True
+        overlays = {document.origin.overlay, other.origin.overlay}
+        if len(overlays) == 1 or any(overlay.is_plain for overlay in overlays):
+            return True
+        # The earlier one is gone if it came from a fallback build, which this one's build has replaced.
+        return not any(built is other for built in self.tree.built.of_kind(self.kind.kind))
 
     @override
     def follow(self, document: Document) -> Iterable[Task]:

@@ -22,6 +22,8 @@ from crdkit.checkers.manifests.documents import Document, DocumentError
 
 _TIMEOUT_SECONDS: Final = 300
 _CLOSED_PROXY: Final = "127.0.0.1:0"
+_DEBUG_ADVICE: Final = "Use --debug flag to render out invalid YAML"
+"""What Helm adds to its errors. crdkit has no such flag."""
 _SETTINGS: Final = ("HELM_", "KUSTOMIZE_")
 """The prefixes of the environment variables that can change a rendering."""
 _OFFLINE: Final = {
@@ -192,7 +194,7 @@ def _repeatable_message(stderr: str, temporary: str) -> str:
     These are times, process IDs, the random names in its ``temporary`` directory, and the order in which Helm lists
     the violations of a schema. A baseline could otherwise never accept the message.
     """
-    message = _LOG_HEADER.sub("", stderr)
+    message = _LOG_HEADER.sub("", stderr).replace(_DEBUG_ADVICE, "")
     message = _LOGGED_ERROR.sub(_plain_error, message)
     message = _LIST.sub(_sorted_list, f"{message}\n")
     return _TEMPORARY_NAME.sub(r"\1", message.replace(temporary, "$TMPDIR"))

@@ -41,6 +41,9 @@ class Repository:
         own_names = [checkout.root.name.lower(), *(remote[-1] for remote in remotes)]
         self.is_other = self._may_be_other and name[-1] not in own_names
         """Whether it is neither the checkout nor, by its name, a fork or a mirror of it."""
+        if url.startswith("oci://") and remotes and "${" not in url:  # An artifact may be made from the checkout.
+            words = {word for remote in remotes for word in remote} | set(own_names)
+            self.is_other = not any(word in url.lower() for word in words)
         self.other_revision: Unchecked | None = None
         """Set if its files may differ from those of the checkout."""
         branches = (*_USUAL_BRANCHES, *_git(tree, checkout.root, "branch", "--all", _OWN_BRANCHES))

@@ -14,7 +14,16 @@ from crdkit.checkers.manifests.documents import Document, DocumentError, Input, 
 from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.manifests.ledger import Unrendered
 from crdkit.checkers.manifests.origin import PLAIN, Assumption
-from crdkit.checkers.manifests.renderers.base import Build, Output, Renderer, Stage, Task, deploys_others, failure
+from crdkit.checkers.manifests.renderers.base import (
+    Build,
+    CertainFailure,
+    Output,
+    Renderer,
+    Stage,
+    Task,
+    deploys_others,
+    failure,
+)
 from crdkit.checkers.manifests.tree import Inventory, Tree
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
@@ -131,7 +140,7 @@ class Scheduler:
         passed_over: set[Path] = set()
         for result in results:
             build = result.build
-            if build.owner and not (build.assumption and build.assumption.reason is Reason.NOT_DEPLOYED):
+            if build.owner and not _is_unused(build):
                 deployed.update(build.sources, build.passed_over)
                 passed_over.update(build.passed_over)
                 if not result.has_failed:
@@ -168,7 +177,7 @@ class Scheduler:
             self._tree.ledger.fail(build.sources)
             if isinstance(outcome, Unchecked):
                 causes.append(outcome)
-            elif build.assumption:
+            elif build.assumption and (_is_unused(build) or not isinstance(outcome, CertainFailure)):
                 causes.append(build.assumption._replace(message=_without_owner(build, str(outcome))))
             elif build.locate:
                 result.inputs.append(build.locate(outcome))
@@ -205,6 +214,10 @@ def _attempt(run: Callable[[], Output]) -> Output | DocumentError | Unchecked:
         return error
     except NotChecked as error:
         return error.record
+
+
+def _is_unused(build: Build) -> bool:
+    return build.assumption is not None and build.assumption.reason is Reason.NOT_DEPLOYED
 
 
 def _without_owner(build: Build, message: str) -> str:

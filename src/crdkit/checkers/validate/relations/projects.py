@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
+from pathlib import PurePath
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
@@ -34,10 +35,8 @@ class _Demand(NamedTuple):
     """Takes the spec of the project."""
 
 
-def findings(
-    steps: Sequence[Step], checked: Sequence[Step], is_namespaced: Callable[[GroupKind], bool | None]
-) -> Iterator[Finding]:
-    """Yield an error for each of the ``checked`` Applications and their objects that no project in ``steps`` permits.
+def findings(steps: Sequence[Step], is_namespaced: Callable[[GroupKind], bool | None]) -> Iterator[Finding]:
+    """Yield an error for each Application, and each of its objects, that its project does not permit.
 
     ``is_namespaced`` returns None for a kind whose scope is not known.
     """
@@ -45,12 +44,10 @@ def findings(
     if not projects:
         return
     extended = _extended_projects(steps)
-    for step in checked:
+    for step in steps:
         for application, demand in _demands(step, is_namespaced):
             name = string_at(application.value, "spec", "project") or "default"
-            namesakes = [project.document for project in projects.get(name, ())]
-            own = [project for project in namesakes if project.origin.overlay == application.origin.overlay]
-            candidates = own or namesakes
+            candidates = _nearest(application, [project.document for project in projects.get(name, ())])
             specs = [project.value.get("spec") for project in candidates]
             if "${" in demand.description or b"${" in json.encode(specs):
                 continue
@@ -59,6 +56,20 @@ def findings(
                 message = f"{demand.description} is not permitted in the project {name}"
                 finding = Finding(step.subject, step.document.line(demand.field), severity, "", message)
                 yield weigh_without_alternatives(finding, [step.document, *candidates])
+
+
+def _nearest(application: Document, namesakes: list[Document]) -> list[Document]:
+    """Return the definitions of an Application's project that are most likely in its cluster."""
+    own = [project for project in namesakes if project.origin.overlay == application.origin.overlay]
+    beside = [project for project in own if PurePath(project.file).parent == PurePath(application.file).parent]
+    if own:
+        return beside or own
+    # Every cluster has a default project, so that of another overlay says nothing.
+    return [
+        project
+        for project in namesakes
+        if project.origin.overlay.is_plain or string_at(project.value, "metadata", "name") != "default"
+    ]
 
 
 def _extended_projects(steps: Sequence[Step]) -> set[str]:

@@ -37,19 +37,19 @@ class _Target(NamedTuple):
         return is_same_namespace and self.name == other.name
 
 
-def findings(steps: Sequence[Step], checked: Sequence[Step]) -> Iterator[Finding]:
-    """Yield a warning for each reference of ``checked`` that leads to none of ``steps``, and an error for each cycle.
+def findings(steps: Sequence[Step]) -> Iterator[Finding]:
+    """Yield a warning for each reference that leads to none of ``steps``, and an error for each cycle.
 
     There is no warning unless the input has other objects of the kind, since it may leave them all to the cluster.
     """
     defined = grouped(dict.fromkeys(target for step in steps for target in _defines(step)), lambda target: target.kind)
-    referrers = [step for step in checked if _is_gitops(step) and not _is_unused(step)]
+    referrers = [step for step in steps if _is_gitops(step) and not _is_unused(step)]
     for step in referrers:
         for field, target in _references(step):
-            others = [other for other in defined.get(target.kind, ()) if other != _identity(step)]
-            is_found = any(map(target.matches, defined.get(target.kind, ())))
-            is_unknown = "${" in str(target) or any("${" in str(other) for other in others)
-            if others and not (is_found or is_unknown):
+            of_kind = defined.get(target.kind, [])
+            if "${" in str(target) or any(map(target.matches, of_kind)):
+                continue
+            if of_kind and of_kind != [_identity(step)] and not any("${" in str(other) for other in of_kind):
                 message = f"{target} is not in the input"
                 yield Finding(step.subject, step.document.line(field), Severity.WARNING, field, message)
     for members in grouped(referrers, lambda step: step.overlay).values():
@@ -71,7 +71,7 @@ def _identity(step: Step) -> _Target:
 
 def _defines(step: Step) -> Iterator[_Target]:
     """Yield an object itself, or the source and the Kustomization that the Flux Operator makes for it."""
-    if _is_gitops(step):
+    if _is_gitops(step) or step.key.group_kind == ("", "ConfigMap"):
         yield _identity(step)
     elif step.key.group_kind.kind == "FluxInstance" and (sync := value_at(step.document.value, "spec", "sync")):
         namespace = _identity(step).namespace
@@ -93,6 +93,11 @@ def _references(step: Step) -> Iterator[tuple[str, _Target]]:
         reference = value_at(value, *field.split("."))
         if string_at(reference, "name"):
             yield field, _target(string_at(reference, "kind"), reference, own)
+    # Secrets are often only in the cluster, whatever others the input has.
+    for field in ("spec.valuesFrom", "spec.postBuild.substituteFrom"):
+        for index, reference in enumerate(items_at(value, *field.split("."))):
+            if string_at(reference, "kind") == "ConfigMap" and value_at(reference, "optional") is not True:
+                yield f"{field}[{index}]", _target("ConfigMap", reference, own)
     yield from _dependencies(step)
 
 

@@ -130,3 +130,20 @@ def test_fields_of_the_wrong_type_are_left_to_the_schema(value: object) -> None:
     sources = [{"helm": helm}, {"helm": value, "directory": value}, {"path": value}, {"chart": value, "repoURL": value}]
     write(chart() | {f"app{number}.yaml": application(**source) for number, source in enumerate(sources)})
     assert len(load(follow_releases=True).inputs) > len(sources)
+
+
+@needs_kustomize
+def test_an_application_is_rendered_for_each_cluster_that_has_it() -> None:
+    write(chart() | {"base/kustomization.yaml": {"resources": ["a.yaml"]}, "base/a.yaml": application()})
+    write({f"{name}/kustomization.yaml": {"resources": ["../base"]} for name in ("dev", "prod")})
+    assert len(deployed()) == 2
+
+
+def test_a_managed_namespace_gets_its_labels() -> None:
+    app = application()
+    app["spec"]["syncPolicy"] = {
+        "syncOptions": ["CreateNamespace=true"],
+        "managedNamespaceMetadata": {"labels": {"a": "b"}},
+    }
+    write(chart() | {"app.yaml": app})
+    assert [namespace["metadata"] for namespace in deployed("Namespace")] == [{"name": "shop", "labels": {"a": "b"}}]

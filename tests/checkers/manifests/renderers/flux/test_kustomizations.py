@@ -14,6 +14,7 @@ from tests.checkers.manifests.repository import (
     deployment,
     errors,
     flux,
+    git,
     load,
     names,
     obj,
@@ -26,6 +27,7 @@ from tests.support.programs import needs_kustomize
 
 UNKNOWN = "${N:=default}"
 CIPHERTEXT = "ENC[AES256_GCM,data:YQ==]"
+REPLICATE_FROM = "replicator.v1.mittwald.de/replicate-from"
 SERVER_SIDE = ("ServerSideApply=true",)
 
 
@@ -269,3 +271,55 @@ def test_path_with_a_variable_is_built_only_with_the_changes(values: dict[str, s
     maps = [document for document in objects() if document.value["kind"] == "ConfigMap"]
     assert [document.value["metadata"]["name"] for document in maps if not document.assumptions] == expected
     assert len(maps) == 2
+
+
+@pytest.mark.usefixtures("without_kustomize")
+def test_each_tenant_gets_its_own_variables() -> None:
+    write({"apps/a.yaml": config_map("a", value="${N}")})
+    for name in ("one", "two"):
+        metadata = {"metadata": {"name": "settings", "namespace": name}}
+        kustomization = flux("apps", postBuild={"substituteFrom": [source("settings")]})
+        write({f"flux/{name}.yaml": stream(kustomization | metadata, config_map("", N=name) | metadata)})
+    assert substituted() == ["one", "two"]
+
+
+@pytest.mark.usefixtures("without_kustomize")
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"prod/a.yaml": stream(flux("other"), config_map("settings", N="prod")), "other/a.yaml": ""},
+        {"dev/b.yaml": obj("ConfigMap", "settings", metadata={"annotations": {REPLICATE_FROM: "a/b"}})},
+    ],
+)
+def test_source_of_another_cluster_or_a_stub_says_nothing(files: dict[str, Any]) -> None:
+    write({"dev/a.yaml": flux("apps", postBuild={"substituteFrom": [source("settings")]})})
+    write({"apps/a.yaml": config_map("a", value=UNKNOWN)} | files)
+    assert substituted(follow_releases=True) == [UNKNOWN]
+
+
+@pytest.mark.usefixtures("without_kustomize")
+def test_plain_manifests_belong_to_the_cluster_of_their_directory() -> None:
+    write({f"{name}/a.yaml": stream(flux("apps"), config_map(name)) for name in ("dev", "prod")} | {"apps/a.yaml": ""})
+    assert {document.origin.overlay for document in objects()} == {Overlay("dev"), Overlay("prod")}
+
+
+@pytest.mark.usefixtures("without_kustomize")
+@pytest.mark.parametrize("spec", [{}, {"decryption": {"provider": "sops"}}])
+def test_encrypted_secret_needs_decryption(spec: dict[str, Any]) -> None:
+    write({"apps/a.yaml": secret("a", CIPHERTEXT, sops={}), "flux.yaml": flux("apps", **spec)})
+    assert list(errors(load(follow_releases=True))) == ([] if spec else ["apps/a.yaml"])
+
+
+@pytest.mark.parametrize(
+    ("url", "is_built"), [("oci://ghcr.io/team/manifests", True), ("oci://ghcr.io/vendor/a", False)]
+)
+def test_artifact_is_built_from_the_checkout_only_if_it_is_named_like_it(url: str, *, is_built: bool) -> None:
+    artifact = obj("OCIRepository", "a", "source.toolkit.fluxcd.io/v1", spec={"url": url})
+    write(
+        {
+            "apps/a.yaml": config_map("a"),
+            "flux.yaml": stream(artifact, flux("apps", sourceRef=source("a", "OCIRepository"))),
+        }
+    )
+    git("init -q", "remote add origin https://example.com/team/fleet")
+    assert any(document.origin.label for document in objects()) is is_built

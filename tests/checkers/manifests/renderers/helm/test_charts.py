@@ -143,3 +143,10 @@ def test_no_plugin_is_run(repository: Repository, monkeypatch: pytest.MonkeyPatc
     write({"a.yaml": stream(helm_release("c", "HelmRepository"), flux_source("HelmRepository", url))})
     assert outcome(allow_remote=True).startswith("chart not")
     assert not Path("ran").exists()
+
+
+@pytest.mark.parametrize(("version", "directory"), [("1.1.0", "c"), ("1.0.0", "gone")])
+def test_a_local_dependency_must_exist_in_its_version(version: str, directory: str) -> None:
+    write(chart())
+    umbrella(f"file://../{directory}", version)
+    assert outcome("top").startswith("error: the dependency")

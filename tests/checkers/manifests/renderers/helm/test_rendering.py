@@ -65,7 +65,9 @@ NEEDS_LOW_PORT = '{{ if gt (int .Values.port) 9 }}{{ fail "too high" }}{{ end }}
         (NEEDS_DOT, "variable without a value"),
         (NEEDS_PROD, "variable without a value"),
         ('# {{ ternary "a" "b" .Values.a }}\n', "variable without a value"),
+        ("{{ $stage := .Values.a }}" + NEEDS_PROD.replace(".Values.a", "$stage"), "variable without a value"),
         (NEEDS_LOW_PORT, "error"),
+        ("{{ if .Values.a }}{{ end }}" + NEEDS_LOW_PORT, "error"),
         ('# {{ required "a" .Values.a | trunc 3 }}\n' + TYPO, "error"),
     ],
 )
@@ -87,6 +89,9 @@ def test_a_variable_hides_neither_a_violation_of_the_schema_nor_a_fault_behind_i
     [
         (TYPO, True),
         ("# {{ .Values.port }}\n" + TYPO + "# {{ .Values.db.auth.user }}", True),
+        ("{{ with .Values.db }}{{ end }}" + TYPO, True),
+        ('# {{ include "db.host" . }}\n' + TYPO, True),
+        ('{{- include "db.mergeDefaults" . }}\n' + TYPO, False),
         ("# {{ .Values.db.auth.user }}", False),
         ("{{ $db := default dict .Values.db }}# {{ $db.auth.user }}", False),
         ('# {{ include "db.host" . }}', False),
@@ -146,3 +151,15 @@ def test_an_update_is_rendered_as_an_upgrade_too(expected: list[str], *, is_upda
     upgrade = "{{ if .Release.IsUpgrade }}\n---\n" + job.format("upgrade") + "{{ end }}"
     write(chart(template=job.format("a-{{ $.Release.Revision }}") + upgrade))
     assert [it["metadata"]["name"] for it in deployed("Job", is_update=is_update)] == expected
+
+
+@pytest.mark.parametrize(("template", "expected"), [("{{ .Values.a | qoute }}", "error"), (TYPO, "values not in")])
+def test_missing_values_do_not_explain_a_template_that_cannot_be_parsed(template: str, expected: str) -> None:
+    write(chart(template=template) | {"a.yaml": helm_release(valuesFrom=[{"kind": "Secret", "name": "v"}])})
+    assert outcome().startswith(expected)
+
+
+def test_a_variable_does_not_explain_a_misspelled_key() -> None:
+    schema = SCHEMA | {"additionalProperties": False}
+    write(chart() | {"c/values.schema.json": schema, "a.yaml": helm_release(values={"prot": "${PORT}"})})
+    assert outcome().startswith("error")

@@ -10,11 +10,12 @@ from typing import Any
 import pytest
 
 from crdkit.checkers.manifests.origin import PLAIN, Origin, Overlay
-from tests.checkers.manifests.charts import Repository
+from tests.checkers.manifests.charts import Repository, chart
 from tests.checkers.manifests.repository import (
     commit,
     config_map,
     errors,
+    flux,
     load,
     names,
     needs_links,
@@ -191,7 +192,7 @@ def test_unused_patch_is_skipped(name: str, content: object, *, is_patch: bool) 
     assert skipped(load()) == ({f"patch/{name}": "patch that no kustomization uses"} if is_patch else {})
 
 
-@pytest.mark.usefixtures("without_kustomize")
+@needs_kustomize
 @pytest.mark.parametrize(
     "reference",
     [
@@ -206,13 +207,14 @@ def test_unused_patch_is_skipped(name: str, content: object, *, is_patch: bool) 
         {"generators": ['{"files": ["https://example.com/a"]}']},
     ],
 )
-def test_remote_reference_needs_permission(reference: dict[str, Any]) -> None:
+def test_remote_reference_needs_permission(reference: dict[str, Any], monkeypatch: pytest.MonkeyPatch) -> None:
     write({"prod/kustomization.yaml": reference, "plugin.yaml": {"path": "https://example.com/a"}})
     write({"remote/kustomization.yaml": COMPONENT | {"resources": ["https://example.com/a"]}})
     manifests = load("prod")
     assert manifests.inputs == []
     assert {warning.file for warning in manifests.warnings} == {"prod/kustomization.yaml"}
     assert all("needs --allow-remote" in warning.message for warning in manifests.warnings)
+    monkeypatch.setenv("PATH", "")  # Nothing must be downloaded here.
     assert "--allow-remote" not in "".join(unrendered(load("prod", allow_remote=True)))
 
 
@@ -346,3 +348,53 @@ def test_partial_object_above_a_kustomization_is_a_patch(name: str, *, is_patch:
     write({"app/base/kustomization.yaml": {"resources": ["a.yaml"]}, name: obj("Service", "a", spec={"ports": []})})
     write({"app/base/a.yaml": obj("Service", "a", spec={"type": "B", "ports": []})})
     assert (name in skipped(load())) is is_patch
+
+
+@needs_kustomize
+@needs_helm
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {"helmCharts": [{"name": "c", "ReleaseName": "--output-dir=../../../../../../../../..{outside}"}]},
+        {"HelmChartInflationGenerator": [{"chartName": "c", "releaseName": "--output-dir={outside}"}]},
+        {"generators": ["generator.yaml"]},
+    ],
+)
+def test_no_other_spelling_passes_a_flag_to_helm(changes: dict[str, Any], tmp_path: Path) -> None:
+    generator = obj("HelmChartInflationGenerator", "a", "builtin") | {
+        "name": "c",
+        "releaseName": "--output-dir={outside}",
+    }
+    content = {"helmCharts": [{"name": "c", "releaseName": "web"}]} | changes
+    for name, value in (("kustomization.yaml", content), ("generator.yaml", generator)):
+        write({name: json.dumps(value).replace("{outside}", str(tmp_path / "written"))})
+    write(chart("charts/c"))
+    assert "--output-dir" in errors(load())["kustomization.yaml"]
+    assert not (tmp_path / "written").exists()
+
+
+def test_field_that_go_folds_to_a_known_name_is_checked_too() -> None:
+    write({"kustomization.yaml": {"configMapGenerator": [{"name": "a", "file\u017f": ["../token"]}]}})
+    commit()
+    assert "leads out of the checkout" in errors(load())["kustomization.yaml"]
+
+
+@needs_kustomize
+def test_built_plugin_settings_cannot_read_any_file(tmp_path: Path) -> None:
+    generator = obj("ConfigMapGenerator", "a", "builtin") | {"files": [str(tmp_path / "token")]}
+    write({"k/kustomization.yaml": {"generators": ["g"]}, "k/g/kustomization.yaml": {"resources": ["a.yaml"]}})
+    write({"k/g/a.yaml": generator, "flux.yaml": flux("k")})
+    manifests = load()
+    assert "s3cret" not in repr(manifests.inputs)
+    assert unrendered(manifests)[0].startswith("a directory of plugin settings")
+
+
+@needs_kustomize
+@pytest.mark.parametrize(
+    ("files", "is_error"),
+    [({"p.yaml": config_map("remote")}, False), ({}, True), ({"p.yaml": config_map("a"), "a.yaml": "a: b: c"}, True)],
+)
+def test_remote_resource_explains_only_a_missing_object(files: dict[str, Any], *, is_error: bool) -> None:
+    write({"kustomization.yaml": {"resources": ["a.yaml", "https://example.com/a"], "patches": [{"path": "p.yaml"}]}})
+    write({"a.yaml": config_map("a")} | files)
+    assert bool(errors(load())) is is_error

@@ -13,13 +13,13 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at, value_at
 from crdkit.apimachinery.patch import merge_patch
 from crdkit.checkers.manifests import files
-from crdkit.checkers.manifests.documents import Document, Input, NoInput
+from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.manifests.origin import Origin, Tool
 from crdkit.checkers.manifests.renderers import repositories
@@ -27,7 +27,7 @@ from crdkit.checkers.manifests.renderers.argo import generators
 from crdkit.checkers.manifests.renderers.argo.templates import Templates
 from crdkit.checkers.manifests.renderers.base import Build, Stage, failure
 from crdkit.checkers.manifests.renderers.deployers import Deployer
-from crdkit.checkers.report.unchecked import NotChecked, Unchecked
+from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _METADATA_FIELDS: Final = ("name", "labels", "annotations", "finalizers")
 _ACTION: Final = re.compile(r"\{\{[^{}]*+\}\}")
@@ -49,7 +49,13 @@ class ApplicationSets(Deployer):
         for generator in items_at(spec, "generators"):
             template = _template(spec, generator)
             try:
-                applications += _applications(owner, templates, template, parameters(generator))
+                parameter_sets = parameters(generator)
+                if not parameter_sets and b'"git":' in json.encode(generator):
+                    self.tree.ledger.mark(owner, Unchecked(Reason.NO_MATCH))
+                applications += _applications(owner, templates, template, parameter_sets)
+            except DocumentError as error:
+                yield failure(owner, str(error), "spec.template")
+                return
             except NotChecked as error:
                 self.tree.ledger.mark(owner, error.record)
                 self._mark_paths(owner, template, error.record)

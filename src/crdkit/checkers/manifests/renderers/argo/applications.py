@@ -66,6 +66,9 @@ class Applications(Deployer):
                 self.tree.ledger.mark(owner, error.record)
             else:
                 yield replace(build, post_build=partial(_as_synced, source.namespace))
+        if namespace := _managed_namespace(owner):
+            own_origin = origin._replace(tool=Tool.UNKNOWN, sync_options=())
+            yield Build(file=origin.ancestors[-1], origin=own_origin, trace=lambda _: [Input(owner.file, namespace)])
 
     def _build(self, source: Source, origin: Origin) -> Build:
         tree = self.tree
@@ -138,6 +141,18 @@ class Applications(Deployer):
                 yield Input(file, DocumentError(message, document.line("kind")))
             else:
                 yield Input(file, document)
+
+
+def _managed_namespace(application: Document) -> Document | None:
+    """Return the Namespace that an Application creates with labels, which may enforce Pod Security."""
+    policy = value_at(application.value, "spec", "syncPolicy")
+    labels = value_at(policy, "managedNamespaceMetadata", "labels")
+    name = string_at(application.value, "spec", "destination", "namespace")
+    if not (labels and name and "CreateNamespace=true" in items_at(policy, "syncOptions")):
+        return None
+    value = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}}
+    line = application.line("spec.syncPolicy.managedNamespaceMetadata")
+    return Document(application.file, value, documents.Source(b"", line))
 
 
 def _tool(source: Source, directory: Path, kustomization: Path | None) -> str:

@@ -92,8 +92,6 @@ class Generators:
             matches = _matches_glob if installation.has_new_file_globbing(self._tree) else _matches_pathspec
             selected = _selected(paths, items_at(spec, "files"), matches)
             found = [parameters for path in selected for parameters in self._file_parameters(spec, root, path)]
-        if not (found or repository.is_own):
-            raise NotChecked(Reason.PATH_NOT_IN_CHECKOUT, "the git generator matches nothing")
         values = strings(spec.get("values"))
         if not values:
             return found

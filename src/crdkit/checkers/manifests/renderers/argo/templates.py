@@ -51,6 +51,7 @@ _MAIN: Final = b"""
 """
 """Renders each text with each set of parameters."""
 _METADATA: Final = b'{"apiVersion": "v2", "name": "application", "version": "1.0.0"}'
+_HELM_PREFIX: Final = re.compile(r"^'helm template' failed: (?:Error: )?(?:[a-z]++ error at \([^)]*+\): )?")
 _POSITION: Final = re.compile(r"application/templates/_([0-9]++)")
 
 
@@ -150,7 +151,7 @@ def _explained(message: str, texts: Sequence[str]) -> str:
     """Return Helm's message with the text of the template that has failed."""
     numbers = _POSITION.findall(message)
     subject = f"the template {texts[int(numbers[-1])]!r}" if numbers and int(numbers[-1]) < len(texts) else "a template"
-    return f"{subject} fails: {message.partition(' failed: ')[2] or message}"
+    return f"{subject} fails: {_HELM_PREFIX.sub('', message)}"
 
 
 def _substitute(text: str, parameters: JsonObject) -> str:

@@ -114,6 +114,9 @@ class HelmReleases(Deployer):
         else:
             repository = sources.source_of(tree, holder, spec.get("sourceRef")).repository
             root, directory = repository.find(name)
+            is_certain = repository.is_own and not repository.other_revision
+            if is_certain and directory.is_dir() and not files.is_file(directory / charts.CHART):
+                raise NoInput(f"the path {name} has no {charts.CHART}")
             chart = charts.local(tree, directory, tree.scope(files.locate(holder.file)).checkout)
             other_revision = repository.other_revision
             if spec.get("reconcileStrategy") == "Revision":
@@ -135,6 +138,8 @@ class HelmReleases(Deployer):
     def _values_source(self, owner: Document, reference: Json) -> Document | None:
         """Return the ConfigMap or Secret that ``valuesFrom`` names, unless it is another cluster's."""
         source = sources.find(self.tree, owner, reference)
+        if source and sources.is_filled_in_cluster(source.value):
+            return None
         overlays = {document.origin.overlay for document in (source or owner, owner)}
         if len(overlays) > 1 and not any(overlay.is_plain for overlay in overlays):
             return None

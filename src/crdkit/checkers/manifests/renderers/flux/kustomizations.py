@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import glob
 import os
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
 from pathlib import Path
@@ -19,8 +19,8 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, files
-from crdkit.checkers.manifests.documents import Document, Input, NoInput
-from crdkit.checkers.manifests.identity import GroupKind, group_kind
+from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
+from crdkit.checkers.manifests.identity import GroupKind, display_name, group_kind
 from crdkit.checkers.manifests.origin import NO_OVERLAY, Assumption, Origin, Overlay, Substitution, Tool
 from crdkit.checkers.manifests.renderers import installation, repositories
 from crdkit.checkers.manifests.renderers.base import Build, Renderer, Stage, Task, deploys_others, failure
@@ -91,9 +91,20 @@ class Kustomizations(Renderer):
 
     @override
     def finish(self, inputs: list[Input]) -> list[Input]:
-        """Give the variables of the Kustomizations whose directories are unknown to all that Flux has not built."""
+        """Put plain manifests into their clusters, and give them the variables of Kustomizations that are not built."""
+        clusters = {overlay.path: overlay for overlay, _, _ in self._requested if not overlay.variant}
+        if len(clusters) > 1:
+            inputs = [self._in_cluster(item, clusters) for item in inputs]
         shared = post_build.agreed(self._unplaced)
         return substitute_all(inputs, shared | self.tree.options.variables, Substitution.POSSIBLE) if shared else inputs
+
+    def _in_cluster(self, item: Input, clusters: Mapping[str, Overlay]) -> Input:
+        """Give a plain manifest the overlay of the Kustomizations beside it, so that it does not affect the others."""
+        file, document = item
+        if not isinstance(document, Document) or document.origin.overlay != NO_OVERLAY:
+            return item
+        overlay = clusters.get(sources.cluster_of(self.tree, document).path, NO_OVERLAY)
+        return Input(file, replace(document, origin=document.origin._replace(overlay=overlay)))
 
     def _builds(self, document: Document) -> Iterator[Build]:
         tree = self.tree
@@ -122,20 +133,21 @@ class Kustomizations(Renderer):
         path = string_at(spec, "path")
         if not repository.is_other:
             self._may_deploy_more |= not repository.other_revision
-            variables = post_build.PostBuild(self.tree, document, document.origin.overlay, None)
+            variables = post_build.PostBuild(self.tree, document, sources.cluster_of(self.tree, document), None)
             self._unplaced.append(variables.values(Inventory()))
             self._has_unknown_patches |= b"Kustomization" in json.encode(spec.get("patches"))
         if not self.tree.options.follow_releases:
             raise NotChecked(Reason.PATH_NOT_IN_INPUT, path or "./")
         try:
-            _, directory = repository.find(path)
+            root, directory = repository.find(path)
         except NoInput as error:
             yield failure(document, str(error), "spec.path")
             return
-        if self.tree.named.isdisjoint((directory, *directory.parents)) or not repository.is_own:
+        if directory == root and not repository.is_own:
+            raise NotChecked(Reason.PATH_NOT_IN_CHECKOUT, f"the root of {repository.url or 'its source'}")
+        is_excluded = self.tree.scope(files.locate(document.file)).is_excluded
+        if self.tree.named.isdisjoint((directory, *directory.parents)) or is_excluded(directory):
             raise NotChecked(Reason.PATH_NOT_IN_INPUT, path or "./")
-        if any(files.locate(name) in (directory, *directory.parents) for name in self.tree.listing.skipped):
-            raise NotChecked(Reason.PATH_NOT_IN_INPUT, path)
 
     def _build(self, document: Document, directory: Path, ignore: str, variant: str) -> Iterator[Build]:
         tree = self.tree
@@ -143,7 +155,7 @@ class Kustomizations(Renderer):
         overlay = _overlay(tree, document, directory)
         if variant:
             overlay = overlay._replace(variant=f"{overlay.variant} {variant}".strip())
-        request = overlay, directory, json.encode(spec, sort=True)
+        request = overlay, directory, json.encode([string_at(document.value, "metadata", "namespace"), spec], sort=True)
         if request in self._requested:
             return
         self._requested.add(request)
@@ -182,6 +194,8 @@ class Kustomizations(Renderer):
         if self._has_unknown_patches or not self.tree.is_whole:
             incomplete = Unchecked(Reason.PART_OF_REPOSITORY)
             inputs = [_maybe_with_namespace(item, incomplete) for item in inputs]
+        elif self.tree.options.follow_releases and not owner.value["spec"].get("decryption"):
+            inputs = [*inputs, *_undecrypted(owner, inputs)]
         return post_build.PostBuild(self.tree, owner, overlay, incomplete).apply(inputs, siblings)
 
     def _targets(self, document: Document, *, is_own: bool = False) -> list[Path]:
@@ -265,9 +279,7 @@ def _overlay(tree: Tree, document: Document, directory: Path) -> Overlay:
     """Return the overlay of all that descends from the same first Kustomization."""
     if _is_in_own_path(tree, document, directory):
         return tree.overlay(directory)
-    if document.origin.overlay == NO_OVERLAY:
-        return tree.overlay(files.locate(document.file).parent)
-    return document.origin.overlay
+    return sources.cluster_of(tree, document)
 
 
 def _without_bases(tree: Tree, directories: Sequence[Path]) -> list[Path]:
@@ -279,6 +291,14 @@ def _without_bases(tree: Tree, directories: Sequence[Path]) -> list[Path]:
         if file in tree.listing.found:
             included |= {path.parent for path in kustomize.Sources(tree, file).kustomizations if path != file}
     return [directory for directory in directories if directory not in included]
+
+
+def _undecrypted(owner: Document, inputs: list[Input]) -> Iterator[Input]:
+    """Yield an error for each encrypted Secret, given that its Kustomization does not decrypt."""
+    for document in documents.objects(inputs):
+        if document.value.get("kind") == "Secret" and isinstance(document.value.get("sops"), dict):
+            problem = f"encrypted with SOPS, but {display_name(owner.value)} has no spec.decryption"
+            yield Input(document.file, DocumentError(f"{display_name(document.value)}: {problem}", document.line()))
 
 
 def _maybe_with_namespace(item: Input, cause: Unchecked) -> Input:

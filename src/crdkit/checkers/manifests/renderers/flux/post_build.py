@@ -8,8 +8,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
+from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
-from crdkit.checkers.manifests import causes, documents
+from crdkit.checkers.manifests import causes, documents, variables
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input
 from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.manifests.origin import Overlay, Substitution
@@ -18,7 +19,7 @@ from crdkit.checkers.manifests.renderers.flux import sources
 from crdkit.checkers.manifests.renderers.kustomize.edits import strings
 from crdkit.checkers.manifests.tree import Inventory, Tree
 from crdkit.checkers.manifests.variables import OTHERS, UNKNOWN, substitute_all
-from crdkit.checkers.report.unchecked import Unchecked
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 
 class PostBuild:
@@ -39,13 +40,10 @@ class PostBuild:
         """Return the variables. ``siblings`` are the objects that are being built at the same time."""
         found: dict[str, str] = {}
         for reference in items_at(self._spec, "substituteFrom"):
-            named = [
-                *sources.candidates(self._tree.built, self._kustomization, reference),
-                *sources.candidates(siblings, self._kustomization, reference),
-            ]
-            own = [document for document in named if document.origin.overlay == self._overlay]
-            named = own or named or sources.candidates(sources.written(self._tree), self._kustomization, reference)
-            if named:
+            named = self._sources(reference, siblings)
+            if any(sources.is_filled_in_cluster(document.value) for document in named):
+                found = {OTHERS: UNKNOWN}
+            elif named:
                 found |= agreed(sources.data(document.value) for document in named)
             elif value_at(reference, "optional") is True:
                 self._lacks_optional_source = True
@@ -57,8 +55,28 @@ class PostBuild:
             name: UNKNOWN if "ENC[" in text or "${" in text else text.replace("\n", "") for name, text in found.items()
         }
 
+    def _sources(self, reference: Json, siblings: Inventory) -> list[Document]:
+        """Return the definitions of a ConfigMap or Secret that may be in the Kustomization's cluster."""
+        tree = self._tree
+        built = [
+            *sources.candidates(tree.built, self._kustomization, reference),
+            *sources.candidates(siblings, self._kustomization, reference),
+        ]
+        if own := [document for document in built if sources.cluster_of(tree, document) == self._overlay]:
+            return own
+        written = sources.candidates(sources.written(tree), self._kustomization, reference)
+        if not (built or written):
+            return []
+        clusters = tree.built.of_kind("Kustomization")
+        other_clusters = {sources.cluster_of(tree, document) for document in clusters} - {self._overlay}
+        found = [document for document in built or written if sources.cluster_of(tree, document) not in other_clusters]
+        if found and not built:  # A build that has yet to run may patch it.
+            name = f"{string_at(reference, 'kind')} {string_at(reference, 'name')}"
+            self._incomplete = self._incomplete or Unchecked(Reason.VALUES_NOT_IN_INPUT, name)
+        return found
+
     def apply(self, inputs: list[Input], siblings: Inventory) -> list[Input]:
-        """Return the objects after substitution, and an error for each variable on which Flux would fail."""
+        """Return the objects after substitution, and an error for each place at which Flux would fail."""
         tree = self._tree
         own_values = self.values(siblings)
         values = own_values | tree.options.variables
@@ -67,21 +85,46 @@ class PostBuild:
             if has_all_variables and not (self._incomplete or values):
                 return list(map(_never_substituted, inputs))
             return substitute_all(inputs, values) if self._spec else inputs
-        if not has_all_variables:
+        if not tree.options.follow_releases:
             return substitute_all(inputs, values)
-        if not installation.has_feature(tree, self._overlay, installation.STRICT_SUBSTITUTION, siblings):
-            return substitute_all(inputs, values if self._incomplete else {OTHERS: ""} | values)
-        inputs = substitute_all(inputs, values)
-        errors = []
+        errors = list(self._invalid_names(own_values))
         for document in documents.objects(inputs):
-            for line, message in _unset_variables(document, values):
-                if self._incomplete:
-                    tree.ledger.mark(document, self._incomplete._replace(message=message))
-                else:
-                    errors.append(
-                        Input(document.file, DocumentError(f"{display_name(document.value)}: {message}", line))
-                    )
+            errors += [_error(document, path, message) for path, message in variables.faults(document, values)]
+        is_strict = installation.has_feature(tree, self._overlay, installation.STRICT_SUBSTITUTION, siblings)
+        if has_all_variables and not (is_strict or self._incomplete):
+            self._warn_about_empty_variables(substitute_all(inputs, values), values)
+            values = {OTHERS: ""} | values
+        inputs = substitute_all(inputs, values)
+        if has_all_variables and is_strict:
+            errors += self._unset_variables(inputs, values)
         return inputs + errors
+
+    def _warn_about_empty_variables(self, inputs: list[Input], known: Collection[str]) -> None:
+        for document in documents.objects(inputs):
+            if names := sorted(set(document.unresolved or ()).difference(known)):
+                cause = Unchecked(Reason.VARIABLE, ", ".join(names), "this version of Flux leaves it empty")
+                self._tree.ledger.mark(document, cause)
+
+    def _invalid_names(self, values: Mapping[str, str]) -> Iterator[Input]:
+        for name in values:
+            if name != OTHERS and not (name.isascii() and name.isidentifier()):
+                message = f'Flux rejects the variable name "{name}"; it allows letters, digits and underscores'
+                yield _error(self._kustomization, "spec.postBuild", message)
+
+    def _unset_variables(self, inputs: list[Input], known: Collection[str]) -> Iterator[Input]:
+        """Yield an error for each variable that has neither a value nor a default, unless it may get one elsewhere."""
+        for document in documents.objects(inputs):
+            for name in sorted(set(document.unresolved or ()).difference(known)):
+                message = f"Flux has no value for ${{{name}}}; set it, or write $${{{name}}}"
+                if self._incomplete:
+                    self._tree.ledger.mark(document, self._incomplete._replace(message=message))
+                    continue
+                paths = (path for path, value in causes.scalars(document.value) if f"${{{name}" in str(value))
+                yield _error(document, causes.field_path(next(paths, ())), message)
+
+
+def _error(document: Document, path: str, message: str) -> Input:
+    return Input(document.file, DocumentError(f"{display_name(document.value)}: {message}", document.line(path)))
 
 
 def _never_substituted(item: Input) -> Input:
@@ -89,16 +132,6 @@ def _never_substituted(item: Input) -> Input:
     if not isinstance(document, Document):
         return item
     return Input(file, replace(document, origin=document.origin._replace(substitution=Substitution.NEVER)))
-
-
-def _unset_variables(document: Document, known: Collection[str]) -> Iterator[tuple[int, str]]:
-    """Yield the line and a message for each variable that has neither a value nor a default."""
-    for name in sorted(set(document.unresolved or ()).difference(known)):
-        path = next((path for path, value in causes.scalars(document.value) if f"${{{name}" in str(value)), ())
-        yield (
-            document.line(causes.field_path(path)),
-            f"Flux has no value for ${{{name}}}; set it, or write $${{{name}}}",
-        )
 
 
 def agreed(mappings: Iterable[Mapping[str, str]]) -> dict[str, str]:

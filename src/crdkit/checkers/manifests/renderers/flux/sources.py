@@ -17,11 +17,13 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import string_at, value_at
 from crdkit.checkers.manifests import documents, files, variables
 from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.origin import NO_OVERLAY, Overlay
 from crdkit.checkers.manifests.renderers.kustomize.edits import strings
 from crdkit.checkers.manifests.renderers.repositories import Repository
 from crdkit.checkers.manifests.tree import Inventory, Tree
 
 _IGNORE_FILE: Final = ".sourceignore"
+_COPY_ANNOTATIONS: Final = ("replicator.v1.mittwald.de/replicate-from", "reflector.v1.k8s.emberstack.com/reflects")
 _IGNORED_BY_DEFAULT: Final = (
     *("*.jpg", "*.jpeg", "*.gif", "*.png", "*.wmv", "*.flv", "*.tar.gz", "*.zip", ".github/", ".circleci/"),
     *(".travis.yml", ".gitlab-ci.yml", "appveyor.yml", ".drone.yml", "cloudbuild.yaml", "codeship-services.yml"),
@@ -33,7 +35,8 @@ _IGNORED_BY_DEFAULT: Final = (
 def candidates(objects: Inventory, referrer: Document, reference: Json) -> list[Document]:
     """Return the objects that a reference may name. A missing namespace may be set later, and so matches any."""
     wanted = string_at(reference, "namespace") or string_at(referrer.value, "metadata", "namespace")
-    named = objects.named(string_at(reference, "kind"), string_at(reference, "name"))
+    kind = string_at(reference, "kind")
+    named = objects.named(kind, string_at(reference, "name")) if kind else []
     return [item for item in named if not wanted or string_at(item.value, "metadata", "namespace") in ("", wanted)]
 
 
@@ -130,6 +133,18 @@ def _is_ignored(patterns: Sequence[_Pattern], path: Path) -> bool:
         if any(map(regex.search, relative_names)):
             return not (is_negated or path.is_dir())
     return False
+
+
+def is_filled_in_cluster(source: JsonObject) -> bool:
+    """Return whether a ConfigMap or Secret is only a stub, into which a controller copies the entries of another."""
+    return any(string_at(source, "metadata", "annotations", name) for name in _COPY_ANNOTATIONS)
+
+
+def cluster_of(tree: Tree, document: Document) -> Overlay:
+    """Return the overlay of an object. A plain manifest has that of its directory."""
+    if document.origin.overlay == NO_OVERLAY:
+        return tree.overlay(files.locate(document.file).parent)
+    return document.origin.overlay
 
 
 def data(source: JsonObject) -> dict[str, str]:

@@ -72,8 +72,11 @@ class Chart:
 
     @property
     def declared(self) -> list[JsonObject]:
-        """The entries of ``dependencies``."""
-        return items_at(self._read("requirements.yaml") or self.metadata, "dependencies")
+        """The entries of ``dependencies``. Raises `NoInput` if one is malformed."""
+        entries = items_at(self._read("requirements.yaml") or self.metadata, "dependencies")
+        if not all(isinstance(entry, dict) for entry in entries):
+            raise NoInput("each of the chart's dependencies must be a mapping")
+        return entries
 
     @cached_property
     def dependencies(self) -> list[Chart]:
@@ -100,10 +103,23 @@ class Chart:
         repository = string_at(entry, "repository")
         version = string_at(entry, "version")
         if repository.startswith("file://"):
-            return local(self._tree, self.directory / repository.removeprefix("file://"), self.checkout)
+            return self._local_dependency(repository.removeprefix("file://"), version)
         if not downloads.is_exact(version):
             version = locked_versions.get(name, version)
         return remote(self._tree, repository, name, version)
+
+    def _local_dependency(self, path: str, version: str) -> Chart:
+        """Return the chart at a relative path. Raises `NoInput` if ``helm dependency build`` would fail."""
+        directory = self.directory / path
+        is_missing = self.checkout.contains(directory) and not os.path.lexists(directory)
+        # The path may lead into a submodule that is not checked out, and a packaged chart has no use for it.
+        if is_missing and self.file in self._tree.listing.found and not (self.checkout.root / ".gitmodules").exists():
+            raise NoInput(f"the dependency file://{path} does not exist")
+        chart = local(self._tree, directory, self.checkout)
+        actual = string_at(chart.metadata, "version")
+        if downloads.is_exact(version) and _without_metadata(actual) != _without_metadata(version):
+            raise NoInput(f"the dependency file://{path} has the version {actual}, and not {version}")
+        return chart
 
     def _check_links(self) -> None:
         """Raise `NoInput` if a link would let the templates read a file outside the checkout, or may be a cycle."""
@@ -166,6 +182,10 @@ class Chart:
         """Whether the chart may install CRDs."""
         has_directory = any("/crds/" in f"/{name}" for name in self.package)
         return has_directory or b"kind: CustomResourceDefinition" in self.templates
+
+
+def _without_metadata(version: str) -> str:
+    return version.removeprefix("v").partition("+")[0]
 
 
 def is_template(name: str) -> bool:

@@ -99,11 +99,13 @@ def parse_values(text: bytes, file: str, line: int) -> list[Document]:
 def parse_embedded(document: Document, path: str, text: str) -> list[Document]:
     """Return the values in the text of a field. Raises `NoInput`.
 
-    They have their own lines if the file has the text as it is, and otherwise all have the line of the field.
+    They have their own lines if the file has the text as a block, and otherwise all have the line of the field.
     """
     line = document.line(path)
     values = parse_values(text.encode(), document.file, line + 1)
-    if all(part.strip().encode() in document.source.data for part in text.splitlines()):
+    own_line = b"".join(document.source.data.splitlines()[line - document.source.first_line :][:1])
+    is_block = own_line.partition(b":")[2].strip().startswith(b"|")
+    if is_block and all(part.strip().encode() in document.source.data for part in text.splitlines()):
         return values
     return [replace(value, source=Source(b"", line)) for value in values]
 

@@ -6,18 +6,19 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from functools import partial
+from itertools import chain
 from typing import Final
 
-from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, object_key
 from crdkit.checkers.manifests.origin import Assumption, Tool
-from crdkit.checkers.manifests.renderers.base import Output
+from crdkit.checkers.manifests.renderers.base import CertainFailure, Output
 from crdkit.checkers.manifests.renderers.helm import alternatives, capabilities, schemas, storage, template
 from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart, Package
+from crdkit.checkers.manifests.renderers.helm.dependencies import MissingDependencies
 from crdkit.checkers.manifests.renderers.helm.template import Attempt
 from crdkit.checkers.manifests.renderers.programs import ProgramError
 from crdkit.checkers.manifests.tree import Tree
@@ -29,8 +30,8 @@ _REVISION: Final = re.compile(rb"(?<![\w$.)])[\w$.]*+(?<=\.Release\.Revision)")
 _LIST_ITEM: Final = re.compile(r"^- .*+(?>\n ++.*+)*+", re.MULTILINE)
 """An item of the list in which Helm reports the violations of a schema, with the items below it."""
 _GROUP_OF_ITEMS: Final = re.compile(r"- at '[^'\n]*+': validation failed\n")
-_POSITION: Final = re.compile(r"(?<=[a-z])(:[0-9]++):[0-9]++")
-"""The line and column after the name of a template."""
+_POSITION: Final = re.compile(r"(?<![\w./-])([\w./-]++:[0-9]++):[0-9]++")
+"""The name of a template with a line, and then a column."""
 
 
 @record(kw_only=True)
@@ -69,6 +70,9 @@ class Rendering:
         self._unchecked = [*release.chart.missing.values(), *unused_schemas]
         self._cache = tree.cache if tree.options.has_only_safe_flags else None
         self._possible_apis: list[str] = []
+        self._missing = MissingDependencies(release.chart) if release.chart.missing else None
+        missing_input = release.missing_input
+        self._is_other_revision = missing_input is not None and missing_input.reason is Reason.OTHER_REVISION
         self._helm_3_defaults: Package = {}
         if release.tool is Tool.ARGO_CD:
             compute = partial(alternatives.dependency_defaults, self._package)
@@ -109,9 +113,9 @@ class Rendering:
         if not release.has_defaults:
             attempt = attempt.with_files({VALUES: b""})
         if release.version_metadata:
-            metadata = json.decode(self._package[CHART]) if self._chart.missing else self._chart.metadata
-            version = f"{string_at(metadata, 'version').partition('+')[0]}+{release.version_metadata}"
-            attempt = attempt.with_files({CHART: json.encode(metadata | {"version": version})})
+            version = f"{string_at(self._chart.metadata, 'version').partition('+')[0]}+{release.version_metadata}"
+            metadata = alternatives.edited(self._package.get(CHART, b""), lambda old: old | {"version": version})
+            attempt = attempt.with_files({CHART: metadata})
         return attempt
 
     def _try(self, attempt: Attempt) -> list[Document] | ProgramError:
@@ -124,18 +128,18 @@ class Rendering:
         """Return an attempt that Helm accepts, with its objects. The schemas and the templates are tried in turn."""
         result = self._try(attempt)
         if isinstance(result, ProgramError) and any(map(schemas.is_schema, attempt.package)):
-            unvalidated = alternatives.without_schemas(attempt)
-            next_result = self._try(unvalidated)
-            if not (isinstance(next_result, ProgramError) and str(next_result) == str(result)):
-                cause, _, _ = self._explain(result, self._schema_alternatives(attempt))
-                self._unchecked.append(cause)
-                if isinstance(next_result, list):
-                    next_result = _assuming(next_result, cause)
-            attempt = unvalidated
-            result = next_result
+            attempt, result = self._without_schemas(attempt, result)
         if isinstance(result, list):
             return attempt, result
-        cause, rescued, objects = self._explain(result, self._template_alternatives(attempt))
+        if not self._is_other_revision and isinstance(self._try(alternatives.only_parsed(attempt)), ProgramError):
+            raise CertainFailure(str(result), 1)
+        if own_failure := self._own_failure(attempt):
+            with_stand_ins, result = own_failure
+            candidates = self._template_alternatives(with_stand_ins)
+            cause, _, _ = self._explain(result, (other._replace(is_usable=False) for other in candidates))
+            raise NotChecked(*cause)
+        candidates = chain(self._template_alternatives(attempt), self._dependency_alternatives(attempt))
+        cause, rescued, objects = self._explain(result, candidates)
         if rescued is None:
             for other in self._unchecked:
                 if other.message:  # The schema's complaint must not be lost.
@@ -143,6 +147,50 @@ class Rendering:
             raise NotChecked(*cause)
         self._unchecked.append(cause)
         return rescued, _assuming(objects, cause)
+
+    def _without_schemas(
+        self, attempt: Attempt, failure: ProgramError
+    ) -> tuple[Attempt, list[Document] | ProgramError]:
+        """Return an attempt in which no values are validated, and its result. Raises a violation that is certain."""
+        unvalidated = alternatives.without_schemas(attempt)
+        result = self._try(unvalidated)
+        if isinstance(result, ProgramError) and str(result) == str(failure):  # The schemas were not the cause.
+            return unvalidated, result
+        if self._has_unknown_key(attempt, failure):
+            raise failure
+        cause, _, _ = self._explain(failure, self._schema_alternatives(attempt))
+        self._unchecked.append(cause)
+        return unvalidated, _assuming(result, cause) if isinstance(result, list) else result
+
+    def _has_unknown_key(self, attempt: Attempt, failure: ProgramError) -> bool:
+        """Return whether a schema rejects the name of a key, which no value and no other value file can mend."""
+        if self._is_other_revision:
+            return False
+        result = self._try(alternatives.accepting_any_keys(attempt))
+        remaining = _problems(result) if isinstance(result, ProgramError) else set()
+        # An item with further lines is a choice, of which another branch may fit.
+        return any("\n" not in problem for problem in _problems(failure) - remaining)
+
+    def _own_failure(self, attempt: Attempt) -> tuple[Attempt, ProgramError] | None:
+        """Return the attempt with stand-ins for missing dependencies and its failure, if that is not due to them.
+
+        It is not if it goes away once the chart's other values have every mapping that the templates read from.
+        """
+        if self._missing is None or self._missing.may_set_any_value:
+            return None
+        with_stand_ins = self._missing.with_stand_ins(attempt)
+        failure = self._try(with_stand_ins)
+        if isinstance(failure, list) or not _POSITION.search(failure.stderr):  # Empty templates can break the YAML.
+            return None
+        other = self._try(self._missing.with_own_values(with_stand_ins))
+        is_same = isinstance(other, ProgramError) and _is_at_same_place(other, failure)
+        return None if is_same else (with_stand_ins, failure)
+
+    def _dependency_alternatives(self, attempt: Attempt) -> Iterator[Alternative]:
+        if missing := self._missing:
+            yield Alternative(missing.cause, missing.with_stand_ins(attempt), is_usable=False)
+            if missing.may_set_any_value or missing.has_untraced_reads:
+                yield Alternative(missing.cause)
 
     def _explain(
         self, failure: ProgramError, candidates: Iterable[Alternative]
@@ -162,7 +210,7 @@ class Rendering:
                 if alternative.attempt and alternative.is_usable:
                     return explanation, alternative.attempt, result
                 remaining = set()
-            elif not alternative.may_break or _POSITION.findall(result.stderr) == _POSITION.findall(failure.stderr):
+            elif not alternative.may_break or _is_at_same_place(result, failure):
                 remaining &= _problems(result)
                 if not remaining and alternative.attempt and not alternative.may_break:
                     explanation = explanation._replace(message=f"{failure}; without that: {result}")
@@ -175,9 +223,9 @@ class Rendering:
     def _schema_alternatives(self, attempt: Attempt) -> Iterator[Alternative]:
         release = self._release
         yield from alternatives.variables_for_schema(attempt)
-        yield from (other for other in alternatives.missing_dependencies(attempt, self._chart) if other.attempt)
+        yield from (other for other in self._dependency_alternatives(attempt) if other.attempt)
         yield from self._combined_values(attempt)
-        if release.missing_input and release.missing_input.reason is Reason.OTHER_REVISION:
+        if release.missing_input and self._is_other_revision:
             yield Alternative(release.missing_input)
         elif release.missing_input or release.may_need_values:
             cause = release.missing_input or Unchecked(Reason.DEMANDS_VALUES)
@@ -189,7 +237,6 @@ class Rendering:
         yield from alternatives.cluster_state(attempt, self._chart, self._possible_apis, has_lookup=has_lookup)
         yield from alternatives.variables_for_templates(attempt)
         yield from self._combined_values(attempt)
-        yield from alternatives.missing_dependencies(attempt, self._chart)
         yield from alternatives.helm_3(attempt, self._helm_3_defaults)
         if release.missing_input or release.may_need_values:
             cause = release.missing_input or Unchecked(Reason.DEMANDS_VALUES)
@@ -211,7 +258,7 @@ class Rendering:
         yield from alternatives.helm_3(attempt, self._helm_3_defaults)
         if self._release.may_need_values and not self._release.values:
             yield from alternatives.null_defaults(attempt)
-        for alternative in alternatives.missing_dependencies(attempt, self._chart):
+        for alternative in self._dependency_alternatives(attempt):
             if alternative.attempt and alternative.attempt.package.get(VALUES) != attempt.package.get(VALUES):
                 yield alternative
 
@@ -276,6 +323,10 @@ def _assuming(objects: list[Document], cause: Unchecked) -> list[Document]:
         return objects
     assumption = Assumption(cause._replace(message=""))
     return [replace(document, assumptions=(*document.assumptions, assumption)) for document in objects]
+
+
+def _is_at_same_place(failure: ProgramError, other: ProgramError) -> bool:
+    return _POSITION.findall(failure.stderr) == _POSITION.findall(other.stderr)
 
 
 def _problems(failure: ProgramError) -> set[str]:

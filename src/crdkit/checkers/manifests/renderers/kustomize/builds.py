@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import shlex
 import shutil
 from collections.abc import Sequence
 from contextlib import suppress
@@ -19,8 +18,7 @@ from crdkit.checkers.manifests.identity import object_key
 from crdkit.checkers.manifests.origin import Origin, Tool
 from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.manifests.renderers.base import Build, Output, failed_build
-from crdkit.checkers.manifests.renderers.helm import template
-from crdkit.checkers.manifests.renderers.kustomize import tracing
+from crdkit.checkers.manifests.renderers.kustomize import helm_charts, tracing
 from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES, Sources
 from crdkit.checkers.manifests.renderers.kustomize.workspace import Layout
 from crdkit.checkers.manifests.renderers.programs import Workspace
@@ -29,6 +27,7 @@ from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _WRAPPER: Final = "wrapper"
 """The directory of the kustomization that includes the user's one, to have the origin of each object recorded."""
+_ENABLE_HELM: Final = "--enable-helm"
 _HELM: Final = "helm"
 _ANNOTATIONS_PATH: Final = re.compile(rb"metadata[./]annotations")
 """Marks a patch or a replacement whose result the origin annotation could change."""
@@ -75,23 +74,6 @@ def _program() -> list[str]:
     return ["kustomize", "build"] if shutil.which("kustomize") else ["kubectl", "kustomize"]
 
 
-def _helm_script(tree: Tree, apis: Sequence[str]) -> bytes:
-    """Return the script through which kustomize runs Helm.
-
-    It describes the cluster to the charts, and claims to be Helm 3, since most versions of kustomize reject Helm 4.
-    Helm's real version is in the script, so that it is part of the cache key.
-    """
-    flags = shlex.join([f"--kube-version={tree.options.kube}.0", f"--api-versions={','.join(apis)}"])
-    lines = [
-        "#!/bin/sh",
-        f"# {template.version()!r}",
-        'if [ "$1" = version ]; then echo v3.17.0; exit; fi',
-        'if [ "$1" != template ]; then exit 1; fi',
-        f'shift; exec helm template {flags} "$@"',
-    ]
-    return "\n".join(lines).encode()
-
-
 class _Run:
     """The run of kustomize for one kustomization."""
 
@@ -100,6 +82,11 @@ class _Run:
         self._sources = sources
         self._layout = layout
         self._flags = [*tree.options.kustomize_option, *flags]
+        self._is_restricted = sources.has_built_plugins and bool(flags)
+        """Whether the flag that lets kustomize read any file is withheld."""
+        if self._is_restricted:
+            self._flags = list(tree.options.kustomize_option)
+        self._uses_helm = bool(layout.charts) or any(flag.startswith(_ENABLE_HELM) for flag in self._flags)
         self._cache = tree.cache if tree.options.has_only_safe_flags else None
         programs.version(_program()[0])  # Before the builds are divided among processes.
 
@@ -113,16 +100,35 @@ class _Run:
                 with suppress(programs.ProgramError):  # The first failure is reported.
                     objects = self._objects([*known_apis, *possible_apis])
                     return Output(objects, [Unchecked(Reason.CLUSTER_STATE, message=str(error))])
-            if self._layout.omitted and not self._sources.missing:
+            if self._is_restricted and not self._sources.missing:
+                raise NotChecked(Reason.NOT_RENDERED, "a directory of plugin settings", str(error)) from error
+            if self._layout.omitted and self._may_miss_objects(known_apis):
                 raise NotChecked(*self._layout.omitted[0]._replace(message=str(error))) from error
             raise DocumentError(f"{error} (if it needs options, use --kustomize-option)", 1) from error
 
+    def _may_miss_objects(self, apis: Sequence[str]) -> bool:
+        """Return whether a failure may be due to the omitted objects, as it is if the others can be gathered."""
+        sources = self._sources
+        if sources.missing:
+            return False
+        if any(b"behavior" in json.encode(content) for content in sources.kustomizations.values()):
+            return True  # A generator may merge into an omitted object.
+        try:
+            self._render(self._layout.without_changes(self._workspace(apis)), self._layout.place(sources.file.parent))
+        except programs.ProgramError:
+            return False
+        return True
+
+    def _workspace(self, apis: Sequence[str]) -> Workspace:
+        workspace = self._layout.workspace()
+        if not self._uses_helm:
+            return workspace
+        return replace(workspace, scripts={_HELM: helm_charts.script(self._tree.options.kube, apis)})
+
     def _objects(self, apis: Sequence[str]) -> list[Document]:
         sources = self._sources
-        workspace = self._layout.workspace()
+        workspace = self._workspace(apis)
         directory = self._layout.place(sources.file.parent)
-        if self._layout.charts:
-            workspace = replace(workspace, scripts={_HELM: _helm_script(self._tree, apis)})
         wrapper = json.encode(tracing.wrapper(sources.kustomizations[sources.file], f"../{directory}"))
         wrapped = replace(workspace, files={**workspace.files, f"{_WRAPPER}/{FILE_NAMES[0]}": wrapper})
         try:
@@ -138,7 +144,7 @@ class _Run:
 
     def _render(self, workspace: Workspace, directory: str) -> list[Document]:
         def command(root: Path) -> list[str]:
-            helm_flags = ["--enable-helm", f"--helm-command={root / _HELM}"] if self._layout.charts else []
+            helm_flags = [_ENABLE_HELM, f"--helm-command={root / _HELM}"] if self._uses_helm else []
             return [*_program(), str(root / directory), *helm_flags, *self._flags]
 
         may_download = bool(self._sources.remote or self._sources.has_plugins) and self._tree.options.allow_remote

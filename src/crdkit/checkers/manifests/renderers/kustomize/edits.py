@@ -45,9 +45,9 @@ def changes_of(spec: Json, directory: Path) -> JsonObject:
 def patches_of(spec: Json) -> JsonObject:
     """Return the changes for the ``images``, inline ``patches`` and ``commonMetadata`` in a spec."""
     patches = [
-        {name: entry[name] for name in ("patch", "target", "options") if name in entry}
+        {name: entry[name] for name in ("patch", "path", "target", "options") if name in entry}
         for entry in items_at(spec, "patches")
-        if string_at(entry, "patch")
+        if string_at(entry, "patch") or string_at(entry, "path")
     ]
     metadata = {}
     for name in ("labels", "annotations"):

@@ -18,12 +18,13 @@ from crdkit.checkers.manifests.tree import Tree
 FILE_NAMES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 RESOURCE_FIELDS: Final = ("resources", "bases")
 _BASE_FIELDS: Final = (*RESOURCE_FIELDS, "components")
+_KINDS: Final = ("", "Kustomization", "Component")
 _PLUGIN_FIELDS: Final = ("generators", "transformers", "validators")
 _FILE_FIELDS: Final = (
     *("additionalValuesFiles", "configurations", "crds", "env", "envs", "files", "path", "paths"),
     *("patches", "patchesStrategicMerge", "targetFilePath", "valuesFile"),
 )
-_FIELD_NAMES: Final = {name.lower(): name for name in (*_BASE_FIELDS, *_PLUGIN_FIELDS, *_FILE_FIELDS)}
+_FIELD_NAMES: Final = {name.casefold(): name for name in (*_BASE_FIELDS, *_PLUGIN_FIELDS, *_FILE_FIELDS)}
 """kustomize ignores the case of field names."""
 _REMOTE: Final = re.compile(r"(?i)[a-z+]++://|git::|[\w.-]++@[\w.-]++[:/]|github\.com[:/]")
 
@@ -96,11 +97,13 @@ class Sources:
         self.remote: list[tuple[str, str]] = []
         """The field and the URL of each remote reference."""
         self.missing: list[str] = []
-        """The resources, bases and components that do not exist."""
+        """The files and directories that a kustomization names and that do not exist."""
         self.problems: list[str] = []
         """Why the kustomization must not be built."""
         self.has_plugins = False
         """Whether a generator or transformer may read files that are not known here."""
+        self.has_built_plugins = False
+        """Whether the settings of one are the output of another kustomization, and so may name any file."""
         self.checkout = tree.scope(file).checkout
         self._tree = tree
         self._is_ignored = is_ignored
@@ -109,7 +112,7 @@ class Sources:
         self.links |= self._locate(file.parent, file.name).links
         for directory, value in self._pending:  # The list grows meanwhile.
             for field, reference in _references(value):
-                self._add(directory, field, reference)
+                self._add(directory, field, reference, is_listed=string_at(value, "kind") in _KINDS)
 
     @cached_property
     def files(self) -> list[Path]:
@@ -128,7 +131,8 @@ class Sources:
         is_well_formed = all(self.kustomizations.values())
         return is_well_formed and fields <= {"apiVersion", "kind", "resources"} and not self.missing
 
-    def _add(self, directory: Path, field: str, reference: str) -> None:
+    def _add(self, directory: Path, field: str, reference: str, *, is_listed: bool) -> None:
+        """Add a reference. If it ``is_listed`` in a kustomization, and not in a plugin's settings, it must exist."""
         if "\n" in reference or reference.startswith("{"):  # an inline patch or plugin configuration
             if field in _PLUGIN_FIELDS:
                 self._add_plugins(directory, documents.parse(reference.encode(), ""))
@@ -145,7 +149,7 @@ class Sources:
         elif not exists:
             if not Path(name).is_absolute():
                 self.directories.add(Path(os.path.commonpath([target.path.parent, directory])))
-            if field in _BASE_FIELDS:
+            if is_listed:
                 self.missing.append(name)
         else:
             self.links |= target.links
@@ -171,7 +175,8 @@ class Sources:
                 continue
             self.links |= target.links
             self._add_file(target.path, field, is_kustomization=True)
-            self.has_plugins |= field in _PLUGIN_FIELDS  # Its resources are configurations with further paths.
+            self.has_built_plugins |= field in _PLUGIN_FIELDS
+            self.has_plugins |= self.has_built_plugins
 
     def _add_file(self, path: Path, field: str, *, is_kustomization: bool) -> None:
         if (path, field) in self._seen:
@@ -198,11 +203,11 @@ class Sources:
 
 def _references(value: Json, field: str = "") -> Iterator[tuple[str, str]]:
     """Yield each string that kustomize may load as a file, a directory or a URL, with the name of its field."""
-    if isinstance(value, str) and field.lower() in _FIELD_NAMES:
+    if isinstance(value, str) and field.casefold() in _FIELD_NAMES:
         yield field, value
     elif isinstance(value, list):
         for item in value:
             yield from _references(item, field)
-    elif isinstance(value, dict) and not field.lower().endswith(("annotations", "labels", "valuesinline")):
+    elif isinstance(value, dict) and not field.casefold().endswith(("annotations", "labels", "valuesinline")):
         for name, item in value.items():
-            yield from _references(item, _FIELD_NAMES.get(name.lower()) or name)
+            yield from _references(item, _FIELD_NAMES.get(name.casefold()) or name)

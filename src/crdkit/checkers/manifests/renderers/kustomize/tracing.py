@@ -32,8 +32,8 @@ class _Reading(NamedTuple):
 
 def wrapper(content: JsonObject, directory: str) -> JsonObject:
     """Return a kustomization with the output of another, in which each object has an origin annotation."""
-    result = {name: value for name, value in content.items() if name.lower() == "sortoptions"}
-    metadata = [option for name in content if name.lower() == "buildmetadata" for option in items_at(content, name)]
+    result = {name: value for name, value in content.items() if name.casefold() == "sortoptions"}
+    metadata = [option for name in content if name.casefold() == "buildmetadata" for option in items_at(content, name)]
     return result | {"resources": [directory], "buildMetadata": [*metadata, "originAnnotations"]}
 
 

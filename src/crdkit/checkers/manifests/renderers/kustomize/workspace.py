@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
@@ -10,8 +11,8 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at
 from crdkit.checkers.manifests import files
-from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.renderers.helm import capabilities, charts, schemas
+from crdkit.checkers.manifests.renderers.kustomize import helm_charts
 from crdkit.checkers.manifests.renderers.kustomize.sources import RESOURCE_FIELDS, Sources, is_remote
 from crdkit.checkers.manifests.renderers.programs import Workspace
 from crdkit.checkers.manifests.tree import Tree
@@ -19,6 +20,16 @@ from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 ROOT: Final = "checkout"
 """The directory of the workspace that stands for the checkout."""
+_CHANGES: Final = (
+    "patches",
+    "patchesjson6902",
+    "patchesstrategicmerge",
+    "replacements",
+    "replicas",
+    "transformers",
+    "vars",
+)
+"""The fields that fail if an object which they name is missing."""
 _CHART_HOME: Final = ".charts"
 """The directory beside a kustomization in which the workspace has its charts, and nothing else."""
 
@@ -38,11 +49,14 @@ class Layout:
         self.charts: list[charts.Chart] = []
         self._tree = tree
         self._sources = sources
+        self._contents: dict[Path, JsonObject] = {}
         self._generated: dict[Path, bytes] = {}
         for file, content in sources.kustomizations.items():
             changed = content if tree.options.allow_remote else self._without_remote_resources(content)
-            if inflates_charts and items_at(content, "helmCharts"):
-                changed = self._with_charts(file.parent, changed)
+            spelled = helm_charts.spelled(changed, "helmCharts", "helmGlobals")
+            if inflates_charts and items_at(spelled, "helmCharts"):
+                changed = self._with_charts(file.parent, spelled)
+            self._contents[file] = changed
             if changed != content or (file == sources.file and sources.is_edited):
                 self._generated[file] = json.encode(changed)
         places = [*sources.files, *sources.directories, *sources.links, *sources.links.values(), *self._generated]
@@ -81,11 +95,22 @@ class Layout:
         copies = {ROOT: self.root} if is_open_ended and sources.checkout.contains(self.root) else {}
         return Workspace(files=placed, links=links, copies=copies, names={ROOT: str(self.root)})
 
+    def without_changes(self, workspace: Workspace) -> Workspace:
+        """Return a workspace whose kustomizations only gather objects, and so cannot miss those that are omitted."""
+        changed = {}
+        for file, content in self._contents.items():
+            kept = {name: value for name, value in content.items() if name.casefold() not in _CHANGES}
+            if kept != content:
+                changed[self.place(file)] = json.encode({"resources": []} | kept)
+        return replace(workspace, files={**workspace.files, **changed})
+
     def _without_remote_resources(self, content: JsonObject) -> JsonObject:
         result = dict(content)
         for name in content:
             remote = [entry for entry in items_at(content, name) if is_remote(entry)]
-            if remote and name.lower() in RESOURCE_FIELDS:
+            if remote and name.casefold() in RESOURCE_FIELDS:
+                if not any(other.casefold() == "resources" for other in content):
+                    result["resources"] = []  # kustomize rejects a kustomization that has only empty bases.
                 result[name] = [entry for entry in content[name] if entry not in remote]
                 self.omitted += [Unchecked(Reason.REMOTE_BASE, entry) for entry in remote]
         return result
@@ -95,7 +120,7 @@ class Layout:
         entries = []
         for entry in content["helmCharts"]:
             try:
-                entries.append(self._add_chart(directory, home, entry))
+                entries.append(self._add_chart(directory, home, helm_charts.checked(entry)))
             except NotChecked as error:
                 is_offline = error.record.reason is Reason.REMOTE_CHART
                 self.omitted.append(error.record._replace(reason=Reason.REMOTE_BASE) if is_offline else error.record)
@@ -108,9 +133,6 @@ class Layout:
         name = string_at(entry, "name")
         repository = string_at(entry, "repo")
         version = string_at(entry, "version")
-        for text in (name, version, string_at(entry, "releaseName")):
-            if text.startswith("-") or ".." in Path(text).parts or Path(text).is_absolute():
-                raise NoInput(f"helmCharts: {text} is not a valid name or version")
         place = Path(f"{name}-{version}", name) if repository and version else Path(name)
         if repository and not files.is_file(home / place / charts.CHART):
             chart = charts.remote(self._tree, repository, name, version)

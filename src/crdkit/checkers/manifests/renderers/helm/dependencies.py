@@ -1,0 +1,99 @@
+"""Stands in for what the missing dependencies of a chart may supply: named templates and default values."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Collection
+from functools import partial
+from typing import Final
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import string_at, value_at
+from crdkit.checkers.manifests.renderers.helm.alternatives import edited
+from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart, Package, is_template
+from crdkit.checkers.manifests.renderers.helm.schemas import is_schema
+from crdkit.checkers.manifests.renderers.helm.template import Attempt
+
+_INCLUDED: Final = re.compile(rb"\b(?:include|template) ++\\?\"([\w./:-]++)\\?\"")
+_CALLED_FOR_EFFECT: Final = re.compile(
+    rb"^ *+\{\{-? *+(?:\$_ :?= )?(?:include|template) ++\"([\w./:-]++)\" ++[.$] *+-?\}\} *+$", re.MULTILINE
+)
+"""A call whose output is not placed anywhere. Some libraries merge their defaults into the values in such a call."""
+_DEFINED: Final = re.compile(rb"\b(?:define|block) ++\"([\w./:-]++)\"")
+_VALUE_PATH: Final = re.compile(rb"\.Values((?>\.\w++)++)")
+_INDIRECT_VALUE: Final = re.compile(rb"\.Values(?:\.(\w++)(?![.\w])| ++\"([\w-]++)\")|\.Subcharts")
+
+
+class MissingDependencies:
+    """The dependencies that a chart lacks, of which there must be at least one."""
+
+    def __init__(self, chart: Chart) -> None:
+        self.cause = next(iter(chart.missing.values()))
+        self._templates = chart.templates
+        declared = [entry for _, part in chart.parts for entry in part.declared]
+        entries = [entry for entry in declared if string_at(entry, "name") in chart.missing]
+        self._keys = {string_at(entry, "alias") or string_at(entry, "name") for entry in entries}
+        self._defined = set(_DEFINED.findall(self._templates))
+        imports_values = any(value_at(entry, "import-values") for entry in entries)
+        self.may_set_any_value = imports_values or not self._defined.issuperset(
+            _CALLED_FOR_EFFECT.findall(self._templates)
+        )
+        indirect = {(match[1] or match[2] or b"").decode() for match in _INDIRECT_VALUE.finditer(self._templates)}
+        self.has_untraced_reads = not indirect.isdisjoint({"", *self._keys})
+        """Whether the templates read the dependencies' values in ways that `with_stand_ins` does not provide for."""
+
+    def with_stand_ins(self, attempt: Attempt) -> Attempt:
+        """Return an attempt with an empty template for each undefined one, and with the values that are read."""
+        changed = _with_values(attempt.package, lambda path: path[0] in self._keys, fills_leaves=True)
+        for name, content in attempt.package.items():
+            if is_schema(name):
+                changed[name] = edited(content, partial(_accepting, self._keys))
+        texts = self._templates + attempt.package.get(VALUES, b"") + json.encode(list(attempt.values))
+        if undefined := set(_INCLUDED.findall(texts)) - self._defined:
+            definitions = (b'{{ define "%b" }}{{ end }}' % name for name in sorted(undefined))
+            changed["templates/_dependencies.tpl"] = b"".join(definitions)
+        return attempt.with_files(changed)
+
+    def with_own_values(self, attempt: Attempt) -> Attempt:
+        """Return an attempt with a mapping on the way to each value that is read, apart from the dependencies'."""
+        return attempt.with_files(
+            _with_values(attempt.package, lambda path: path[0] not in self._keys, fills_leaves=False)
+        )
+
+
+def _with_values(package: Package, is_wanted: Callable[[list[str]], bool], *, fills_leaves: bool) -> Package:
+    """Return the default values of each chart in a package, with the wanted paths that its templates read."""
+    paths_by_file: dict[str, list[list[str]]] = {}
+    for name, content in package.items():
+        if is_template(name):
+            directory = f"/{name}".rpartition("/templates/")[0]
+            paths = [match.decode().split(".")[1:] for match in _VALUE_PATH.findall(content)]
+            paths_by_file.setdefault(f"{directory}/{VALUES}".removeprefix("/"), []).extend(filter(is_wanted, paths))
+    return {
+        name: edited(package.get(name, b""), partial(_with_paths, paths, fills_leaves=fills_leaves))
+        for name, paths in paths_by_file.items()
+        if paths
+    }
+
+
+def _with_paths(paths: Collection[list[str]], values: JsonObject, *, fills_leaves: bool) -> JsonObject:
+    for path in sorted(paths, key=len, reverse=True):
+        parent = values
+        for key in path[:-1]:
+            if not isinstance(parent.get(key), dict):
+                parent[key] = {}
+            parent = parent[key]
+        if fills_leaves:
+            parent.setdefault(path[-1], "1")
+    return values
+
+
+def _accepting(keys: Collection[str], schema: JsonObject) -> JsonObject:
+    """Return a schema that accepts any values for some top-level keys, and their absence."""
+    result = dict(schema)
+    if isinstance(schema.get("properties"), dict):
+        result["properties"] = schema["properties"] | {key: {} for key in keys}
+    if isinstance(schema.get("required"), list):
+        result["required"] = [name for name in schema["required"] if name not in list(keys)]
+    return result

@@ -1,0 +1,63 @@
+"""Lets kustomize inflate ``helmCharts`` without trusting the kustomization that names them.
+
+kustomize passes the fields of an entry to Helm as they are, so they could be flags that read files or run programs.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Final
+
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.manifests.documents import NoInput
+from crdkit.checkers.manifests.renderers.helm import template
+
+_CHECKED_FIELDS: Final = ("name", "repo", "version", "releaseName")
+_SCRIPT: Final = """#!/bin/sh
+# {version!r}
+if [ "$1" = version ]; then echo v3.17.0; exit; fi
+workspace=$(dirname "$0")
+for argument; do
+  case $argument in
+    -f|--values|--namespace|--generate-name|--name-template|--api-versions|--kube-version|--include-crds) ;;
+    --skip-tests|--no-hooks|--debug|--devel|--untar|--untardir|--repo|--version) ;;
+    -*|*/../*|../*) echo "crdkit does not pass $argument to Helm" >&2; exit 1 ;;
+    "$workspace"/*|"$TMPDIR"/*) ;;
+    /*) echo "$argument leads out of the checkout" >&2; exit 1 ;;
+  esac
+done
+export HELM_PLUGINS="$TMPDIR/none" HELM_CONFIG_HOME="$TMPDIR" HELM_CACHE_HOME="$TMPDIR" HELM_DATA_HOME="$TMPDIR"
+if [ "$1" = template ]; then shift; exec helm template {flags} "$@"; fi
+exec helm "$@"
+"""
+
+
+def script(kube: KubeVersion, apis: Sequence[str]) -> bytes:
+    """Return the script through which kustomize runs Helm.
+
+    It rejects other flags and paths than kustomize's own, and describes the cluster to the charts. It claims to be
+    Helm 3, since most versions of kustomize reject Helm 4, and has the real version for the sake of the cache key.
+    """
+    flags = [f"--kube-version={kube}.0", *(f"--api-versions={api}" for api in apis)]
+    return _SCRIPT.format(version=template.version(), flags=shlex.join(flags)).encode()
+
+
+def spelled(mapping: Json, *names: str) -> JsonObject:
+    """Return a mapping with some of its keys spelled as given, since kustomize ignores their case."""
+    spellings = {name.casefold(): name for name in names}
+    items = mapping.items() if isinstance(mapping, dict) else ()
+    return {spellings.get(key.casefold()) or key: value for key, value in items}
+
+
+def checked(entry: Json) -> JsonObject:
+    """Return an entry of ``helmCharts``. Raises `NoInput` if its names are flags or paths."""
+    entry = spelled(entry, *_CHECKED_FIELDS)
+    for text in (string_at(entry, field) for field in ("name", "version", "releaseName")):
+        if text.startswith("-") or ".." in Path(text).parts or Path(text).is_absolute():
+            raise NoInput(f"helmCharts: {text} is not a valid name or version")
+    result: JsonObject = entry
+    return result
