@@ -57,7 +57,7 @@ def test_downloads_are_cached_for_a_day(url: str, tmp_path: Path) -> None:
     assert fields("a.yaml", "--crds", f"{url}/{CATALOG}") == ["spec.replicas"]
     Path("catalog/example.com/crontab.yaml").unlink()
     assert fields("a.yaml", "--crds", f"{url}/{CATALOG}") == ["spec.replicas"]
-    for file in tmp_path.glob("cache/crdkit/crds/*"):
+    for file in tmp_path.glob("cache/crdkit/downloads/*"):
         os.utime(file, (0, 0))
     assert validate("a.yaml", "--crds", f"{url}/{CATALOG}")["skipped"] == {"no CRD for CronTab.example.com": 1}
 

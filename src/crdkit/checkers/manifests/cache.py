@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.checkers.manifests import files
+from crdkit.checkers.manifests.documents import NoInput
 
 _DAY_SECONDS: Final = 24 * 60 * 60
 _UNUSED_SECONDS: Final = 14 * _DAY_SECONDS
@@ -57,14 +58,27 @@ class Cache:
         return output
 
     def download(self, url: str, fetch: Callable[[str], bytes]) -> bytes:
-        """Return the content at a URL, calling ``fetch`` unless it has succeeded within a day."""
+        """Return the content at a URL, calling ``fetch`` unless it has succeeded within a day.
+
+        If ``fetch`` raises `NoInput`, older content is returned, if there is any.
+        """
         path = self.path("downloads", url.encode(errors="replace"))
         with contextlib.suppress(OSError):
             if _age(path) < _DAY_SECONDS:
                 return path.read_bytes()
-        content = fetch(url)
+        try:
+            content = fetch(url)
+        except NoInput:
+            if files.is_file(path):
+                return path.read_bytes()
+            raise
         write(path, content)
         return content
+
+
+def of_working_directory() -> Cache:
+    """Return the cache for reading the checkout that the working directory is in."""
+    return Cache([files.Checkout.around(".").root])
 
 
 def write(path: Path, content: bytes) -> None:

@@ -10,7 +10,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report.unchecked import Unchecked
 
 RELEASE_NAME: Final = "release-name"
-"""The name that ``helm template`` gives to a release if it is not told one."""
+"""The name that ``helm template`` gives to a release by default."""
 
 
 class Overlay(NamedTuple):

@@ -14,7 +14,7 @@ from crdkit.checkers.report.progress import NO_PROGRESS, Progress
 
 _Result = TypeVar("_Result")
 _BATCHES_PER_JOB: Final = 16
-_SAMPLE_SECONDS: Final = 0.03
+_SAMPLE_SECONDS: Final = 0.1
 _WORTH_FORKING_SECONDS: Final = 0.25
 _inherited: list[Callable[[], Any]] = []
 """In a worker process, the tasks of its parent."""

@@ -72,7 +72,10 @@ class Deployer(Renderer):
         namespaces = {string_at(item.value, "metadata", "namespace") for item in (document, other)} - {""}
         if len(namespaces) > 1 or (other.assumptions and not document.assumptions):
             return False
-        return document.value["spec"] == other.value["spec"] and self.is_same_place(document, other)
+        if document.value["spec"] != other.value["spec"]:
+            return False
+        is_unused = any(cause.reason is Reason.NOT_DEPLOYED for cause, _ in document.assumptions)
+        return is_unused or self.is_same_place(document, other)
 
     def _origin(self, owner: Document) -> Origin:
         parent = owner.origin

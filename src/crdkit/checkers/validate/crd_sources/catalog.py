@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import os
 import re
-import time
 from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Final
@@ -18,7 +17,6 @@ from crdkit.checkers.manifests.documents import Document, Input, NoInput, Source
 from crdkit.checkers.manifests.identity import GroupKind, defined_kind
 from crdkit.checkers.validate.crd_sources import crd_cache, json_schemas
 
-CACHE_SECONDS: Final = 24 * 60 * 60
 _PLACEHOLDER: Final = re.compile(r"\{\{ *\.(\w+) *\}\}|\{(\w+)\}")
 _ALIASES: Final = {
     "Group": "group",
@@ -104,7 +102,7 @@ def _parse(data: bytes, location: str) -> list[Input]:
 def _read(location: str) -> bytes:
     """Return the content of a file or URL, which is empty if it does not exist."""
     if sources.is_remote(location):
-        return _download(location)
+        return cache.of_working_directory().download(location, _download)
     if not os.path.isfile(location):  # noqa: PTH113 (Path.is_file raises for long names)
         return b""
     files.Checkout.around(location).check(location)
@@ -115,17 +113,8 @@ def _read(location: str) -> bytes:
 
 
 def _download(url: str) -> bytes:
-    """Return the content at a URL from the cache, if it is recent there or the download fails."""
-    cached = crd_cache.path_for(url)
-    if cached.is_file() and time.time() - cached.stat().st_mtime < CACHE_SECONDS:
-        return cached.read_bytes()
+    """Return the content at a URL, which is empty if it does not exist."""
     try:
-        content = sources.download(url)
+        return sources.download(url)
     except sources.NotFound:
-        content = b""
-    except NoInput:
-        if cached.is_file():
-            return cached.read_bytes()
-        raise
-    cache.write(cached, content)
-    return content
+        return b""

@@ -1,4 +1,4 @@
-"""Keeps downloads and validated CRDs in the user's cache directory, because large CRDs are slow to prepare."""
+"""Keeps validated CRDs in the user's cache directory, because large CRDs are slow to prepare."""
 
 from __future__ import annotations
 
@@ -18,17 +18,12 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
-from crdkit.checkers.manifests import cache, files
+from crdkit.checkers.manifests import cache
 from crdkit.checkers.manifests.documents import Document, Input, Source
 
 _MIN_BYTES: Final = 2048
 """Smaller CRDs are not worth a file."""
 _BASE64: Final = re.compile(r"[A-Za-z0-9+/]+={0,2}")
-
-
-def path_for(name: str) -> Path:
-    """Return the cache file for a name, such as a URL."""
-    return cache.Cache([files.Checkout.around(".").root]).path("crds", name.encode(errors="replace"))
 
 
 def validated(name: str, content: bytes, kube: KubeVersion, parse: Callable[[], list[Input]]) -> list[Input]:
@@ -38,7 +33,8 @@ def validated(name: str, content: bytes, kube: KubeVersion, parse: Callable[[], 
     """
     if len(content) < _MIN_BYTES:
         return _validate_crds(parse(), kube)
-    path = path_for(f"{kube} {sorted(kube.flipped_gates)} {Path.cwd()} {name}")
+    key = f"{kube} {sorted(kube.flipped_gates)} {Path.cwd()} {name}"
+    path = cache.of_working_directory().path("crds", key.encode(errors="replace"))
     digest = hashlib.sha256(_installation() + content).hexdigest().encode()
     with contextlib.suppress(OSError, json.JsonError):  # A missing or damaged file is replaced below.
         cached = path.read_bytes()

@@ -147,3 +147,11 @@ def test_a_managed_namespace_gets_its_labels() -> None:
     }
     write(chart() | {"app.yaml": app})
     assert [namespace["metadata"] for namespace in deployed("Namespace")] == [{"name": "shop", "labels": {"a": "b"}}]
+
+
+@needs_kustomize
+def test_an_unlisted_root_application_does_not_render_everything_twice() -> None:
+    write(chart() | {"apps/kustomization.yaml": {"resources": ["a.yaml"]}, "apps/a.yaml": application()})
+    write({"argocd/kustomization.yaml": {"resources": ["a.yaml"]}, "argocd/a.yaml": config_map("a")})
+    write({"argocd/root.yaml": application("apps", "root")})
+    assert len(deployed()) == 1
