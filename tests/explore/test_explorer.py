@@ -110,7 +110,7 @@ def test_a_hot_loop_is_a_finding_without_a_fault() -> None:
 
 @pytest.mark.slow
 def test_inconclusive_history_fails_only_on_request() -> None:
-    options = ("--fail-on=unchecked",)
+    options = ("--fail-on=unchecked", "--output=junit")
     assert explore("none", *options, "--only=faults:lag").returncode == 0
     script = FAILING.format("StillBusy('busy')") + CRDKIT[2]
     command = [sys.executable, "-c", script, *EXPLORE[3:], "--only=faults"]
@@ -118,6 +118,7 @@ def test_inconclusive_history_fails_only_on_request() -> None:
     result = subprocess.run([*command, *options, "--", *OPERATOR, "none"], capture_output=True, text=True, check=False)
     assert result.returncode == 1
     assert "crdkit: not checked: faults:lag" in result.stderr
+    assert ["busy" in case.attrib["message"] for case in ET.fromstring(result.stdout).iter("skipped")] == [True]
 
 
 @pytest.mark.slow

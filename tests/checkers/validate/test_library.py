@@ -142,7 +142,7 @@ def test_download_is_reused_for_a_day_and_after_that_if_the_server_fails(
     with pytest.raises(NoInput, match="offline"):
         find(url := "https://catalog.example/{kind}")
     assert (len(find(url)), len(find(url)), len(responses)) == (1, 1, 2)
-    (cached,) = tmp_path.glob("cache/crdkit/crds/*")
+    (cached,) = tmp_path.glob("cache/crdkit/downloads/*")
     os.utime(cached, (cached.stat().st_mtime - 25 * 3600,) * 2)
     assert (len(find(url)), len(find(url)), len(find(url)), responses) == (1, 0, 0, [])
 
@@ -236,6 +236,6 @@ class TestCache:
 
     def test_damaged_file_is_replaced(self, tmp_path: Path) -> None:
         self.validated(text := stream(V1) + PADDING)
-        (cached,) = tmp_path.glob("cache/crdkit/crds/*")
+        (cached,) = tmp_path.glob("cache/crdkit/downloads/*")
         cached.write_bytes(cached.read_bytes()[:-9])
         assert (len(self.validated(text)), len(self.validated(text)), self.calls) == (1, 1, ["a", "a"])
