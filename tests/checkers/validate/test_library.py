@@ -236,6 +236,6 @@ class TestCache:
 
     def test_damaged_file_is_replaced(self, tmp_path: Path) -> None:
         self.validated(text := stream(V1) + PADDING)
-        (cached,) = tmp_path.glob("cache/crdkit/downloads/*")
+        (cached,) = tmp_path.glob("cache/crdkit/crds/*")
         cached.write_bytes(cached.read_bytes()[:-9])
         assert (len(self.validated(text)), len(self.validated(text)), self.calls) == (1, 1, ["a", "a"])
