@@ -331,6 +331,32 @@ def test_webhook_without_a_ca_bundle(impatient: Server) -> None:
     assert "signed by unknown authority\n    Nothing has set its caBundle" in failure(impatient, manifests)
 
 
+@pytest.mark.parametrize("versions", [["v1"], ["v1", "v2"]])
+def test_conversion_webhook_must_work_only_if_there_is_another_version(impatient: Server, versions: list[str]) -> None:
+    schema = {"openAPIV3Schema": {"type": "object"}}
+    client_config = {"service": {"namespace": "default", "name": "hook"}}
+    webhook = {"conversionReviewVersions": ["v1"], "clientConfig": client_config}
+    spec = {
+        "group": "example.com",
+        "scope": "Namespaced",
+        "names": {"plural": "kites", "kind": "Kite"},
+        "versions": [{"name": name, "served": True, "storage": name == "v1", "schema": schema} for name in versions],
+        "conversion": {"strategy": "Webhook", "webhook": webhook},
+    }
+    crd = {
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        "metadata": {"name": "kites.example.com"},
+        "spec": spec,
+    }
+    if len(versions) > 1:
+        assert "the conversion webhook of kites.example.com" in failure(impatient, [crd, *operator()])
+    else:
+        impatient.apply([crd, *operator()])
+        impatient.simulation.wait_until_ready()
+        assert impatient.get("Deployment", "hook")["status"]["readyReplicas"] == 1
+
+
 def test_webhook_with_a_certificate_for_another_name(impatient: Server) -> None:
     manifests = operator()
     manifests[1]["spec"]["dnsNames"] = ["other"]

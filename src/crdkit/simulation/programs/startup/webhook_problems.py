@@ -79,7 +79,8 @@ class WebhookChecker:
 def _webhooks(informers: Informers) -> Iterator[_Webhook]:
     """Yield the conversion and admission webhooks that are called through a Service."""
     for crd in informers[CUSTOM_RESOURCE_DEFINITION].all():
-        if webhook := crd["spec"].get("conversion", {}).get("webhook"):
+        webhook = crd["spec"].get("conversion", {}).get("webhook")
+        if webhook and len(crd["spec"]["versions"]) > 1:  # With one version, there is nothing to convert.
             yield from _with_service(f"the conversion webhook of {name_of(crd)}", webhook, has_rules=True)
     for configuration in (*informers[MUTATING_WEBHOOKS].all(), *informers[VALIDATING_WEBHOOKS].all()):
         for webhook in configuration.get("webhooks", ()):
