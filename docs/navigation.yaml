@@ -49,6 +49,8 @@ subtrees:
   - file: docs/reference/pytest
   - file: docs/reference/compatibility
   - file: docs/reference/gitops
+  - file: docs/reference/explore
+  - file: docs/reference/exemptions
   - file: docs/reference/platforms
   - file: docs/reference/schemas
   - file: docs/reference/controllers

@@ -1,6 +1,7 @@
 """An operator with selectable bugs, which gives each Kite a ConfigMap and a StatefulSet. It starts quickly."""
 
 import base64
+import contextlib
 import json
 import os
 import queue
@@ -24,6 +25,7 @@ else:
     CA = base64.b64decode(CONFIG["clusters"][0]["cluster"]["certificate-authority-data"]).decode()
 TLS = ssl.create_default_context(cadata=CA)
 ROOTS = {"kites": "apis/example.com/v1", "statefulsets": "apis/apps/v1", "leases": "apis/coordination.k8s.io/v1"}
+DONE = set()
 WORK, CACHE = queue.Queue(), {"kites": {}, "configmaps": {}, "statefulsets": {}}
 
 
@@ -35,9 +37,74 @@ def send(method, resource, namespace="", suffix="", body=None, kind="json"):
     return urllib.request.urlopen(request, context=TLS)
 
 
+def events(resource, namespace):
+    query = "?watch=1"
+    if "informer" in BUGS and resource == "kites":
+        listed = json.load(send("GET", resource, namespace, "?resourceVersion=0"))
+        yield from ({"type": "ADDED", "object": obj} for obj in listed["items"])
+        query += f"&resourceVersion={listed['metadata']['resourceVersion']}"
+    yield from map(json.loads, send("GET", resource, namespace, query))
+
+
+def apply(resource, namespace, name, obj):
+    obj["metadata"] = {"name": name} | obj.get("metadata", {})
+    send("PATCH", resource, namespace, f"/{name}?fieldManager=kites&force=true", obj, "apply-patch+yaml")
+
+
+def poll(namespace):
+    time.sleep(1)
+    while True:
+        print(f"ERROR dial tcp: lookup a.{namespace}.svc: no such host")
+        time.sleep(0.4)
+
+
+def keep_claim(kite):
+    """Create a claim, and delete the one of that name before the Kite goes. Return whether the Kite is wanted."""
+    namespace, name = kite["metadata"]["namespace"], kite["metadata"]["name"]
+    is_wanted = "deletionTimestamp" not in kite["metadata"]
+    if is_wanted:
+        spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+        apply(
+            "persistentvolumeclaims",
+            namespace,
+            name,
+            {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "spec": spec},
+        )
+    else:
+        with contextlib.suppress(urllib.error.HTTPError):
+            send("DELETE", "persistentvolumeclaims", namespace, f"/{name}")
+    metadata = {"finalizers": ["example.com/claim"] if is_wanted else None}
+    send("PATCH", "kites", namespace, f"/{name}", {"metadata": metadata}, "merge-patch+json")
+    return is_wanted
+
+
+def write_extras(kite, status):
+    namespace, name, spec = kite["metadata"]["namespace"], kite["metadata"]["name"], kite["spec"]
+    is_new = once(kite["metadata"]["uid"])
+    if "leftover" in BUGS and "color" in spec:
+        apply("services", namespace, name, {"apiVersion": "v1", "kind": "Service", "spec": {"clusterIP": "None"}})
+    elif "leftover" in BUGS and is_new:
+        print(f"ERROR cannot report the metrics of {namespace}/{name}")
+    if "regenerates" in BUGS and once((kite["metadata"]["uid"], kite["metadata"]["generation"])):
+        secret = {"apiVersion": "v1", "kind": "Secret", "stringData": {"encryption-key": os.urandom(8).hex()}}
+        apply("secrets", namespace, name, secret)
+    if "token" in BUGS and spec["lines"] == 2:
+        token = {"apiVersion": "v1", "kind": "Secret", "stringData": {"token": kite["metadata"]["uid"]}}
+        apply("secrets", namespace, name, token)
+    if "polls" in BUGS and is_new:
+        threading.Thread(target=poll, args=[namespace], daemon=True).start()
+    if "echoes" in BUGS:
+        status["level"] = "error" if spec["lines"] == 2 else "info"
+
+
+def once(key):
+    is_first = key not in DONE
+    DONE.add(key)
+    return is_first
+
+
 def watch(resource):
-    for line in send("GET", resource, "default" if "one-namespace" in BUGS else "", "?watch=1"):
-        event = json.loads(line)
+    for event in events(resource, "default" if "one-namespace" in BUGS else ""):
         metadata = event["object"]["metadata"]
         key = metadata["namespace"], metadata.get("labels", {}).get("kite", metadata["name"])
         CACHE[resource][key] = None if event["type"] == "DELETED" else event["object"]
@@ -60,19 +127,20 @@ def write(kite, resource, obj):
         send("POST", resource, namespace, body=obj)
         time.sleep(0.3)
     else:
-        obj["metadata"]["name"] = name
-        send("PATCH", resource, namespace, f"/{name}?fieldManager=kites&force=true", obj, "apply-patch+yaml")
+        apply(resource, namespace, name, obj)
 
 
 def reconcile(kite):
     namespace, name, spec = kite["metadata"]["namespace"], kite["metadata"]["name"], kite["spec"]
     current = CACHE["statefulsets"].get((namespace, name))
     status = {"observedGeneration": kite["metadata"]["generation"], "error": None}
+    if "informer" in BUGS and not keep_claim(kite):
+        return
+    write_extras(kite, status)
     if "crashes" in BUGS and spec["lines"] == 2:
         os._exit(3)
     if "leaks" in BUGS and spec["lines"] == 2:
-        leak = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "leak"}}
-        send("PATCH", "namespaces", "", "/leak?fieldManager=kites", leak, "apply-patch+yaml")
+        apply("namespaces", "", "leak", {"apiVersion": "v1", "kind": "Namespace"})
     if "loops" in BUGS and spec["lines"] == 2:
         threading.Timer(0.2, WORK.put, [(namespace, name)]).start()
     if "destroys" in BUGS and spec["lines"] == 2 and kite["metadata"]["generation"] > 1:

@@ -1,24 +1,19 @@
-"""``crdkit explore`` on a small operator."""
+"""``crdkit explore`` with processes: references, scenarios with commands, errors and signals."""
 
 from __future__ import annotations
 
-import json
-import shlex
 import signal
 import subprocess
 import sys
 from pathlib import Path
-from xml.etree import ElementTree as ET
 
 import psutil
 import pytest
 
-from tests.explore.conftest import CRDKIT, KITE_OPERATOR, differences, explore_kites, run_explore
-from tests.support.programs import require_user_namespaces
+from tests.explore.kites import CRDKIT, run_explore
 from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans"), pytest.mark.timeout(300)]
-EXPLORE = (*CRDKIT, "explore", "scenario.yaml", "--recovery-timeout", "0.1s")
 OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("toy_operator.py")))
 SCENARIO = """\
 steps:
@@ -38,18 +33,21 @@ for _ in range(50):
     time.sleep(0.1)
 else:
     raise SystemExit("timed out")
-api.create_namespaced_config_map("default", {"metadata": {"name": "b"}})
 """
-FAILING = """
-from crdkit.explore import faults
-from crdkit.simulation.simulation import StillBusy
+EXEC = """
+from kubernetes import client, config, stream, watch
 
-finish = faults._Trial.finish
-def fail_once(self):
-    if self.fault.lag:
-        raise {}
-    return finish(self)
-faults._Trial.finish = fail_once
+config.load_kube_config()
+api = client.CoreV1Api()
+for event in watch.Watch().stream(api.list_namespaced_pod, "default"):
+    if event["object"].status.phase == "Running" and not event["object"].metadata.labels:
+        reply = stream.stream(api.connect_get_namespaced_pod_exec, "a", "default", command=["greet"], stdout=True)
+        api.patch_namespaced_pod("a", "default", {"metadata": {"labels": {"reply": reply}}})
+"""
+POD_STEPS = """
+steps:
+- apply: {apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: a}]}}
+- {wait: pod/a, for: metadata.labels.reply=hello}
 """
 
 
@@ -60,183 +58,122 @@ def scenario(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return Path("scenario.yaml")
 
 
+def arguments(bug: str, *options: str) -> list[str]:
+    return ["scenario.yaml", "--recovery-timeout=1s", *options, "--", *OPERATOR, *bug.split()]
+
+
 def explore(bug: str, *options: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        [*EXPLORE, *options, "--", *OPERATOR, *bug.split()], capture_output=True, text=True, check=False
-    )
+    return run_explore(*arguments(bug, *options))
 
 
-@pytest.mark.slow
-def test_a_correct_operator_passes_every_run(scenario: Path) -> None:
+def test_a_correct_operator_passes(scenario: Path) -> None:
     scenario.write_text(f"{SCENARIO}{WAIT}- run: test -f scenario.yaml\n")
-    result = explore("none", "-o", "junit")
+    result = explore("none", "--only=faults:kill")
     assert result.returncode == 0, result.stdout + result.stderr
     assert "created ConfigMap default/a, Secret default/a" in result.stderr
     assert "Varies between runs: Secret default/a: data.password" in result.stderr
-    assert "Warning: the operator logged 1 error. The most frequent: ERROR: no license" in result.stderr
-    assert result.stderr.endswith("faults: 9 of 9 tried: 9 passed\n0 findings\n")
-    assert ET.fromstring(result.stdout).attrib == {"tests": "9", "failures": "0"}
+    assert "The operator logged 1 error. The most frequent: ERROR: no license" in result.stderr
+    assert result.stderr.endswith("faults: 2 passed\n0 bugs, 0 warnings\n")
 
 
 @pytest.mark.slow
-def test_a_finding_can_be_replayed_and_accepted() -> None:
-    result = explore("flag-first", "-o", "json", "--html", "report.html")
-    assert result.returncode == 1, result.stderr
-    (group,) = json.loads(result.stdout)["groups"]
-    assert (group["differences"], group["recurred"]) == (["Secret default/a: is missing"], 2)
-    assert sorted(run["status"] for run in json.loads(result.stdout)["histories"]) == ["failed"] * 3 + ["passed"] * 4
-    assert group["decisiveWrite"] == "Missing write: create secrets default/a"
-    assert "500 create secrets default/a  &lt;- the injected fault</mark>" in Path("report.html").read_text()
-
-    Path("known.json").write_text(result.stdout)
-    replay = shlex.split(group["replay"])
-    assert replay[:2] == ["crdkit", "explore"]
-    command = [*CRDKIT, "explore", "--baseline", "known.json", *replay[2:]]
-    accepted = subprocess.run(command, capture_output=True, text=True, check=False)
-    assert accepted.returncode == 0
-    assert accepted.stderr.endswith("faults: 1 of 1 tried: 1 accepted\n0 findings\n")
+def test_a_finding_is_printed_when_it_is_confirmed_and_ctrl_c_keeps_it() -> None:
+    command = [*CRDKIT, "explore", *arguments("flag-first", "--jobs=1", "--save=traces")]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+        announcement = next(line for line in process.stderr if line.startswith("Found"))
+        process.send_signal(signal.SIGINT)
+        report, summary = process.communicate()
+    assert announcement == "Found a bug: Secret default/a is missing.\n"
+    assert "Bug 1: Secret default/a is missing." in report
+    assert "Missing write: create secrets default/a" in report
+    assert (process.returncode, "not tried" in summary) == (130, True)
+    assert run_explore("--load=traces").stdout == report
 
 
 @pytest.mark.slow
-def test_a_hot_loop_is_a_finding_without_a_fault() -> None:
-    result = explore("hot-loop", "--time-limit", "1us")
-    assert result.returncode == 1
-    assert (
-        "Nothing disturbs the operator.\n  After step 1 (apply ConfigMap/a):\n    the operator: never stops writing"
-        in result.stdout
-    )
-    assert result.stderr.endswith("1 finding, but less than half of the faults could be tried: raise --time-limit\n")
-
-
-@pytest.mark.slow
-def test_inconclusive_history_fails_only_on_request() -> None:
-    options = ("--fail-on=unchecked", "--output=junit")
-    assert explore("none", *options, "--only=faults:lag").returncode == 0
-    script = FAILING.format("StillBusy('busy')") + CRDKIT[2]
-    command = [sys.executable, "-c", script, *EXPLORE[3:], "--only=faults"]
-    assert subprocess.run([*command, "--", *OPERATOR, "none"], capture_output=True, check=False).returncode == 0
-    result = subprocess.run([*command, *options, "--", *OPERATOR, "none"], capture_output=True, text=True, check=False)
-    assert result.returncode == 1
-    assert "crdkit: not checked: faults:lag" in result.stderr
-    assert ["busy" in case.attrib["message"] for case in ET.fromstring(result.stdout).iter("skipped")] == [True]
-
-
-@pytest.mark.slow
-def test_options_for_reading_apply_and_are_part_of_the_replay(scenario: Path) -> None:
+def test_a_hot_loop_is_a_finding_without_a_fault(scenario: Path) -> None:
     Path("a.yaml").write_text("{apiVersion: v1, kind: ConfigMap, metadata: {name: '${NAME}', labels: {copy: 'yes'}}}")
     scenario.write_text("steps: [{apply: a.yaml}]")
     options = "--substitute NAME=given --no-render --no-config"
     result = explore("hot-loop", *options.split(), "--time-limit=1us")
-    assert "ConfigMap default/given" in result.stderr
-    assert f"Replay: crdkit explore scenario.yaml --recovery-timeout 0.1s {options} --only " in result.stdout
+    assert result.returncode == 1
+    assert "Bug 1: The operator never stops writing ConfigMap default/given." in result.stdout
+    assert f"Replay: crdkit explore scenario.yaml --recovery-timeout 1s {options} --only reference:1 " in result.stdout
+    assert result.stderr.endswith("but less than half of the faults could be checked: raise --time-limit\n")
 
 
 @pytest.mark.slow
 def test_a_finite_burst_is_no_hot_loop() -> None:
     result = explore("burst", "--only=reference", "--recovery-timeout=10s")
-    assert (result.returncode, result.stderr.splitlines()[-1]) == (0, "Only the undisturbed runs were made")
+    assert (result.returncode, result.stderr.splitlines()[-1]) == (0, "Only the reference runs were made")
 
 
 @pytest.mark.slow
 def test_a_killed_operator_is_restarted_during_a_command(scenario: Path) -> None:
     Path("delete.py").write_text(DELETE)
     scenario.write_text(f"{SCENARIO}{WAIT}- run: [{sys.executable}, delete.py]\n")
-    result = explore("finalizer 0", "--only=faults:down:1", "--only=faults:kill:2", "--recovery-timeout=2s")
+    result = explore("finalizer 0", "--only=faults:down:1:create", "--only=faults:kill:2", "--recovery-timeout=5s")
     assert result.returncode == 0, result.stdout + result.stderr
+    assert "the next step needs the operator" in result.stdout
+    assert "faults: 1 passed, 1 inconclusive" in result.stderr
 
 
 @pytest.mark.slow
 def test_the_reference_waits_for_a_slow_finalizer(scenario: Path) -> None:
     scenario.write_text(f"{SCENARIO}{WAIT}- delete: configmap/a\n")
     result = explore("finalizer 3", "--only=reference", "--recovery-timeout=20s")
-    assert "2. delete configmap/a: 1 write\n     deleted ConfigMap default/a" in result.stderr
-    result = explore("finalizer 30", "--only=reference")
-    assert result.returncode == 2
-    assert 'ConfigMap default/a is still terminating, with the finalizers ["example.com/slow"]' in result.stderr
-
-
-def test_an_error_that_is_logged_again_and_again_stops_the_reference() -> None:
-    result = explore("failing", "--recovery-timeout=20s")
-    assert result.returncode == 2
-    assert "the operator keeps failing: ERROR: no database" in result.stderr
-
-
-@pytest.mark.slow
-def test_a_request_that_is_rejected_again_and_again_stops_the_reference() -> None:
-    result = explore("rejected", "--recovery-timeout=20s")
-    assert result.returncode == 2
-    assert 'the server keeps rejecting "create secrets default/Invalid": Secret "Invalid" is invalid' in result.stderr
+    assert "Step 2 (delete configmap/a): 1 write\n    deleted ConfigMap default/a" in result.stderr
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("fault", "bug", "difference"),
+    ("bug", "message"),
     [
-        ("lag", "cache", "ConfigMap default/a-* (2): should not exist"),
-        ("discovery", "discovery", "ConfigMap default/a: is missing"),
+        ("failing", "the operator keeps failing: ERROR: no database"),
+        ("rejected", 'the server keeps rejecting "create secrets default/Invalid": Secret "Invalid" is invalid'),
     ],
 )
-@pytest.mark.usefixtures("kites")
-def test_faults_without_a_restart(fault: str, bug: str, difference: str) -> None:
-    assert [found[0] for found in differences(explore_kites(f"faults:{fault}", bug))] == [difference]
+def test_a_repeated_failure_stops_the_reference(bug: str, message: str) -> None:
+    result = explore(bug, "--recovery-timeout=30s")
+    assert result.returncode == 2
+    assert message in result.stderr
 
 
-@pytest.mark.usefixtures("kites")
 @pytest.mark.slow
-def test_copies_of_a_command_can_use_the_same_port() -> None:
-    require_user_namespaces()
-    result = run_explore("scenario.yaml", "--only=reference", "--", *KITE_OPERATOR, "port")
+def test_an_exec_needs_a_rule(scenario: Path) -> None:
+    command = str(scenario), "--only=reference", "--", sys.executable, "-c", EXEC
+    scenario.write_text(POD_STEPS)
+    result = run_explore(*command)
+    assert result.returncode == 2
+    assert "Add a rule with the command's output" in result.stderr
+    scenario.write_text(f"rules: [{{command: [greet], stdout: hello}}]{POD_STEPS}")
+    result = run_explore(*command)
     assert result.returncode == 0, result.stderr
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("error", "status"), [("KeyError('x')", 2), ("StillBusy('for 30 seconds')", 0)])
-def test_an_error_in_one_run_keeps_the_other_results(error: str, status: int) -> None:
-    script = FAILING.format(error) + CRDKIT[2]
-    command = [
-        sys.executable,
-        "-c",
-        script,
-        *EXPLORE[3:],
-        "--only=faults:kill",
-        "--only=faults:lag",
-        "--",
-        *OPERATOR,
-        "none",
-    ]
-    result = subprocess.run(command, capture_output=True, text=True, check=False)
-    assert result.returncode == status, result.stderr
-    assert "faults: 2 of 3 tried: 2 passed, 1 inconclusive" in result.stderr
-
-
-@pytest.mark.slow
-def test_an_error_in_the_plan_of_one_kind_keeps_the_other_results() -> None:
-    script = "from crdkit.explore import drift\ndrift.plan = lambda _: 1 / 0" + CRDKIT[2]
-    arguments = *EXPLORE[3:], "--only=drift", "--only=faults:lag", "--", *OPERATOR, "none"
-    result = subprocess.run([sys.executable, "-c", script, *arguments], capture_output=True, text=True, check=False)
+def test_the_death_of_a_worker_keeps_the_other_results(scenario: Path) -> None:
+    """The command is a grandchild of its worker. It kills that in the first run after the two references."""
+    script = 'echo >> runs; if [ $(wc -l < runs) = 3 ]; then kill -9 $(cut -d" " -f4 /proc/$PPID/stat); fi'
+    scenario.write_text(f"{SCENARIO}{WAIT}- run: '{script}'\n")
+    result = explore("none", "--only=faults:kill", "--jobs=1")
     assert result.returncode == 2
-    assert "faults: 1 of 1 tried" in result.stderr
-    assert "internal error: ZeroDivisionError" in result.stderr
+    assert "faults: 1 passed, 1 inconclusive" in result.stderr
+    assert "internal error: a worker process ended" in result.stderr
 
 
 @pytest.mark.parametrize(
-    ("arguments", "message"),
+    ("options", "message"),
     [
         (["--exec=a=true"], "remove those"),
         (["--against-program=a", "--against-program=b", "--", "c"], "only once"),
+        (["--save=absent/traces", "--", "c"], "No such file"),
     ],
 )
-def test_settings_that_would_be_ignored_are_rejected(scenario: Path, arguments: list[str], message: str) -> None:
+def test_settings_that_cannot_work_are_rejected(scenario: Path, options: list[str], message: str) -> None:
     scenario.write_text(f"inCluster: true\n{SCENARIO}")
-    result = run_explore(str(scenario), *arguments)
+    result = run_explore(str(scenario), *options)
     assert (result.returncode, message in result.stderr) == (2, True)
-
-
-def test_an_operator_that_does_nothing_is_not_a_pass(scenario: Path) -> None:
-    scenario.write_text(SCENARIO)
-    result = explore("idle")
-    assert result.returncode == 2
-    assert result.stderr.startswith("crdkit: the operator changed nothing in response to the steps")
 
 
 @pytest.mark.slow
@@ -250,10 +187,22 @@ def test_the_service_account_limits_the_operator(scenario: Path) -> None:
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
-def test_no_process_survives(number: int) -> None:
-    script = "setsid sleep 600 & echo $! $$ >> pids; exec sleep 600"
-    with subprocess.Popen([*EXPLORE, "-j", "1", "--", "sh", "-c", script], stderr=subprocess.DEVNULL) as process:
-        wait_until(lambda: Path("pids").exists() and Path("pids").read_text())
+def test_no_process_or_temporary_directory_survives(number: int) -> None:
+    script = 'setsid sleep 600 & echo "$TMPDIR" > directory; echo $! $$ >> pids; exec sleep 600'
+    command = [*CRDKIT, "explore", "scenario.yaml", "-j", "1", "--", "sh", "-c", script]
+    with subprocess.Popen(command, stderr=subprocess.DEVNULL) as process:
+        wait_until(lambda: Path("pids").exists() and Path("pids").read_text(), seconds=60)
+        descendants = psutil.Process(process.pid).children(recursive=True)
+        directory = Path(Path("directory").read_text().strip())
+        assert directory.is_dir()
         process.send_signal(number)
-    wait_until(lambda: not any(psutil.pid_exists(int(pid)) for pid in Path("pids").read_text().split()))
+    wait_until(lambda: not any(map(is_alive, descendants)))
+    assert not directory.exists()
     assert process.returncode == (130 if number == signal.SIGINT else -number)
+
+
+def is_alive(process: psutil.Process) -> bool:
+    try:
+        return process.status() != psutil.STATUS_ZOMBIE
+    except psutil.NoSuchProcess:
+        return False

@@ -8,8 +8,9 @@ from pathlib import Path
 import pytest
 
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.explore.scenario import ExploreError, Scenario, load, previous_setup
+from crdkit.explore.scenario import Apply, Delete, ExploreError, Scenario, load, previous_setup
 from crdkit.testing import Server
+from tests.support.programs import needs_kustomize
 from tests.testing.kites import CRD, KITE
 
 
@@ -18,14 +19,25 @@ def read(tmp_path: Path, text: str) -> Scenario:
     return load([str(tmp_path / "scenario.yaml")], ReadOptions())
 
 
-def test_manifests_are_applied_and_deleted(tmp_path: Path, apiserver: Server) -> None:
+def test_manifests_are_applied_and_deleted(tmp_path: Path) -> None:
     scenario = read(tmp_path, f"{KITE}---{CRD}")
-    apiserver.apply(scenario.setup)
-    counts = []
-    for step in scenario.steps:
-        step.action(apiserver, print)
-        counts.append(len(apiserver.list("Kite")))
-    assert counts == [0, 1, 0]
+    start, apply, delete = (step.action for step in scenario.steps)
+    assert [obj["kind"] for obj in scenario.setup] == ["CustomResourceDefinition"]
+    assert (start, type(apply), type(delete)) == (None, Apply, Delete)
+    assert [obj["kind"] for obj in (*apply.objects, *delete.objects)] == ["Kite", "Kite"]
+
+
+@needs_kustomize
+@pytest.mark.parametrize(("has_kustomization", "names"), [(True, ["a"]), (False, ["a", "b"])])
+def test_files_that_a_kustomization_omits_are_no_samples(tmp_path: Path, has_kustomization: bool, names: list) -> None:
+    (tmp_path / "samples").mkdir()
+    (tmp_path / "crd.yaml").write_text(CRD)
+    (tmp_path / "samples/a.yaml").write_text(KITE)
+    (tmp_path / "samples/b.yaml").write_text(KITE.replace("name: a", "name: b"))
+    if has_kustomization:
+        (tmp_path / "samples/kustomization.yaml").write_text("resources: [a.yaml]")
+    scenario = load([str(tmp_path / "crd.yaml"), str(tmp_path / "samples")], ReadOptions())
+    assert [obj["metadata"]["name"] for obj in scenario.steps[1].applied] == names
 
 
 def test_the_paths_with_custom_resources_but_no_crd_have_the_samples(tmp_path: Path) -> None:
@@ -57,9 +69,9 @@ def test_a_wait_belongs_to_the_step_before_it(tmp_path: Path, apiserver: Server)
     steps = "- apply: kite.yaml\n- wait: kite/a\n  for: spec.lines=3\n- patch: kite/a\n  with: {spec: {lines: 3}}\n"
     _, apply, patch = read(tmp_path, f"steps:\n{steps}").steps
     apiserver.apply(CRD)
-    apply.action(apiserver, print)
+    apiserver.apply(apply.applied)
     assert not apply.conditions[0].is_met(apiserver)
-    patch.action(apiserver, print)
+    apiserver.patch("kite", "a", patch.action.body)
     assert apply.conditions[0].is_met(apiserver)
     assert (apply.line, patch.line) == (2, 5)
 

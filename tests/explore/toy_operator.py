@@ -46,8 +46,6 @@ def reconcile(metadata):
         send("PATCH", path, {"metadata": {"finalizers": ["example.com/slow"]}})
     if BUG == "flag-first":
         send("PATCH", path, {"data": {"done": "yes"}})
-    if BUG == "replace":
-        send("DELETE", "secrets/old", allow=404)
     secret = {"metadata": {"name": name}, "stringData": {"password": os.urandom(8).hex()}}
     send("POST", "secrets", secret, allow=409)
     send("PATCH", path, {"data": {"done": "yes"}})

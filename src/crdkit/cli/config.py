@@ -13,7 +13,17 @@ from crdkit.checkers.manifests.options import CONFIG_FILE, SHARED_KEYS, as_list,
 from crdkit.cli import options
 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
-_COMMAND_LINE_ONLY: Final = ("using", "exec", "exec-allow", "against-program", "write-baseline", "output-dir", "html")
+_COMMAND_LINE_ONLY: Final = (
+    "using",
+    "exec",
+    "exec-allow",
+    "against-program",
+    "write-baseline",
+    "output-dir",
+    "html",
+    "save",
+    "load",
+)
 """The options that run code or write files, which a file in a pull request must not be able to do."""
 _HEADINGS: Final = (options.GENERAL, options.READING, options.CLUSTER)
 """The sections that a file can set. The other server options write files, or open the server to others."""

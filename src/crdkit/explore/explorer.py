@@ -1,228 +1,224 @@
-"""Schedules the runs of an exploration, confirms what they find, and groups it by cause."""
+"""`Explorer`, which hands jobs to the workers, responds to their questions and has their failures confirmed."""
 
 from __future__ import annotations
 
 import logging
-import threading
 import time
-from collections import defaultdict, deque
-from collections.abc import Callable, Iterable, Sequence
-from concurrent.futures import Future, ThreadPoolExecutor, wait
-from contextlib import ExitStack
-from dataclasses import replace
-from typing import Any, Final, NamedTuple
+from collections import deque
+from collections.abc import Callable, Sequence
+from typing import Final, NamedTuple
+
+import psutil
 
 from crdkit.checkers.report.progress import Progress
-from crdkit.explore import drift, edits, faults, reference, upgrade
-from crdkit.explore.run import Context, History, Interrupted, Result, Split
-from crdkit.explore.scenario import ExploreError
-from crdkit.explore.state import format_path
-from crdkit.simulation.simulation import StillBusy
+from crdkit.explore.backlog import Backlog
+from crdkit.explore.plans import edits, plan
+from crdkit.explore.pool import Pool, WorkerProcess
+from crdkit.explore.runs.setup import Setup
+from crdkit.explore.runs.worker import Job, JobEnded, Message, Question
+from crdkit.explore.traces.histories import History, LongReference, PlannedHistory, ReferenceRun
+from crdkit.explore.traces.trace import Trace
+from crdkit.explore.verdicts.causes import Cause
+from crdkit.explore.verdicts.evaluator import MAX_ATTEMPTS, Evaluator, Suspect
+from crdkit.explore.verdicts.waiting import Waiting
 
 logger = logging.getLogger(__name__)
 
-Job = Sequence[History]
-"""The histories that share a run."""
+REFERENCE_RUNS: Final = 3
+_WORKERS_PER_JOB: Final = 6
+"""The limit on all workers, including those that only wait for an operator to recover."""
+_LOAD_SECONDS: Final = 2.0
+_MAX_LOAD_PERCENT: Final = 80
+_MIN_FREE_BYTES: Final = 1024**3
+_MAX_RERUN_HISTORIES: Final = 3
+"""The number of histories with one cause that are rerun in order to confirm it."""
 
 
-class Kind(NamedTuple):
-    """A kind of history: those to try, the most promising first, and how to try up to ``batch`` of them at once."""
+class Jobs(NamedTuple):
+    """How many runs work at a time: the ``usual`` number, and up to ``most`` while the CPUs have time to spare."""
 
-    plan: Callable[[Context], Sequence[History]]
-    perform: Callable[[Context, Sequence[Any]], Iterable[Result]]
-    batch: Callable[[Context], int] = lambda _: 1
-
-
-KINDS: Final = {
-    "reference": Kind(reference.plan, reference.perform),
-    "upgrade": Kind(upgrade.plan, upgrade.perform),
-    "edits": Kind(edits.plan, edits.perform, edits.batch),
-    "drift": Kind(drift.plan, drift.perform),
-    "faults": Kind(faults.plan, faults.perform),
-}
-RERUNS: Final = 2
-NOT_RUN: Final = "the time budget ran out"
-_WAITING_PER_JOB: Final = 8
-_MAX_SECOND_ROUND: Final = 13
-
-
-def kind_of(history: History) -> str:
-    """Return the name of a history's kind."""
-    return history.id.partition(":")[0]
-
-
-def recurrences(result: Result) -> int:
-    """Return the number of reruns that showed at least one of the same differences."""
-    keys = {each.key for each in result.differences}
-    return sum(any(each.key in keys for each in rerun.differences) for rerun in result.reruns)
-
-
-class Finding(NamedTuple):
-    """The results with the same cause. The first is one that has recurred, if there is any."""
-
-    results: list[Result]
-
-    @property
-    def is_confirmed(self) -> bool:
-        """Whether the finding has recurred, in a rerun or, as a race often does, after another fault."""
-        first, *others = self.results
-        return recurrences(first) > 0 or (kind_of(first.history) == "faults" and bool(others))
-
-
-def group(results: Iterable[Result]) -> list[Finding]:
-    """Group the results that have differences by their cause."""
-    groups: defaultdict[object, list[Result]] = defaultdict(list)
-    for result in (each for each in results if each.differences):
-        # The point of a fault, or a race, decides which objects have the same field wrong or are recreated.
-        cause = result.cause or frozenset(it.path or it.rule == "recreated" or it.key for it in result.differences)
-        is_doubtful = kind_of(result.history) != "faults" and bool(result.reruns) and not recurrences(result)
-        groups[kind_of(result.history), cause, is_doubtful].append(result)
-    return [Finding(sorted(each, key=lambda result: -recurrences(result))) for each in groups.values()]
+    usual: int
+    most: int
 
 
 class Explorer:
-    """Runs the operator on a pool of clusters, ``context.jobs`` jobs at a time. Call `close` afterwards.
+    """Makes the runs of an exploration, and adds their traces to an evaluator.
 
-    Jobs that only wait for the operator's back-off do not count, unless that number is 1.
+    ``on_finding`` is called for each finding as soon as it is confirmed. Call `close` afterwards.
     """
 
-    def __init__(self, context: Context, progress: Progress) -> None:
-        self.context, self._progress = context, progress
-        context.slots = threading.Semaphore(context.jobs)
-        self._capacity = context.jobs * _WAITING_PER_JOB if context.jobs > 1 else 1
-        self._threads = ThreadPoolExecutor(self._capacity)
+    def __init__(
+        self, setup: Setup, evaluator: Evaluator, jobs: Jobs, progress: Progress, on_finding: Callable[[Suspect], None]
+    ) -> None:
+        self._setup = setup
+        self._evaluator = evaluator
+        self._jobs = jobs
+        self._progress = progress
+        self._on_finding = on_finding
+        self._pool = Pool(setup)
+        self._waiting = Waiting(evaluator)
+        self._urgent: deque[Job] = deque()
+        """The references, the reruns and the parts of divided jobs. They start before any new history."""
+        self._backlog = Backlog([], 1)
+        self._deadline = float("inf")
+        self._next_load_check = 0.0
+        self._long_references: set[int] = set()
+        self._failed_topics: set[object] = set()
+        self._announced: set[Cause] = set()
         self.internal_errors: list[str] = []
 
     def close(self) -> None:
         """Stop all runs, their processes and the clusters."""
-        self.context.stopped.set()
-        self._threads.shutdown(cancel_futures=True)
-        with ExitStack() as cleanup:
-            for cluster in self.context.clusters:
-                cleanup.callback(cluster.close)
+        self._pool.close()
 
-    def learn(self) -> None:
+    def make_references(self) -> None:
         """Make the reference runs. Raises `ExploreError` if they cannot be trusted."""
-        reference.learn(self.context, self._all("Reference runs", [[each] for each in reference.plan(self.context)]))
+        self._progress.begin("Reference runs", REFERENCE_RUNS)
+        self._urgent.extend(Job([ReferenceRun(number)]) for number in range(REFERENCE_RUNS))
+        self._work()
 
-    def plan(self) -> list[History]:
-        """Return the histories whose ID begins as the user has asked, or all."""
-        only, planned = self.context.only, list[History]()
-        for name, kind in KINDS.items():
-            if name != "reference" and (not only or any(each.startswith(name) for each in only)):
-                try:
-                    planned += kind.plan(self.context)
-                except Exception as error:  # noqa: BLE001 (the other kinds can still be tried)
-                    self._note_internal_error(error, name)
-        chosen = {each: [it.id for it in planned if f"{it.id}:".startswith(f"{each}:")] for each in only}
-        if unknown := [each for each, ids in chosen.items() if ":" in each and not ids]:
-            raise ExploreError(f"no history matches --only {unknown[0]}")
-        return [each for each in planned if not only or any(each.id in ids for ids in chosen.values())]
+    def explore(self, only: Sequence[str], time_limit: float) -> None:
+        """Plan and try the histories. No new one is started after ``time_limit`` seconds. Raises `ExploreError`."""
+        self._deadline = time.monotonic() + time_limit
+        reference = self._evaluator.reference
+        self._evaluator.exploration.plan = plan.plan(self._setup, reference, only)
+        ignore = self._evaluator.policy.ignore
+        wanted = [history for history in self._evaluator.exploration.plan if not ignore.matches_history(history.id)]
+        self._backlog = Backlog(wanted, edits.batch_size(self._setup.scenario, reference, self._setup.kube))
+        self._progress.begin("Exploring", len(wanted))
+        self._follow_up()
+        self._work()
 
-    def explore(self, histories: Sequence[History], budget: float) -> list[Result]:
-        """Return the result of each history. The kinds take turns, and none is started after ``budget`` seconds."""
-        results = self._all("Exploring", self._batches(histories), deadline=time.monotonic() + budget)
-        by_id = {each.history.id: each for each in results}
-        results = [by_id.get(each.id) or Result(each, inconclusive=NOT_RUN) for each in histories]
-        if looping := [each for each in self.context.references if each.differences]:
-            looping[0].reruns = [each for each in self.context.references if each is not looping[0]]
-            results.insert(0, looping[0])
-        return results
+    def _work(self) -> None:
+        while self._has_work():
+            while self._has_room() and (job := self._next_job()):
+                self._pool.start(job)
+            for process, message in self._pool.receive(timeout=1):
+                self._handle(process, message)
 
-    def confirm(self, results: Sequence[Result]) -> None:
-        """Rerun some results of each finding, and more of those that did not recur. Remove what is no difference."""
-        for size in (1, _MAX_SECOND_ROUND):
-            chosen: list[Result] = []
-            for finding in (each for each in group(results) if not each.results[0].reruns):
-                chosen += finding.results[: max(size, KINDS[kind_of(finding.results[0].history)].batch(self.context))]
-            # Edits that fail at the same step share a run, which then waits only once.
-            steps = {each.step for each in chosen}
-            jobs = [job for step in steps for job in self._batches([it.history for it in chosen if it.step == step])]
-            controls = [[reference.Control(step)] for step in {each.origin for each in chosen}]
-            reruns = self._all("Confirming", controls + jobs * RERUNS, is_rerun=True) if chosen else []
-            for result in chosen:
-                result.reruns = [each for each in reruns if each.history is result.history]
-                _discount_chance(result)
-            for result in results:
-                for control in (it for it in reruns if it.history == reference.Control(result.origin)):
-                    _discount_control(result, control)
+    def _has_work(self) -> bool:
+        """Return whether anything is left to do. A long reference counts only while a suspect depends on it."""
+        if self._backlog and time.monotonic() < self._deadline:
+            return True
+        histories = self._under_way()
+        if not all(isinstance(history, LongReference) for history in histories):
+            return True
+        return bool(histories) and any(not suspect.has_long_reference for suspect in self._recoverable_suspects())
 
-    def _note_internal_error(self, error: Exception, place: str) -> None:
-        logger.error("crdkit: internal error in %s", place, exc_info=error)
-        self.internal_errors.append(f"{type(error).__name__}: {error}")
+    def _recoverable_suspects(self) -> list[Suspect]:
+        return [suspect for suspect in self._evaluator.suspects() if suspect.cause.can_recover]
 
-    def _batches(self, histories: Sequence[History]) -> list[Job]:
-        by_kind = {name: [each for each in histories if kind_of(each) == name] for name in KINDS}
-        return [job for name, own in by_kind.items() if own for job in _chunks(own, KINDS[name].batch(self.context))]
+    def _under_way(self) -> list[History]:
+        """Return the histories that are being tried, or are about to be."""
+        histories = [history for job in self._urgent for history in job.histories]
+        for process in self._pool.busy:
+            assert process.job is not None
+            histories += [history for history in process.job.histories if history.id in process.open]
+        return histories
 
-    def _all(
-        self, title: str, jobs: Sequence[Job], *, deadline: float = float("inf"), is_rerun: bool = False
-    ) -> list[Result]:
-        """Perform jobs, taking one of each kind in turn. Raises the `ExploreError` of a reference run."""
-        self._progress.begin(title, sum(map(len, jobs)))
-        queues = {name: deque(job for job in jobs if kind_of(job[0]) == name) for name in KINDS}
-        results: list[Result] = []
-        pending: set[Future[tuple[list[Result], list[Job]]]] = set()
-        while (names := [name for name in queues if queues[name] and time.monotonic() < deadline]) or pending:
-            can_start = bool(names) and len(pending) < self._capacity and self.context.slots.acquire(blocking=False)
-            if can_start:
-                queues[names[0]] = queues.pop(names[0])
-                pending.add(self._threads.submit(self._job, queues[names[0]].popleft(), is_rerun=is_rerun))
-            done, pending = wait(pending, 0 if can_start else 0.1, "FIRST_COMPLETED")
-            for finished, again in (future.result() for future in done):
-                results += finished
-                for job in reversed(again):
-                    queues[kind_of(job[0])].appendleft(job)
-                for _ in finished:
-                    self._progress.advance()
-        return results
+    def _has_room(self) -> bool:
+        busy = self._pool.busy
+        if not busy:
+            return True
+        if self._setup.is_exclusive or psutil.virtual_memory().available < _MIN_FREE_BYTES:
+            return False
+        if len(busy) >= self._jobs.usual * _WORKERS_PER_JOB:
+            return False
+        working = sum(not process.is_waiting for process in busy)
+        if working < self._jobs.usual:
+            return True
+        if self._urgent and working == self._jobs.usual:
+            return True  # A finding must not wait for the end of a long job.
+        return working < self._jobs.most and self._has_idle_cpu()
 
-    def _job(self, histories: Sequence[History], *, is_rerun: bool) -> tuple[list[Result], list[Job]]:
-        """Return the results of a job, and the jobs for its histories that must be tried again."""
-        results: list[Result] = []
-        size, reason = 0, ""
-        try:
-            results.extend(KINDS[kind_of(histories[0])].perform(replace(self.context, is_rerun=is_rerun), histories))
-        except Split as split:
-            size = split.size
-        except Interrupted:
-            raise
-        except Exception as error:
-            if not isinstance(error, ExploreError | StillBusy):
-                self._note_internal_error(error, histories[0].id)
-            if not self.context.references:
-                raise ExploreError(str(error)) from error
-            reason = str(error) or type(error).__name__
-        finally:
-            self.context.slots.release()
-        rest = [each for each in histories if not any(each is result.history for result in results)]
-        if size:
-            return results, _chunks(rest, size)
-        return results + [Result(each, inconclusive=reason) for each in rest], []
+    def _has_idle_cpu(self) -> bool:
+        """Return True at most once in each period, if the CPUs have had time to spare since the last check."""
+        if time.monotonic() < self._next_load_check:
+            return False
+        self._next_load_check = time.monotonic() + _LOAD_SECONDS
+        load: float = psutil.cpu_percent()
+        return load < _MAX_LOAD_PERCENT
 
+    def _next_job(self) -> Job | None:
+        if self._urgent:
+            return self._urgent.popleft()
+        if self._backlog and time.monotonic() < self._deadline:
+            return self._backlog.take(self._failed_topics)
+        return None
 
-def _chunks(histories: Sequence[History], size: int) -> list[Job]:
-    return [histories[start : start + size] for start in range(0, len(histories), size)]
+    def _handle(self, process: WorkerProcess, message: Message) -> None:
+        match message:
+            case Question(traces):
+                for trace in traces:
+                    self._waiting.update(trace)
+                may_end = {history_id for history_id in process.open if self._waiting.may_end(history_id)}
+                process.is_waiting = not may_end and all(map(self._waiting.is_stalled, process.open))
+                process.send(may_end)
+                self._start_long_references(self._waiting.needed_references)
+            case Trace():
+                process.open.discard(message.history.id)
+                self._add(message)
+            case JobEnded():
+                self._on_job_ended(process, message)
 
+    def _on_job_ended(self, process: WorkerProcess, ended: JobEnded) -> None:
+        job = process.job
+        assert job is not None
+        process.job = None
+        remaining = [history for history in job.histories if history.id in process.open]
+        if ended.is_internal_error:
+            logger.error("crdkit: internal error in %s\n%s", job.histories[0].id, ended.error)
+            self.internal_errors.append(ended.error.splitlines()[-1])
+        for history in remaining:
+            self._waiting.forget(history.id)
+        if ended.batch_size:
+            for start in range(0, len(remaining), ended.batch_size):
+                part = remaining[start : start + ended.batch_size]
+                self._urgent.append(Job(part, in_copies=len(part) > 1))
+            return
+        error = self.internal_errors[-1] if ended.is_internal_error else ended.error
+        for history in remaining:
+            self._add(Trace(history, [], error=error))
 
-def _discount_chance(result: Result) -> None:
-    """Remove the differences that the reruns explain: the first run was too hurried, or an expected value is random."""
-    if kind_of(result.history) != "edits":
-        return
-    values = [{each.key: each.expected for each in rerun.differences} for rerun in result.reruns]
-    written = [it for it in result.differences if it.actual]
-    random = [it for it in written if len({each[it.key] for each in values if it.key in each}) > 1]
-    result.notes += [f"{it.object}: {format_path(it.path)} varies between runs" for it in random]
-    result.differences = [each for each in result.differences if each not in random]
-    was_hurried = any(it.rule != "crash" for it in result.differences) and not recurrences(result)
-    if was_hurried and (slow := [it for it in result.reruns if it.was_slow]):
-        vars(result).update(vars(slow[0]), reruns=[each for each in result.reruns if each is not slow[0]])
+    def _add(self, trace: Trace) -> None:
+        history = trace.history
+        self._waiting.forget(history.id)
+        self._evaluator.add(trace)
+        if isinstance(history, ReferenceRun):
+            self._evaluator.check_reference(trace)
+            self._progress.advance()
+            return
+        if isinstance(history, PlannedHistory):
+            verdicts = self._evaluator.verdicts(history.id)
+            self._waiting.note_timeouts(verdicts[-1])
+            if verdicts[-1].failure:
+                self._failed_topics.add(history.topic)
+            if len(verdicts) == 1:
+                self._progress.advance()
+        self._follow_up()
 
+    def _follow_up(self) -> None:
+        """Start what the suspects need in order to be confirmed, and announce those that are."""
+        under_way = {history.id for history in self._under_way()}
+        for suspect in self._evaluator.suspects():
+            if suspect.cause.can_recover and not suspect.has_long_reference:
+                self._start_long_references({suspect.failure.step.index})
+            if not (suspect.is_lasting and suspect.has_recurred) and under_way.isdisjoint(suspect.attempts):
+                self._rerun(suspect)
+        for finding in self._evaluator.findings():
+            if finding.cause not in self._announced:
+                self._announced.add(finding.cause)
+                self._on_finding(finding)
 
-def _discount_control(result: Result, control: Result) -> None:
-    """Remove the differences that a long wait causes even in an undisturbed run."""
-    keys = {each.key for each in control.differences}
-    if result.differences and kind_of(result.history) != "reference":
-        first, result.differences = result.differences[0], [it for it in result.differences if it.key not in keys]
-        if not result.differences:
-            result.inconclusive = f"a long undisturbed run differs too; ignore {first._replace(detail='')}"
+    def _rerun(self, suspect: Suspect) -> None:
+        for attempts in list(suspect.attempts.values())[:_MAX_RERUN_HISTORIES]:
+            if len(attempts) < MAX_ATTEMPTS:
+                first = attempts[0].trace
+                # A rerun in another namespace would make every hash of the namespace look random.
+                self._urgent.append(Job([first.history], in_copies=first.is_copy))
+                return
+
+    def _start_long_references(self, steps: set[int]) -> None:
+        for step in sorted(steps - self._long_references):
+            self._long_references.add(step)
+            self._urgent.appendleft(Job([LongReference(step)]))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final, NamedTuple
@@ -15,6 +15,7 @@ from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.manifests import documents, lines
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
 from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
 
 _KEYS: Final = dict.fromkeys(("setup", "steps", "rules", "ignore"), list) | {
@@ -39,10 +40,50 @@ class ExploreError(Exception):
     """The operator cannot be explored, or a step cannot be performed."""
 
 
-Shell = Callable[[str], object]
-"""Runs a shell command as the server's administrator."""
-Action = Callable[[Server, Shell], object]
-"""Performs a step."""
+class Apply(NamedTuple):
+    """Applies objects, each of which names its namespace."""
+
+    objects: Sequence[JsonObject]
+
+
+class Delete(NamedTuple):
+    """Deletes those of some objects that still exist. ``namespace`` is for objects without one."""
+
+    objects: Sequence[JsonObject]
+    namespace: str
+
+
+class DeleteByName(NamedTuple):
+    """Deletes an object, which must exist."""
+
+    kind: str
+    name: str
+    namespace: str
+
+
+class Patch(NamedTuple):
+    """Sends a merge patch or a JSON Patch to an object, or to one of its subresources."""
+
+    kind: str
+    name: str
+    namespace: str
+    body: Any
+    subresource: str
+
+
+class Advance(NamedTuple):
+    """Moves the cluster's clock forward."""
+
+    seconds: float
+
+
+class Shell(NamedTuple):
+    """Runs a shell script as the server's administrator."""
+
+    script: str
+
+
+Action = Apply | Delete | DeleteByName | Patch | Advance | Shell
 
 
 class Condition(NamedTuple):
@@ -74,14 +115,17 @@ class Condition(NamedTuple):
 
 @dataclass
 class Step:
-    """Something that a user does, and the conditions to wait for afterwards."""
+    """Something that a user does, and the conditions to wait for afterwards. Step 0 has no action."""
 
     title: str
-    action: Action = lambda _server, _shell: None
+    action: Action | None = None
     line: int = 1
     conditions: list[Condition] = field(default_factory=list)
-    applied: Sequence[JsonObject] = ()
-    """The objects of an ``apply``, each with a namespace."""
+
+    @property
+    def applied(self) -> Sequence[JsonObject]:
+        """The objects of an ``apply``, or none for another step."""
+        return self.action.objects if isinstance(self.action, Apply) else ()
 
 
 class Release(NamedTuple):
@@ -90,11 +134,23 @@ class Release(NamedTuple):
     manifests: Sequence[JsonObject]
     command: Sequence[str] = ()
 
-    def phase(self, number: int, kube: KubeVersion) -> list[JsonObject]:
-        """Return the objects to apply before the operator starts (0), those that start it (1), or that need it (2)."""
+    def prerequisites(self, kube: KubeVersion) -> list[JsonObject]:
+        """Return the objects to apply before the operator starts."""
         if self.command:
-            return [] if number else list(self.manifests)
-        return [it for it in self.manifests if number == (2 if needs_operator(it, kube) else it["kind"] in _STARTING)]
+            return list(self.manifests)
+        return [obj for obj in self.manifests if obj["kind"] not in _STARTING and not needs_operator(obj, kube)]
+
+    def starters(self, kube: KubeVersion) -> list[JsonObject]:
+        """Return the workloads that start the operator, and the configurations of its webhooks."""
+        if self.command:
+            return []
+        return [obj for obj in self.manifests if obj["kind"] in _STARTING and not needs_operator(obj, kube)]
+
+    def dependents(self, kube: KubeVersion) -> list[JsonObject]:
+        """Return the custom resources, which may need the operator's webhooks."""
+        if self.command:
+            return []
+        return [obj for obj in self.manifests if needs_operator(obj, kube)]
 
 
 @dataclass
@@ -113,12 +169,21 @@ class Scenario:
     rules: Sequence[JsonObject] = ()
     """Rules for the simulation, as in a ``--simulation-rules`` file."""
     ignore: Sequence[str] = ()
-    """Patterns of the form ``OBJECT`` or ``OBJECT: FIELD``."""
+    """Entries as for ``--ignore``."""
 
     @property
     def setup(self) -> list[JsonObject]:
         """The objects that install the operator."""
         return [obj for source in self.sources for obj in source]
+
+    def given_values(self) -> list[Any]:
+        """Return the objects that the steps apply, and the patches that they send."""
+        values: list[Any] = []
+        for step in self.steps:
+            values += step.applied
+            if isinstance(step.action, Patch):
+                values.append(step.action.body)
+        return values
 
 
 def load(paths: Sequence[str], reading: ReadOptions) -> Scenario:
@@ -142,7 +207,7 @@ def previous_setup(scenario: Scenario, paths: Sequence[str], reading: ReadOption
         old = read(list(paths), Path(), reading)
     except ManifestError as error:
         raise ExploreError(str(error)) from error
-    shared = [obj for it in scenario.sources if not _has(it, _CRD, *_WORKLOADS) for obj in it]
+    shared = [obj for source in scenario.sources if not _has(source, _CRD, *_WORKLOADS) for obj in source]
     return list({object_key(obj): obj for obj in (*shared, *old)}.values())
 
 
@@ -152,13 +217,17 @@ def _from_manifests(file: str, sources: Sequence[list[JsonObject]], reading: Rea
     A path with custom resources but no CRD has the samples. If there is none, all custom resources are samples.
     """
     defined = {defined_kind(obj) for source in sources for obj in source if obj["kind"] == _CRD}
-    own = [it for it in sources if not _has(it, _CRD) and not defined.isdisjoint(map(group_kind, it))]
-    samples = [obj for source in own for obj in source if obj["kind"] != "Namespace"]
-    if not (samples := samples or [obj for source in sources for obj in source if needs_operator(obj, reading.kube)]):
+    samples = []
+    for source in sources:
+        if not _has(source, _CRD) and not defined.isdisjoint(map(group_kind, source)):
+            samples += [obj for obj in source if obj["kind"] != "Namespace"]
+    if not samples:
+        samples = [obj for source in sources for obj in source if needs_operator(obj, reading.kube)]
+    if not samples:
         raise ExploreError("the manifests contain no custom resource to apply")
     scenario = Scenario(file, [[obj for obj in source if obj not in samples] for source in sources])
-    scenario.steps.append(apply_step("apply the samples", samples, "default"))
-    scenario.steps.append(Step("delete the samples", lambda server, _: delete(samples, "default", server)))
+    scenario.steps.append(Step("apply the samples", _apply(samples, "default")))
+    scenario.steps.append(Step("delete the samples", Delete(samples, "default")))
     return scenario
 
 
@@ -166,10 +235,9 @@ def _has(objects: Sequence[JsonObject], *kinds: str) -> bool:
     return any(obj["kind"] in kinds for obj in objects)
 
 
-def apply_step(title: str, objects: Sequence[JsonObject], namespace: str) -> Step:
-    """Return a step that applies objects, in ``namespace`` unless they have their own."""
-    applied = [obj | {"metadata": {"namespace": namespace} | obj["metadata"]} for obj in objects]
-    return Step(title, lambda server, _: server.apply(objects, namespace=namespace), applied=applied)
+def _apply(objects: Sequence[JsonObject], namespace: str) -> Apply:
+    """Return the action that applies objects, in ``namespace`` unless they have their own."""
+    return Apply([obj | {"metadata": {"namespace": namespace} | obj["metadata"]} for obj in objects])
 
 
 def _parse(file: str, content: JsonObject, source: documents.Source, reading: ReadOptions) -> Scenario:
@@ -216,34 +284,30 @@ def _parse_step(entry: Any, directory: Path, reading: ReadOptions) -> Step | Con
     verbs = [key for key in entry if key in _STEP_OPTIONS] if isinstance(entry, dict) else []
     if len(verbs) != 1:
         raise ValueError(f"expected exactly one of {', '.join(_STEP_OPTIONS)}")
-    verb, value, namespace = verbs[0], entry[verbs[0]], str(entry.get("namespace", "default"))
+    verb = verbs[0]
+    value = entry[verb]
     if unknown := entry.keys() - {verb, *_STEP_OPTIONS[verb]}:
         raise ValueError(f"{verb} does not take {min(unknown)!r}")
+    namespace = str(entry.get("namespace", "default"))
     title = f"{verb} {_describe(value)}"
     match verb:
         case "apply":
-            return apply_step(title, read(value, directory, reading), namespace)
+            return Step(title, _apply(read(value, directory, reading), namespace))
         case "delete" if isinstance(value, str) and value.count("/") == 1 and not (directory / value).exists():
-            return Step(title, lambda server, _: server.delete(*_reference(value), namespace=namespace))
+            return Step(title, DeleteByName(*_kind_and_name(value), namespace))
         case "delete":
-            objects = read(value, directory, reading)
-            return Step(title, lambda server, _: delete(objects, namespace, server))
+            return Step(title, Delete(read(value, directory, reading), namespace))
         case "patch":
             if not isinstance(entry.get("with"), dict | list):
                 raise ValueError("patch needs a merge patch or a JSON Patch in 'with'")  # noqa: TRY004 (bad input)
-            (kind, name), target = _reference(value), str(entry.get("subresource", ""))
-            return Step(
-                title,
-                lambda server, _: server.patch(kind, name, entry["with"], namespace=namespace, subresource=target),
-            )
+            subresource = str(entry.get("subresource", ""))
+            return Step(title, Patch(*_kind_and_name(value), namespace, entry["with"], subresource))
         case "wait":
-            return Condition(*_reference(value), namespace, str(entry.get("for", "")))
+            return Condition(*_kind_and_name(value), namespace, str(entry.get("for", "")))
         case "advance":
-            seconds = duration.parse(str(value)) / duration.SECOND
-            return Step(title, lambda server, _: server.simulation.advance(seconds))
+            return Step(title, Advance(duration.parse(str(value)) / duration.SECOND))
     command = shlex.join(map(str, value)) if isinstance(value, list) else str(value)
-    script = f"cd {shlex.quote(str(directory.absolute()))} || exit\n{command}"
-    return Step(f"run {command}", lambda _, shell: shell(script))
+    return Step(f"run {command}", Shell(f"cd {shlex.quote(str(directory.absolute()))} || exit\n{command}"))
 
 
 def _describe(value: object) -> str:
@@ -252,7 +316,7 @@ def _describe(value: object) -> str:
     return ", ".join(map(_describe, value)) if isinstance(value, list) else str(value)
 
 
-def _reference(value: object) -> tuple[str, str]:
+def _kind_and_name(value: object) -> tuple[str, str]:
     kind, _, name = str(value).partition("/")
     if not (isinstance(value, str) and kind and name):
         raise ValueError(f"expected KIND/NAME, not {value!r}")
@@ -264,17 +328,16 @@ def read(value: Any, directory: Path, reading: ReadOptions) -> list[JsonObject]:
     entries = value if isinstance(value, list) else [value]
     sources: list[manifests.Manifest] = []
     for entry in entries:
-        is_file = not isinstance(entry, dict) and not str(entry).startswith(("http://", "https://"))
-        sources.append(directory / str(entry) if is_file else entry)
+        if isinstance(entry, dict) or str(entry).startswith(("http://", "https://")):
+            sources.append(entry)
+        else:
+            sources.append(_narrowed(directory / str(entry)))
     return [obj.value for obj in manifests.read(sources, lambda: reading, strict=True)]
 
 
-def delete(objects: Sequence[JsonObject], namespace: str, server: Server) -> None:
-    """Delete the objects that still exist, last first. ``namespace`` is the default. Raises `Rejected`."""
-    for obj in reversed(objects):
-        kind, metadata = str(group_kind(obj)), obj["metadata"]
-        try:
-            server.delete(kind, metadata.get("name", ""), namespace=metadata.get("namespace") or namespace)
-        except Rejected as error:
-            if error.code != 404:  # The operator or the garbage collector may have been faster.
-                raise
+def _narrowed(path: Path) -> Path:
+    """Return the kustomization of a directory that has one, so that the files which it omits are not read."""
+    for name in FILE_NAMES:
+        if (path / name).is_file():
+            return path / name
+    return path

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from typing_extensions import override
@@ -10,7 +11,8 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.test_hooks.faults import Fault
 from crdkit.apiserver.test_hooks.recorder import RecordedRequest
-from crdkit.simulation.supervision.restartable import MAX_OUTPUT_BYTES, RESTARTED, Restartable
+from crdkit.simulation.kubelet.script import LogEntry
+from crdkit.simulation.supervision.restartable import Restartable
 from crdkit.testing.backend import Backend
 
 if TYPE_CHECKING:
@@ -76,6 +78,11 @@ class Monitor:
         """Wait while programs that serve webhooks are starting. Describe each webhook that does not work."""
         return self._backend.run(self._simulation.wait_for_webhooks())
 
+    def scripted_to_fail(self, pods: Sequence[JsonObject]) -> list[JsonObject]:
+        """Return the pods that a rule or an annotation makes fail or wait."""
+        kubelet = self._simulation.cluster().kubelet
+        return self._backend.call(lambda: list(filter(kubelet.is_scripted_to_fail, pods)))
+
     def supervise(self) -> Restartable:
         """Return the programs of the containers that always restart and are started from now until the next reset.
 
@@ -92,6 +99,7 @@ class _PodPrograms(Restartable):
         self._queue = kubelet.queue
         self._restarts = kubelet.restarts
         self._processes_seen = kubelet.restarts.supervised = []
+        self._logs: list[Iterator[list[LogEntry]]] = []
 
     @override
     def restart(self) -> None:
@@ -102,10 +110,12 @@ class _PodPrograms(Restartable):
         return self._call(lambda: max((process.exit_code or 0 for process in self._restarts.held), default=None))
 
     @override
-    def output(self) -> str:
-        logs = self._call(lambda: [next(process.output.follow()) for process in self._processes_seen])
-        text = RESTARTED.join(b"".join(entry.text for entry in log) for log in logs)
-        return text[-MAX_OUTPUT_BYTES:].decode(errors="replace")
+    def read_output(self) -> bytes:
+        def read() -> bytes:
+            self._logs += [process.output.follow() for process in self._processes_seen[len(self._logs) :]]
+            return b"".join(entry.text for log in self._logs for entry in next(log))
+
+        return self._call(read)
 
     @override
     def process_ids(self) -> list[int]:

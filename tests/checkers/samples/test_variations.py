@@ -83,3 +83,16 @@ def test_a_cluster_scoped_sample_is_varied_although_it_names_a_namespace() -> No
 def test_the_number_is_limited() -> None:
     names = [f"field{number}" for number in range(200)]
     assert len(vary(fields(**dict.fromkeys(names, BOOLEAN)), {})) == variations.MAX_VARIATIONS
+
+
+def test_a_section_that_is_turned_off_is_only_turned_on() -> None:
+    section = fields(enabled=BOOLEAN, size=INTEGER)
+    assert sorted(vary(fields(proxy=section), {"proxy": {"enabled": False, "size": 1}})) == [
+        "remove spec.proxy.enabled",
+        "set spec.proxy.enabled to true",
+    ]
+    assert "set spec.proxy.size to 2" in vary(fields(proxy=section), {"proxy": {"enabled": True, "size": 1}})
+
+
+def test_a_request_is_never_lowered_to_zero() -> None:
+    assert 'set spec.requests.memory to "0.5G"' in vary(fields(requests=MAP), {"requests": {"memory": "1G"}})

@@ -92,7 +92,7 @@ def variations(sample: JsonObject, sampler: Sampler) -> list[tuple[Variation, Js
     candidates = sorted(_vary(sampler, sampler.root, content, ()), key=lambda it: (it.rank, len(it.path)))
     seen, ranked = Counter[object](), []
     for each in candidates:
-        if each.path[0] not in _FIXED and each.path != ("spec",):
+        if each.path[0] not in _FIXED and each.path != ("spec",) and not _is_turned_off(content, each.path):
             ranked.append((each.rank + seen[each.path[-1], each.rank] // _PER_NAME, each))
             seen[each.path[-1], each.rank] += 1
 
@@ -109,6 +109,17 @@ def variations(sample: JsonObject, sampler: Sampler) -> list[tuple[Variation, Js
     return list(islice((pair for pair in pairs if is_valid(pair[1])), MAX_VARIATIONS))
 
 
+def _is_turned_off(content: Json, path: tuple[str | int, ...]) -> bool:
+    """Return whether a field is part of a section with ``enabled: false``, apart from that switch."""
+    for index, step in enumerate(path):
+        if isinstance(content, dict) and content.get("enabled") is False and index > 0 and step != "enabled":
+            return True
+        if isinstance(content, dict) and step not in content:
+            return False
+        content = content[step]
+    return isinstance(content, dict) and content.get("enabled") is False
+
+
 def _vary(sampler: Sampler, node: Node, value: Json, path: tuple[str | int, ...]) -> Iterator[Variation]:
     """Yield the variations of a value that the sample has."""
     unknown = Node(ANY, node.kube)
@@ -118,7 +129,8 @@ def _vary(sampler: Sampler, node: Node, value: Json, path: tuple[str | int, ...]
     if isinstance(value, dict):
         for key, item in value.items():
             if item is not None and not (key == "name" and path and isinstance(path[-1], int)):
-                yield Variation((*path, key), ABSENT, _REMOVED)
+                # Removing a section turns a feature off, after which operators often leave its objects behind.
+                yield Variation((*path, key), ABSENT, _CHANGED if isinstance(item, dict) else _REMOVED)
                 yield from _vary(sampler, node.child(key) or unknown, item, (*path, key))
         for key in (key for key in node.properties if key not in value):
             yield from _add(sampler, node.properties[key], (*path, key), 0)
@@ -170,7 +182,13 @@ def _changed(node: Node, value: Json, step: int = 1) -> Json:
     elif value in _OPPOSITES:
         options.append(_OPPOSITES[value])
     elif isinstance(value, str) and _LAST_NUMBER.search(value):
-        options.append(_LAST_NUMBER.sub(lambda number: str(int(number[0][:18]) + step), value))
+        options.append(_LAST_NUMBER.sub(lambda number: _next_number(number[0], step), value))
     elif isinstance(value, str) and not value[:1].isupper():  # Others are probably from a set that the CRD omits.
         options.append(f"{value}-edited")
     return next((each for each in options if each != value and node.accepts(each)), None)
+
+
+def _next_number(digits: str, step: int) -> str:
+    """Return the number after or before another. A request such as ``1G`` is halved, since none is often invalid."""
+    number = int(digits[:18]) + step
+    return "0.5" if number == 0 else str(number)

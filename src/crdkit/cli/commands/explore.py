@@ -6,29 +6,62 @@ import asyncio
 import os
 import signal
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import closing
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 import click
 
 from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.manifests import parallel
+from crdkit.checkers.manifests.identity import object_key
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report import formats
 from crdkit.cli import inputs, options, reporting
 from crdkit.simulation.supervision.command import forwarded_signals
 
 if TYPE_CHECKING:
-    from crdkit.explore.explorer import Finding
-    from crdkit.explore.report import Report
-    from crdkit.explore.run import Context
-    from crdkit.explore.scenario import Scenario
+    from crdkit.explore.explorer import Jobs
+    from crdkit.explore.report.report import Report
+    from crdkit.explore.runs.setup import Setup
+    from crdkit.explore.traces.trace import Exploration
+    from crdkit.explore.verdicts.evaluator import Evaluator
 
 # ruff: noqa: PLC0415 (the package is imported late, to keep --help fast)
 
 _CHECKS: Final = ("reference", "edits", "drift", "faults", "upgrade")
-_NOT_REPLAYED: Final = ("only", "time_limit", "fail_on", "html", "output", "baseline", "write_baseline")
+_NOT_REPLAYED: Final = ("only", "time_limit", "fail_on", "html", "save", "output", "baseline", "write_baseline")
+_INTERRUPTED: Final = 128 + signal.SIGINT
+
+
+@dataclass
+class _RunOptions:
+    """The arguments and options that say how to run the operator."""
+
+    paths: tuple[str, ...]
+    reading: ReadOptions
+    command: list[str]
+    only: tuple[str, ...]
+    commands: tuple[str, ...]
+    routes: tuple[str, ...]
+    against: tuple[str, ...]
+    against_program: tuple[str, ...]
+    time_limit: float
+    recovery_timeout: float
+    runs: int | None
+    simulation_rules: Path | None
+    kube_version: KubeVersion
+
+
+@dataclass
+class _Outcome:
+    """The evaluator with the traces, and why they are incomplete."""
+
+    evaluator: Evaluator
+    internal_error: str = ""
+    is_interrupted: bool = False
 
 
 @click.command(
@@ -36,15 +69,25 @@ _NOT_REPLAYED: Final = ("only", "time_limit", "fail_on", "html", "output", "base
     described={*options.COMMON, "--simulation-rules"},
     epilog=options.examples(
         "explore --exec 'controller:*=bin/manager' config/default config/samples",
-        "explore scenario.yaml --only edits -- kopf run -A operator.py",
+        "explore scenario.yaml --only edits --save traces.gz -- kopf run -A operator.py",
+        "explore --load traces.gz --ignore 'Website: status.url'",
     ),
 )
-@click.argument("paths", nargs=-1, required=True, type=options.SOURCE, metavar="PATH...")
+@click.argument("paths", nargs=-1, type=options.SOURCE, metavar="PATH...")
 @click.option(
     "--only",
     multiple=True,
     metavar="CHECK",
     help=f"Run only this check ({', '.join(_CHECKS)}), or one history that a report names. Repeatable.",
+)
+@click.option(
+    "--ignore",
+    multiple=True,
+    metavar="PATTERN",
+    help="Accept differences in OBJECT or 'OBJECT: FIELD', or leave out a history that a report names. Repeatable.",
+)
+@click.option(
+    "--no-exemption", multiple=True, metavar="NAME", help="Turn off an exemption that a report names. Repeatable."
 )
 @options.programs
 @click.option(
@@ -70,20 +113,25 @@ _NOT_REPLAYED: Final = ("only", "time_limit", "fail_on", "html", "output", "base
     show_default=True,
     help="How long the operator may take to recover. This must exceed its back-off.",
 )
-@options.fail_on("error", default="error", unchecked="on a history that was not tried or is inconclusive")
+@options.fail_on("bug", "warning", default="warning", unchecked="on a history that was not tried or is inconclusive")
 @click.option(
-    "-j", "--jobs", "runs", type=click.IntRange(1), metavar="N", help="Runs at a time.  [default: twice the CPUs]"
+    "-j", "--jobs", "runs", type=click.IntRange(1), metavar="N", help="Runs at a time.  [default: 2 to 4 per CPU]"
 )
 @click.option("--html", type=options.FILE, help="Also write the report, with timelines, to this file.")
+@click.option("--save", type=options.FILE, help="Also write the traces of all runs to this file.")
+@click.option("--load", type=options.FILE, help="Evaluate the traces in a file from --save, and run nothing.")
 @reporting.baseline_options
 @options.output("json", "junit")
 @options.section(options.CLUSTER, options.kube_version, options.gates, options.simulation_rules)
 @inputs.read_options_without_jobs
-def explore(
+def explore(  # noqa: PLR0913 (one parameter per option)
     *,
-    time_limit: float,
+    ignore: tuple[str, ...],
+    no_exemption: tuple[str, ...],
     fail_on: options.FailOn,
     html: Path | None,
+    save: Path | None,
+    load: Path | None,
     baseline: reporting.BaselineFiles,
     output: str,
     **values: Any,
@@ -95,90 +143,166 @@ def explore(
 
     Exits with 0 if nothing was found, 1 on findings, and 2 if the operator could not be explored.
     """
+    from crdkit.explore.report.report import Report
     from crdkit.explore.scenario import ExploreError
+    from crdkit.explore.verdicts.evaluator import Evaluator
+    from crdkit.explore.verdicts.exemptions.table import NAMES
 
-    if os.name != "posix":
-        raise click.ClickException("crdkit explore needs Linux or macOS; on Windows, use WSL")
-    for number in forwarded_signals():
-        signal.signal(number, signal.default_int_handler)
+    for name in no_exemption:
+        if name not in NAMES:
+            raise click.UsageError(f"--no-exemption {name}: expected one of {', '.join(NAMES)}")
+    for path in filter(None, (html, save)):
+        if not path.absolute().parent.is_dir():  # This is better found before the runs than after them.
+            reporting.fail(f"{path}: No such file or directory")
+    run_options = _RunOptions(**values)
     try:
-        report, internal_errors = _explore(_context(**values), time_limit, baseline)
+        if load:
+            outcome = _Outcome(Evaluator(_load(load, run_options), list(ignore), frozenset(no_exemption)))
+        else:
+            outcome = _explore(run_options, list(ignore), frozenset(no_exemption))
+        if save:
+            _save(outcome.evaluator.exploration, save)
+        report = Report(outcome.evaluator, baseline.accepted)
     except ExploreError as error:
         reporting.fail(str(error))
     except KeyboardInterrupt:
-        sys.exit(128 + signal.SIGINT)  # click's status, 1, would mean findings.
-    _print(report, output, html)
-    if internal_errors:
-        reporting.fail(f"the results are incomplete because of an internal error: {internal_errors[0]}")
-    if not report.findings and (reason := report.why_unchecked()):
-        reporting.fail(reason)
-    if fail_on.unchecked and (unchecked := report.unchecked()):
-        reporting.warn(f"crdkit: not checked: {formats.abbreviate([result.history.id for result in unchecked])}")
-        sys.exit(1)
-    sys.exit(1 if report.findings else 0)
+        sys.exit(_INTERRUPTED)  # click's status, 1, would mean findings.
+    _print(report, output, html, fail_on)
+    sys.exit(_exit_status(report, outcome, fail_on))
 
 
-def _context(  # noqa: PLR0913 (one parameter per option)
-    *,
-    paths: tuple[str, ...],
-    reading: ReadOptions,
-    command: list[str],
-    only: tuple[str, ...],
-    commands: tuple[str, ...],
-    routes: tuple[str, ...],
-    against: tuple[str, ...],
-    against_program: tuple[str, ...],
-    recovery_timeout: float,
-    runs: int | None,
-    simulation_rules: Path | None,
-    kube_version: KubeVersion,
-) -> Context:
-    from crdkit.explore import cluster, run, scenario, state, upgrade
+def _load(path: Path, run_options: _RunOptions) -> Exploration:
+    from crdkit.explore.traces import archive
+
+    if run_options.paths or run_options.command or run_options.commands or run_options.only:
+        raise click.UsageError("--load runs nothing, so it takes no PATH, COMMAND, --exec or --only")
+    try:
+        return archive.load(path)
+    except OSError as error:
+        reporting.fail(f"{path}: {error.strerror}")
+    except ValueError as error:
+        reporting.fail(f"{path}: {error}")
+
+
+def _save(exploration: Exploration, path: Path) -> None:
+    from crdkit.explore.traces import archive
+
+    try:
+        archive.save(exploration, path)
+    except OSError as error:
+        reporting.warn(f"crdkit: warning: the traces were not saved: {path}: {error.strerror}")
+
+
+def _explore(run_options: _RunOptions, ignore: list[str], disabled: frozenset[str]) -> _Outcome:
+    """Make the runs. Raises `ExploreError`, and `KeyboardInterrupt` unless the references are complete."""
+    from crdkit.explore.explorer import Explorer
+    from crdkit.explore.report import text
+    from crdkit.explore.verdicts.evaluator import Evaluator
+
+    _check_usage(run_options)
+    for number in forwarded_signals():
+        signal.signal(number, signal.default_int_handler)
+    setup, jobs = _setup(run_options, ignore)
+    outcome = _Outcome(Evaluator(_exploration(setup, run_options), ignore, disabled))
+    with reporting.progress() as progress:
+        explorer = Explorer(
+            setup, outcome.evaluator, jobs, progress, lambda found: reporting.warn(text.announcement(found))
+        )
+        with closing(explorer):
+            explorer.make_references()
+            reporting.warn(text.describe_reference(outcome.evaluator.reference))
+            try:
+                explorer.explore(run_options.only, run_options.time_limit)
+            except KeyboardInterrupt:
+                outcome.is_interrupted = True
+    outcome.internal_error = next(iter(explorer.internal_errors), "")
+    return outcome
+
+
+def _check_usage(given: _RunOptions) -> None:
     from crdkit.simulation.programs.options import parse_commands, resolve_commands
+
+    if os.name != "posix":
+        raise click.ClickException("crdkit explore needs Linux or macOS; on Windows, use WSL")
+    if not given.paths:
+        raise click.UsageError("give a scenario or manifests as PATH, or traces with --load")
+    if bool(given.command) == bool(given.commands):
+        raise click.UsageError("give either --exec, or the command that starts the operator after --")
+    for selector in given.only:
+        if selector.partition(":")[0] not in _CHECKS:
+            raise click.UsageError(f"--only {selector}: expected one of {', '.join(_CHECKS)}")
+    if not given.against_program and (given.against or any(name.startswith("upgrade") for name in given.only)):
+        raise click.UsageError("an upgrade needs --against-program")
+    if given.command and len(given.against_program) > 1:
+        raise click.UsageError("without --exec, --against-program can be given only once")
+    options.parse_programs(given.commands, given.routes)  # Each cluster parses these again.
+    if given.commands:
+        options.parsed(
+            "--against-program", lambda values: resolve_commands(parse_commands(values)), given.against_program
+        )
+
+
+def _setup(given: _RunOptions, ignore: list[str]) -> tuple[Setup, Jobs]:
+    """Read the manifests. Return what the runs need, and how many of them may work at a time."""
+    from crdkit.explore import scenario
+    from crdkit.explore.explorer import Jobs
+    from crdkit.explore.runs.setup import Setup, Timing, previous_pods
     from crdkit.simulation.supervision.runtime import isolation_error
 
-    if bool(command) == bool(commands):
-        raise click.UsageError("give either --exec, or the command that starts the operator after --")
-    if unknown := [name for name in only if name.partition(":")[0] not in _CHECKS]:
-        raise click.UsageError(f"--only {unknown[0]}: expected one of {', '.join(_CHECKS)}")
-    if not against_program and (against or any(name.startswith("upgrade") for name in only)):
-        raise click.UsageError("an upgrade needs --against-program")
-    if command and len(against_program) > 1:
-        raise click.UsageError("without --exec, --against-program can be given only once")
-    options.parse_programs(commands, routes)  # Each cluster parses these again, but a mistake is a usage error.
-    if commands:
-        options.parsed("--against-program", lambda given: resolve_commands(parse_commands(given)), against_program)
-    loaded = scenario.load(paths, reading)
-    if commands and (loaded.service_account or loaded.in_cluster):
+    loaded = scenario.load(given.paths, given.reading)
+    if given.commands and (loaded.service_account or loaded.in_cluster):
         raise click.UsageError("with --exec, the pods decide what serviceAccount and inCluster would; remove those")
-    release = scenario.Release(loaded.setup, command)
+    release = scenario.Release(loaded.setup, given.command)
+    programs = list(given.commands)
     previous = None
-    if against_program:
-        manifests = scenario.previous_setup(loaded, against, reading) if against else loaded.setup
-        if command:
-            previous = scenario.Release(manifests, ["/bin/sh", "-c", f"exec {against_program[0]}"])
+    if given.against_program:
+        manifests = scenario.previous_setup(loaded, given.against, given.reading) if given.against else loaded.setup
+        if given.command:
+            previous = scenario.Release(manifests, ["/bin/sh", "-c", f"exec {given.against_program[0]}"])
         else:
-            previous, rules = upgrade.previous_pods(manifests, release, against_program)
-            commands += tuple(rules)
+            previous, rules = previous_pods(manifests, release, given.against_program)
+            programs += rules
     is_isolated = not asyncio.run(isolation_error())
-    settings = cluster.Settings(kube_version, commands, routes, simulation_rules, is_isolated)
-    runs = runs or (2 * (os.cpu_count() or 1) if is_isolated or command else 1)  # Pods have fixed ports.
-    return run.Context(loaded, release, settings, recovery_timeout, state.Masks(loaded.ignore), previous, runs, only)
+    cores = parallel.available_cores()
+    jobs = Jobs(2 * cores, 4 * cores)
+    if given.runs:
+        jobs = Jobs(given.runs, given.runs)
+    elif given.commands and not is_isolated:
+        jobs = Jobs(1, 1)  # Pods have fixed ports.
+    setup = Setup(
+        scenario=loaded,
+        release=release,
+        timing=Timing(recovery=given.recovery_timeout),
+        previous=previous,
+        ignore=[*loaded.ignore, *ignore],
+        kube=given.kube_version,
+        programs=programs,
+        routes=given.routes,
+        rules=given.simulation_rules,
+        is_isolated=is_isolated,
+        is_exclusive=jobs.most == 1 and not is_isolated,
+    )
+    return setup, jobs
 
 
-def _explore(context: Context, time_limit: float, baseline: reporting.BaselineFiles) -> tuple[Report, list[str]]:
-    """Return the report, and the internal errors that have left it incomplete."""
-    from crdkit.explore import explorer, report
+def _exploration(setup: Setup, given: _RunOptions) -> Exploration:
+    """Return an exploration without traces."""
+    from crdkit.explore.traces.trace import Exploration, StepOutline
+    from crdkit.explore.verdicts.verdict import scalars
 
-    with reporting.progress() as progress, closing(explorer.Explorer(context, progress)) as runs:
-        runs.learn()
-        reporting.warn(report.describe_references(context))
-        results = runs.explore(runs.plan(), time_limit)
-        runs.confirm(results)
-    groups = explorer.group(results)
-    findings = _unaccepted([each for each in groups if each.is_confirmed], context.scenario, baseline)
-    unconfirmed = [each for each in groups if not each.is_confirmed]
-    return report.Report(context, list(_arguments()), results, findings, unconfirmed), runs.internal_errors
+    manifests = list(setup.release.manifests)
+    if setup.previous:
+        manifests += setup.previous.manifests
+    return Exploration(
+        file=setup.scenario.file,
+        steps=[StepOutline(step.title, step.line) for step in setup.scenario.steps],
+        given=frozenset(scalars(setup.scenario.given_values())),
+        installed=frozenset(object_key(obj, namespaced=False) for obj in manifests),
+        ignore=list(setup.scenario.ignore),
+        only=list(given.only),
+        arguments=list(_arguments()),
+        command=given.command,
+    )
 
 
 def _arguments() -> Iterator[str]:
@@ -198,23 +322,38 @@ def _arguments() -> Iterator[str]:
                 yield from (option.opts[-1], item)
 
 
-def _unaccepted(findings: Sequence[Finding], scenario: Scenario, baseline: reporting.BaselineFiles) -> list[Finding]:
-    """Return the findings without the results whose differences the baseline accepts."""
-    from crdkit.explore.report import baseline_entries
+def _print(report: Report, output: str, html: Path | None, fail_on: options.FailOn) -> None:
+    from crdkit.explore.report import page, structured, text
+    from crdkit.explore.verdicts.causes import Severity
 
-    entries = {id(result): baseline_entries(scenario, result) for finding in findings for result in finding.results}
-    distinct = list(dict.fromkeys(entry for group in entries.values() for entry in group))
-    accepted = dict(zip(distinct, baseline.accepted(distinct), strict=True))
-    new = ([it for it in finding.results if not all(map(accepted.get, entries[id(it)]))] for finding in findings)
-    return [finding._replace(results=results) for finding, results in zip(findings, new, strict=True) if results]
-
-
-def _print(report: Report, output: str, html: Path | None) -> None:
-    if rendered := {"text": report.text, "json": report.json, "junit": report.junit}[output]():
-        click.echo(rendered)
-    reporting.warn(report.summary())
+    if output == "json":
+        click.echo(structured.to_json(report))
+    elif output == "junit":
+        click.echo(structured.to_junit(report, Severity(fail_on.severity)))
+    elif rendered := text.render(report):
+        click.echo(f"\n{rendered}\n")
+    reporting.warn(text.summary(report))
     if html:
         try:
-            html.write_text(report.html(), encoding="utf-8")
+            html.write_text(page.render(report), encoding="utf-8")
         except OSError as error:
             reporting.fail(f"{html}: {error.strerror}")
+
+
+def _exit_status(report: Report, outcome: _Outcome, fail_on: options.FailOn) -> int:
+    """Return the exit status, or exit with 2 and a message if the exploration proves nothing."""
+    from crdkit.explore.verdicts.causes import Severity
+    from crdkit.explore.verdicts.evaluator import Status
+
+    if outcome.is_interrupted:
+        return _INTERRUPTED
+    if outcome.internal_error:
+        reporting.fail(f"the results are incomplete because of an internal error: {outcome.internal_error}")
+    if not report.findings and (reason := report.why_unchecked()):
+        reporting.fail(reason)
+    unchecked = report.with_status(Status.INCONCLUSIVE, Status.NOT_TRIED)
+    if fail_on.unchecked and unchecked:
+        reporting.warn(f"crdkit: not checked: {formats.abbreviate([result.history.id for result in unchecked])}")
+        return 1
+    failing = {Severity.BUG, Severity(fail_on.severity)}
+    return int(any(finding.severity in failing for finding in report.findings))

@@ -267,6 +267,11 @@ class PodKubelet(Machine):
         behaviors = [self._behavior_of(pod, container) for container in regular]
         return any(behavior.outcome == "manual" for behavior in behaviors) or _held_back(behaviors) is not None
 
+    def is_scripted_to_fail(self, pod: JsonObject) -> bool:
+        """Return whether a rule or an annotation makes a container of a pod fail or wait, or leaves it to the test."""
+        outcomes = {self._behavior_of(pod, container).outcome for container in containers_of(pod)}
+        return not outcomes.isdisjoint(("fail", "pending", "manual"))
+
     def _behavior_of(self, pod: JsonObject, container: Container) -> Behavior:
         """Return how a container behaves. An init container follows only the rules that single it out."""
         if container.role == "regular":

@@ -24,8 +24,7 @@ from crdkit.simulation.supervision.network import LOOPBACK, assign_addresses
 from crdkit.simulation.supervision.python_site.sitecustomize import write_service_account
 from crdkit.simulation.supervision.runtime import Runtime
 
-MAX_OUTPUT_BYTES: Final = 1024 * 1024
-RESTARTED: Final = b"--- restarted by crdkit ---\n"
+_MAX_OUTPUT_BYTES: Final = 1024 * 1024
 
 
 class Restartable(ABC):
@@ -40,8 +39,8 @@ class Restartable(ABC):
         """Return the exit status of a program that waits to be restarted, or None if there is none."""
 
     @abstractmethod
-    def output(self) -> str:
-        """Return the last mebibyte of the programs' output since `stop`."""
+    def read_output(self) -> bytes:
+        """Return what the programs have written since the last call, or at least the last mebibyte of that."""
 
     @abstractmethod
     def process_ids(self) -> list[int]:
@@ -53,7 +52,11 @@ class Restartable(ABC):
 
     def kill(self) -> None:
         """Send SIGKILL to all processes, without waiting. Any thread may call this."""
-        for process in usage.descendants(self.process_ids()):
+        processes: list[psutil.Process] = []
+        for pid in self.process_ids():
+            with suppress(psutil.NoSuchProcess):
+                processes += psutil.Process(pid).children(recursive=True)
+        for process in processes:
             with suppress(psutil.NoSuchProcess):
                 process.kill()
 
@@ -72,12 +75,16 @@ class RestartableCommand(Restartable):
         self._directory = Path(tempfile.mkdtemp(dir=Path(kubeconfig).parent))
         files, variables = (in_cluster and write_service_account(kubeconfig)) or ("", {})
         environment = isolated_environment(kubeconfig, self._directory / "home", patch_python=not in_cluster)
-        self._environment, self._log = environment | variables, self._directory / "log"
+        temporary = self._directory / "tmp"  # Copies of one program would otherwise overwrite each other's files.
+        temporary.mkdir()
+        self._environment = environment | variables | {"TMPDIR": str(temporary)}
+        self._log = self._directory / "log"
         self._mounts = [Mount(files, SERVICE_ACCOUNT)] if files else []
         self._network_of: int | None = None
         self._arguments: Sequence[str] = ()
         self._command: Command | None = None
         self._log.touch()
+        self._bytes_read = 0
 
     def isolate(self, routes: Sequence[tuple[str, int, str, int]], cleanup: ExitStack) -> None:
         """Give the program a network in which only some names and ports lead to hosts and ports, until ``cleanup``."""
@@ -110,12 +117,11 @@ class RestartableCommand(Restartable):
 
     @override
     def restart(self) -> None:
-        note, arguments = RESTARTED if self._command else b"", self._arguments
+        arguments = self._arguments
         self._end()
         if self._mounts:
             arguments = isolated(self._directory, arguments, self._environment, self._mounts, self._network_of)
         with self._log.open("ab", buffering=0) as log:
-            log.write(note)
             self._command = Command(arguments, self._environment, temporary=self._directory.parent, output=log)
 
     @override
@@ -123,10 +129,12 @@ class RestartableCommand(Restartable):
         return self._command.poll() if self._command else None
 
     @override
-    def output(self) -> str:
+    def read_output(self) -> bytes:
         with self._log.open("rb") as log:
-            log.seek(max(0, self._log.stat().st_size - MAX_OUTPUT_BYTES))
-            return log.read(MAX_OUTPUT_BYTES).decode(errors="replace")
+            log.seek(max(self._bytes_read, self._log.stat().st_size - _MAX_OUTPUT_BYTES))
+            data = log.read(_MAX_OUTPUT_BYTES)
+            self._bytes_read = log.tell()
+        return data
 
     @override
     def process_ids(self) -> list[int]:
@@ -136,6 +144,7 @@ class RestartableCommand(Restartable):
     def stop(self) -> None:
         self._end()
         self._log.write_bytes(b"")
+        self._bytes_read = 0
 
     def _end(self) -> None:
         if self._command:

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import threading
+from collections import defaultdict
 from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 import psutil
 
@@ -17,20 +19,44 @@ class Usage(NamedTuple):
     is_runnable: bool
 
 
-def descendants(pids: Iterable[int]) -> list[psutil.Process]:
-    """Return the descendants of some processes."""
+_parents: dict[int, int] = {}
+"""The parent of each process of the machine, as of the last call of `_descendants`."""
+_parents_lock: Final = threading.Lock()
+
+
+def _descendants(pids: Iterable[int]) -> list[psutil.Process]:
+    """Return the descendants of some processes, quickly. One whose ID was reused since the last call may be wrong."""
+    children: defaultdict[int, list[int]] = defaultdict(list)
+    with _parents_lock:
+        _update_parents()
+        for pid, parent in _parents.items():
+            children[parent].append(pid)
     processes: list[psutil.Process] = []
-    for pid in pids:
-        with suppress(psutil.NoSuchProcess):
-            processes += psutil.Process(pid).children(recursive=True)
+    pending = list(pids)
+    while pending:
+        for pid in children.pop(pending.pop(), ()):
+            pending.append(pid)
+            with suppress(psutil.NoSuchProcess):
+                processes.append(psutil.Process(pid))
     return processes
+
+
+def _update_parents() -> None:
+    """Read the parents of new processes and of orphans. Reading those of all processes takes milliseconds."""
+    running = set(psutil.pids())
+    for pid, parent in list(_parents.items()):
+        if pid not in running or (parent and parent not in running):
+            del _parents[pid]
+    for pid in running - _parents.keys():
+        with suppress(psutil.Error):
+            _parents[pid] = psutil.Process(pid).ppid()
 
 
 def measure(pids: Iterable[int]) -> Usage:
     """Return the usage of the descendants of some processes."""
     seconds = 0.0
     is_runnable = False
-    for process in descendants(pids):
+    for process in _descendants(pids):
         with suppress(psutil.Error), process.oneshot():  # An exit changes the total, so it counts as work.
             seconds += sum(process.cpu_times()[:4])
             is_runnable = is_runnable or _is_runnable(process)

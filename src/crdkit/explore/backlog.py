@@ -1,0 +1,36 @@
+"""`Backlog`, which decides the order of the histories that have not been tried."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from itertools import cycle, islice
+from typing import Final
+
+from crdkit.explore.runs.worker import Job
+from crdkit.explore.traces.histories import Edit, PlannedHistory
+
+_TURNS: Final = ("upgrade", "edits", "edits", "drift", "faults")
+"""The order in which the checks start jobs. Edits get two turns, since they find the most."""
+
+
+class Backlog:
+    """The planned histories without a job. Up to ``batch_size`` edits share one."""
+
+    def __init__(self, histories: Sequence[PlannedHistory], batch_size: int) -> None:
+        self._histories = list(histories)
+        self._batch_size = batch_size
+        self._turns = cycle(_TURNS)
+
+    def __bool__(self) -> bool:
+        return bool(self._histories)
+
+    def take(self, known_topics: Collection[object]) -> Job:
+        """Remove and return the next job. Histories with one of the ``known_topics``, which have failed, come last."""
+        candidates = [history for history in self._histories if history.topic not in known_topics] or self._histories
+        checks = {history.check for history in candidates}
+        check = next(check for check in self._turns if check in checks)
+        size = self._batch_size if check == Edit.check else 1
+        chosen = list(islice((history for history in candidates if history.check == check), size))
+        for history in chosen:
+            self._histories.remove(history)
+        return Job(chosen, in_copies=len(chosen) > 1)

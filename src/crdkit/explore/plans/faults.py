@@ -1,0 +1,113 @@
+"""Plans the faults, from the requests that the operator has sent in the references."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import groupby, zip_longest
+from typing import Final
+
+from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.explore.traces import keys
+from crdkit.explore.traces.histories import FAULT_TYPES, InjectedFault
+from crdkit.explore.traces.requests import Request, Target
+from crdkit.explore.traces.trace import StepTrace, Trace
+from crdkit.explore.verdicts.reference import Reference
+from crdkit.explore.verdicts.state import Masks
+
+_MAX_DISCOVERY_REPEATS: Final = 3
+_UPDATES: Final = ("update", "patch")
+
+
+def plan(reference: Reference) -> list[InjectedFault]:
+    """Return the faults, with their types in turn. Within a type, creates and deletes come first."""
+    traces = reference.traces
+    counts = Counter(write for trace in traces for write in _writes(trace, reference.masks))
+    # An update that only some runs made depends on timing, so that a fault would rarely meet it.
+    writes = [write for write, count in counts.items() if count == len(traces) or write.target.verb not in _UPDATES]
+    distinct = {write for trace in traces for write in _without_middles(list(_writes(trace, reference.masks)))}
+    writes = [write for write in writes if write in distinct]
+    writes.sort(key=lambda write: (write.target.verb in _UPDATES, write.step == 0, write.number))
+    requests = [request for trace in traces for step in trace.steps for request in step.requests]
+    watched = {request.target.group_resource for request in requests if request.target.verb == "watch"}
+    stale_lists = {request.target.group_resource: request for request in requests if request.allows_stale}
+    last_step = len(reference.states) - 1
+
+    planned = [replace(write, type=name) for name in ("kill", "error", "lost") for write in writes]
+    planned += [replace(write, type="down") for write in writes if write.step < last_step]
+    for (step, resource), write in {(write.step, write.target.group_resource): write for write in writes}.items():
+        if resource in stale_lists:
+            planned.append(replace(write, type="stale"))
+        if resource in watched and step:
+            planned.append(InjectedFault("lag", step, Target("watch", *resource)))
+    planned += _rewinds(reference, list(stale_lists.values()))
+    planned += _discovery(traces[0].steps[0], requests)
+    by_type = [[fault for fault in planned if fault.type == name] for name in FAULT_TYPES]
+    return [fault for row in zip_longest(*by_type) for fault in row if fault]
+
+
+def _writes(trace: Trace, masks: Masks) -> Iterator[InjectedFault]:
+    """Yield a fault without a type for each write that changed an object in more than a timestamp."""
+    for step in trace.steps:
+        changes = dict(step.changes)
+        counts: Counter[Target] = Counter()
+        for request in step.requests:
+            if not request.changed:
+                continue
+            target = request.target._replace(name=masks.stable_name(request.target.name))
+            counts[target] += 1
+            if target.verb not in _UPDATES or counts[target] <= changes.get(request.key, 0):
+                yield InjectedFault("", step.index, target, counts[target], request.user)
+
+
+def _without_middles(writes: Sequence[InjectedFault]) -> Iterator[InjectedFault]:
+    """Yield the first and the last of consecutive updates of one object. Nothing else happens between the others."""
+    for _, group in groupby(writes, lambda write: (write.step, write.target)):
+        first, *others = group
+        yield first
+        if first.target.verb in _UPDATES:
+            others = others[-1:]
+        yield from others
+
+
+def _rewinds(reference: Reference, stale_lists: Sequence[Request]) -> Iterator[InjectedFault]:
+    """Yield a rewind for each step that changes a custom resource again, back to the step that last changed it.
+
+    The object must exist after the later step. Otherwise the operator could harm nothing that is still wanted.
+    """
+    for request in stale_lists:
+        if not keys.is_custom(request.key):
+            continue
+        kind = request.key.group_kind
+        last_changes: dict[ObjectKey, int] = {}
+        versions: dict[ObjectKey, object] = {}
+        rewinds = set()
+        for index, state in enumerate(reference.states):
+            objects = {keys.key_of(obj): obj["metadata"] for obj in state.of_kind(kind)}
+            current: dict[ObjectKey, object] = {
+                key: (metadata["uid"], metadata.get("generation")) for key, metadata in objects.items()
+            }
+            for key in versions.keys() | current.keys():
+                if versions.get(key) != current.get(key):
+                    if key in current and last_changes.get(key):
+                        rewinds.add((index, last_changes[key]))
+                    last_changes[key] = index
+            versions = current
+        for step, earlier in sorted(rewinds):
+            yield InjectedFault("rewind", step, Target("list", *request.target.group_resource), earlier)
+
+
+def _discovery(start: StepTrace, requests: Sequence[Request]) -> Iterator[InjectedFault]:
+    """Yield the discovery requests at the start, apart from those for API groups that the operator does not use."""
+    groups = {request.target.group for request in requests if request.target.resource}
+    counts: Counter[Target] = Counter()
+    for request in start.requests:
+        if request.target.resource:
+            continue
+        root, _, rest = request.target.name.strip("/").partition("/")
+        group = rest.partition("/")[0]
+        if root != "apis" or not group or group in groups:
+            counts[request.target] += 1
+            if counts[request.target] <= _MAX_DISCOVERY_REPEATS:
+                yield InjectedFault("discovery", 0, request.target, counts[request.target], request.user)

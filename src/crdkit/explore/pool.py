@@ -1,0 +1,88 @@
+"""`Pool`, the worker processes in which the clusters and the operators run."""
+
+from __future__ import annotations
+
+import multiprocessing
+import time
+from collections.abc import Iterator
+from contextlib import suppress
+from multiprocessing.connection import wait
+from typing import Final
+
+from crdkit.explore.runs import worker
+from crdkit.explore.runs.setup import Setup
+from crdkit.explore.runs.worker import Job, JobEnded, Message
+
+_PRELOADED: Final = ["crdkit.explore.runs.worker", "crdkit.simulation.components", "crdkit.testing.simulation"]
+_STOP_SECONDS: Final = 15.0
+
+
+class WorkerProcess:
+    """A worker process, and the job that it is performing."""
+
+    def __init__(self, setup: Setup) -> None:
+        context = multiprocessing.get_context("forkserver")
+        context.set_forkserver_preload(_PRELOADED)
+        self.connection, remote = context.Pipe()
+        self.process = context.Process(target=worker.main, args=(remote, setup), name="crdkit explore worker")
+        self.process.start()
+        remote.close()
+        self.job: Job | None = None
+        self.open: set[str] = set()
+        """The IDs of the job's histories that have no trace yet."""
+        self.is_waiting = False
+        """Whether the job only waits for the operator to recover, and so uses hardly any CPU time."""
+
+    def send(self, message: object) -> None:
+        """Send a job or a response. If the process has died, `Pool.receive` reports that."""
+        with suppress(ConnectionError):
+            self.connection.send(message)
+
+
+class Pool:
+    """Starts workers as they are needed, and keeps them for later jobs. Call `close` afterwards."""
+
+    def __init__(self, setup: Setup) -> None:
+        self._setup = setup
+        self._workers: list[WorkerProcess] = []
+
+    @property
+    def busy(self) -> list[WorkerProcess]:
+        """The workers that have a job."""
+        return [process for process in self._workers if process.job]
+
+    def start(self, job: Job) -> None:
+        """Give a job to an idle worker, or to a new one."""
+        process = next((process for process in self._workers if not process.job), None)
+        if process is None:
+            process = WorkerProcess(self._setup)
+            self._workers.append(process)
+        process.job = job
+        process.open = {history.id for history in job.histories}
+        process.is_waiting = False
+        process.send(job)
+
+    def receive(self, timeout: float) -> Iterator[tuple[WorkerProcess, Message]]:
+        """Wait for messages from busy workers, and yield them. The job of one that has died ends with an error."""
+        by_connection = {process.connection: process for process in self.busy}
+        ready = wait(by_connection, timeout)
+        for connection, process in by_connection.items():
+            if connection not in ready:
+                continue
+            try:
+                message = connection.recv()
+            except (EOFError, ConnectionError):
+                self._workers.remove(process)
+                process.process.join()
+                message = JobEnded(f"a worker process ended with {process.process.exitcode}", is_internal_error=True)
+            yield process, message
+
+    def close(self) -> None:
+        """Stop all workers, with their clusters and operators."""
+        for process in self._workers:
+            process.process.terminate()
+        deadline = time.monotonic() + _STOP_SECONDS
+        for process in self._workers:
+            process.process.join(max(0.0, deadline - time.monotonic()))
+            process.process.kill()
+            process.connection.close()

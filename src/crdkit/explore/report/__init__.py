@@ -1,0 +1,1 @@
+"""Formats the findings and results of an exploration as text, JSON, JUnit XML and HTML."""

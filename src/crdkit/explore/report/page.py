@@ -1,0 +1,158 @@
+"""Formats an exploration as one self-contained HTML page."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from difflib import SequenceMatcher
+from html import escape
+from importlib import resources
+from itertools import zip_longest
+from typing import Final
+
+from crdkit.explore.report import text, timeline
+from crdkit.explore.report.report import Finding, Report
+from crdkit.explore.traces.requests import Request
+from crdkit.explore.traces.trace import Phase, StepTrace
+from crdkit.explore.verdicts.evaluator import Result, Status
+from crdkit.explore.verdicts.exemptions.table import EXEMPTIONS
+
+_MAX_TIMELINE: Final = 200
+_MAX_OUTPUT_LINES: Final = 300
+_MAX_EXEMPTED: Final = 200
+
+
+def render(report: Report) -> str:
+    """Return a page with an index, and each finding's writes beside those of the run that it was compared with."""
+    title = escape(f"crdkit explore: {report.exploration.file}")
+    style = resources.files(__package__).joinpath("page.css").read_text(encoding="utf-8")
+    parts = [
+        '<!doctype html><html lang="en"><meta charset="utf-8">',
+        '<meta name="viewport" content="width=device-width, initial-scale=1">',
+        f"<title>{title}</title><style>{style}</style>",
+        f'<header><span class="brand">crdkit</span> explore <code>{escape(report.exploration.file)}</code></header>',
+        f"<main><h1>{text.count_findings(report)}</h1>",
+        _index(report),
+        *(_finding(finding, report) for finding in report.findings),
+        _inconclusive(report),
+        _exemptions(report),
+        _histories(report),
+        _section("reference", "The reference", f"<pre>{escape(text.describe_reference(report.reference))}</pre>"),
+        "</main></html>",
+    ]
+    return "\n".join(parts)
+
+
+def _index(report: Report) -> str:
+    entries = [
+        f'<li><a href="#{_anchor(finding)}">{_badge(finding.severity, finding.label)} {escape(finding.title)}</a>'
+        for finding in report.findings
+    ]
+    links = {
+        "inconclusive": f"Inconclusive ({len(report.with_status(Status.INCONCLUSIVE))})",
+        "exemptions": f"Exemptions ({len(report.exemption_uses())})",
+        "histories": f"All histories ({len(report.results)})",
+        "reference": "The reference",
+    }
+    others = " ".join(f'<a href="#{anchor}">{name}</a>' for anchor, name in links.items())
+    outcomes = escape("\n".join(text.summary(report).splitlines()[:-1]))
+    return f'<nav class="card"><ul>{"".join(entries)}</ul><pre>{outcomes}</pre><p class="links">{others}</p></nav>'
+
+
+def _finding(finding: Finding, report: Report) -> str:
+    first, *others = finding.results
+    parts = [
+        f"<p>{escape(str(first.history))}</p><h3>After {escape(finding.step.title)}</h3>",
+        _lines(map(str, first.differences)),
+        f"<p>{escape(finding.explanation)}</p>",
+    ]
+    if others:
+        parts.append(f"<h3>Same cause</h3>{''.join(map(_result, others))}")
+    parts.append(f"<h3>Replay</h3>{_lines([finding.replay])}<h3>Accept</h3>{_lines([finding.accepting_options])}")
+    rows = "".join(_timeline_rows(finding, report))
+    parts.append(_details("The operator's writes", f"<table><tr><th>Fresh install<th>This history{rows}</table>"))
+    output = [line.text for line in finding.step.output[-_MAX_OUTPUT_LINES:]]
+    parts.append(_details("The operator's output", _lines(output or ["(none)"])))
+    heading = f"{_badge(finding.severity, finding.label)} {escape(finding.title)}"
+    return _section(_anchor(finding), heading, "".join(parts))
+
+
+def _timeline_rows(finding: Finding, report: Report) -> Iterator[str]:
+    """Yield the writes of both runs, with those that they share in the same row, and the others marked."""
+    steps = [step for step in finding.trace.steps if step.began < finding.step.began]
+    for step in (*steps, finding.step):
+        yield f'<tr><th colspan="2" class="step">{escape(step.title)}'
+        left = timeline.notable(_counterpart(step, finding, report))[:_MAX_TIMELINE]
+        right = timeline.notable(step.requests)[:_MAX_TIMELINE]
+        matcher = SequenceMatcher(None, _outcomes(left), _outcomes(right), autojunk=False)
+        for tag, start, end, other_start, other_end in matcher.get_opcodes():
+            for row in zip_longest(left[start:end], right[other_start:other_end]):
+                yield "<tr>" + "".join(_cell(request, is_marked=tag != "equal") for request in row)
+
+
+def _counterpart(step: StepTrace, finding: Finding, report: Report) -> Sequence[Request]:
+    """Return the requests of the step that a step is compared with, if there is one."""
+    if step.phase is Phase.EDIT:
+        return finding.trace.fresh[-1].requests
+    expected = report.reference.traces[0].steps[step.index]
+    return expected.requests if expected.title == step.title else []
+
+
+def _outcomes(requests: Sequence[Request]) -> list[object]:
+    return [(request.target, request.code, request.fault) for request in requests]
+
+
+def _cell(request: Request | None, *, is_marked: bool) -> str:
+    if request is None:
+        return "<td>"
+    if is_marked:
+        return f"<td><mark>{escape(str(request))}</mark>"
+    return f"<td>{escape(str(request))}"
+
+
+def _inconclusive(report: Report) -> str:
+    results = report.with_status(Status.INCONCLUSIVE)
+    return _section("inconclusive", "Inconclusive", "".join(map(_result, results)) or "<p>None.</p>")
+
+
+def _exemptions(report: Report) -> str:
+    uses = report.exemption_uses()
+    parts = []
+    for exemption in EXEMPTIONS:
+        if differences := uses.get(exemption.name):
+            lines = [f"{history_id}: {difference}" for history_id, difference in differences.items()]
+            content = f"<p>{escape(f'{exemption.description} {exemption.reason}')}</p>{_lines(lines)}"
+            parts.append(_details(f"<code>{exemption.name}</code> ({len(differences)})", content))
+    return _section("exemptions", "Exemptions that were used", "".join(parts) or "<p>None.</p>")
+
+
+def _histories(report: Report) -> str:
+    return _section("histories", "All histories", "".join(map(_result, report.results)) or "<p>None.</p>")
+
+
+def _result(result: Result) -> str:
+    exempted = [f"[{name}] {difference}" for name, difference in result.exempted[:_MAX_EXEMPTED]]
+    lines = [f"--only {result.history.id}", *map(str, result.differences), *exempted]
+    summary = f"{_badge(result.status, result.status)} {escape(str(result.history))}"
+    if result.reason:
+        summary += f' <span class="muted">{escape(result.reason)}</span>'
+    return _details(summary, _lines(lines))
+
+
+def _anchor(finding: Finding) -> str:
+    return finding.label.lower().replace(" ", "-")
+
+
+def _badge(tone: str, label: str) -> str:
+    return f'<span class="badge {tone.replace(" ", "-")}">{label}</span>'
+
+
+def _lines(lines: Iterable[str]) -> str:
+    return "<pre>" + escape("\n".join(lines)) + "</pre>"
+
+
+def _details(summary: str, content: str) -> str:
+    return f"<details><summary>{summary}</summary>{content}</details>"
+
+
+def _section(anchor: str, heading: str, content: str) -> str:
+    return f'<section class="card" id="{anchor}"><h2>{heading}</h2>{content}</section>'

@@ -1,0 +1,155 @@
+"""`Report`, which has what all formats say about an exploration."""
+
+from __future__ import annotations
+
+import shlex
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, replace
+from typing import Final
+
+from crdkit.checkers.report import findings
+from crdkit.explore.report import timeline
+from crdkit.explore.traces.fields import format_path
+from crdkit.explore.traces.ignore import entry_for
+from crdkit.explore.traces.output import logged_errors, summarize
+from crdkit.explore.traces.trace import Phase, StepTrace, Trace
+from crdkit.explore.verdicts.causes import Severity
+from crdkit.explore.verdicts.differences import Difference
+from crdkit.explore.verdicts.evaluator import Evaluator, Result, Status, Suspect
+
+_MAX_ACCEPTING_ENTRIES: Final = 4
+_LAST_LINES: Final = 4
+
+Accepts = Callable[[list[findings.Finding]], list[bool]]
+"""Returns whether a baseline accepts each of some entries."""
+
+
+@dataclass
+class Finding:
+    """The histories that have failed for one cause. The first has been confirmed."""
+
+    label: str
+    """Such as ``Bug 1``."""
+    severity: Severity
+    title: str
+    results: list[Result]
+    trace: Trace
+    step: StepTrace
+    reruns: int
+    recurrences: int
+    explanation: str
+    """The write that best explains the differences, or that there was none."""
+    last_output: list[str]
+    replay: str
+
+    @property
+    def accepting_entries(self) -> list[str]:
+        """The values of ``--ignore`` that accept the finding: its fields if they are few, or else its histories."""
+        differences = [difference for result in self.results for difference in result.differences]
+        entries = {entry_for(found.key, found.path): None for found in differences if found.key}
+        if all(found.key for found in differences) and len(entries) <= _MAX_ACCEPTING_ENTRIES:
+            return list(entries)
+        return [result.history.id for result in self.results]
+
+    @property
+    def accepting_options(self) -> str:
+        """The same as options for a shell."""
+        return shlex.join(word for entry in self.accepting_entries for word in ("--ignore", entry))
+
+
+class Report:
+    """The findings of an exploration, the bugs first, and the result of each history."""
+
+    def __init__(self, evaluator: Evaluator, accepts: Accepts) -> None:
+        self.exploration = evaluator.exploration
+        self.reference = evaluator.reference
+        self.results = self._with_baseline(evaluator.results(), accepts)
+        failed = {result.history.id: result for result in self.results if result.status is Status.FAILED}
+        self.findings: list[Finding] = []
+        numbers: Counter[Severity] = Counter()
+        for suspect in evaluator.findings():
+            history_ids = dict.fromkeys([suspect.first.trace.history.id, *suspect.attempts])
+            if results := [failed[history_id] for history_id in history_ids if history_id in failed]:
+                severity = suspect.failure.severity
+                numbers[severity] += 1
+                self.findings.append(self._finding(f"{severity.capitalize()} {numbers[severity]}", suspect, results))
+
+    def with_status(self, *statuses: Status) -> list[Result]:
+        """Return the results with one of some statuses."""
+        return [result for result in self.results if result.status in statuses]
+
+    def exemption_uses(self) -> dict[str, dict[str, Difference]]:
+        """Return the first difference that each exemption has removed from each history, by name and ID."""
+        uses: dict[str, dict[str, Difference]] = {}
+        for result in self.results:
+            for name, difference in result.exempted:
+                uses.setdefault(name, {}).setdefault(result.history.id, difference)
+        return uses
+
+    def why_unchecked(self) -> str:
+        """Return why an exploration without findings is no pass, or an empty string."""
+        asked = [selector for selector in self.exploration.only if not selector.startswith("reference")]
+        if asked and not self.results:
+            return f"there is no history to try for --only {asked[0]}"
+        unchecked = self.with_status(Status.INCONCLUSIVE, Status.NOT_TRIED)
+        if any(result.history.check == "upgrade" for result in unchecked):
+            return "the upgrade was not checked"
+        if self.results and len(unchecked) == len(self.results):
+            return "nothing was checked"
+        return ""
+
+    def baseline_entries(self, results: Iterable[Result]) -> list[findings.Finding]:
+        """Return the differences of some results as a baseline has them, without the values that may vary."""
+        entries: dict[findings.Finding, None] = {}
+        for result in results:
+            assert result.step is not None
+            step = result.step.step
+            outline = self.exploration.steps[step.index]
+            message = f"{result.history.id}, after {step.title}"
+            if step.phase in (Phase.FAULT, Phase.SCENARIO):
+                message = f"after {outline.title}"
+            severity = findings.Severity.ERROR if result.step.severity is Severity.BUG else findings.Severity.WARNING
+            for difference in result.differences:
+                subject = findings.Subject(self.exploration.file, 0, difference.subject or "the operator")
+                field = format_path(difference.path)
+                entries[findings.Finding(subject, outline.line, severity, field, message, difference.rule.value)] = None
+        return list(entries)
+
+    def _with_baseline(self, results: list[Result], accepts: Accepts) -> list[Result]:
+        entries = self.baseline_entries(result for result in results if result.status is Status.FAILED)
+        accepted = {entry for entry, is_accepted in zip(entries, accepts(entries), strict=True) if is_accepted}
+        for index, result in enumerate(results):
+            if result.status is Status.FAILED and accepted.issuperset(self.baseline_entries([result])):
+                results[index] = replace(result, status=Status.ACCEPTED)
+        return results
+
+    def _finding(self, label: str, suspect: Suspect, results: Sequence[Result]) -> Finding:
+        first = results[0]
+        assert first.verdict is not None
+        assert first.step is not None
+        attempts = suspect.attempts[first.history.id]
+        words = ["crdkit", "explore", *self.exploration.arguments, "--only", first.history.id]
+        if self.exploration.command:
+            words += ["--", *self.exploration.command]
+        return Finding(
+            label=label,
+            severity=suspect.failure.severity,
+            title=first.step.title,
+            results=list(results),
+            trace=first.verdict.trace,
+            step=first.step.step,
+            reruns=len(attempts) - 1,
+            recurrences=suspect.recurrences(attempts),
+            explanation=timeline.decisive_write(first.verdict.trace, first.step, self.reference.traces[0]),
+            last_output=self._last_output(first.step.step),
+            replay=shlex.join(words),
+        )
+
+    def _last_output(self, step: StepTrace) -> list[str]:
+        """Return the last errors in a step that no reference has, or after a crash its last lines."""
+        errors = logged_errors(step.output)
+        lines = sorted(errors[signature][-1] for signature in errors.keys() - self.reference.errors)
+        if step.failure and step.failure.is_crash:
+            lines = step.output
+        return [summarize(line.text) for line in lines[-_LAST_LINES:]]

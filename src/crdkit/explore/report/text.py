@@ -1,0 +1,167 @@
+"""Formats an exploration for a terminal."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from typing import Final
+
+from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.report.formats import abbreviate, counted, printable
+from crdkit.explore.report import timeline
+from crdkit.explore.report.report import Finding, Report
+from crdkit.explore.traces.fields import format_path, without_times
+from crdkit.explore.traces.histories import CHECKS
+from crdkit.explore.traces.keys import describe, key_of
+from crdkit.explore.traces.output import logged_errors, summarize
+from crdkit.explore.verdicts.causes import Severity
+from crdkit.explore.verdicts.evaluator import Result, Status, Suspect
+from crdkit.explore.verdicts.reference import Reference
+
+_SHOWN: Final = 8
+_MAX_REASON_LENGTH: Final = 400
+_NOTHING_TO_TRY: Final = {
+    "edits": "no step applies a custom resource that can be varied",
+    "drift": "the operator creates no object with an owner",
+}
+
+
+def describe_reference(reference: Reference) -> str:
+    """Return what changed in each step of the references, and what varies between them."""
+    trace = reference.traces[0]
+    lines = ["Reference runs:"]
+    before = {key_of(obj) for obj in trace.steps[-1].snapshot.originals}
+    for step, state in zip(trace.steps, reference.states, strict=True):
+        writes = counted(sum(request.changed for request in step.requests), "write")
+        lines.append(f"  {step.title.capitalize()[:1]}{step.title[1:]}: {writes}")
+        deleted = {key for key in before - state.keys if key in state.deletions or key.name.endswith("*")}
+        changes = {
+            "created": _described(state.keys - before),
+            "deleted": _described(deleted),
+            "rejected": sorted(
+                {f"{request.target} ({request.code})" for request in step.requests if request.is_rejected}
+            ),
+        }
+        lines += [f"    {verb} {abbreviate(names, _SHOWN)}" for verb, names in changes.items() if names]
+        before = (before - deleted) | state.keys
+    for key, fields in varying_fields(reference).items():
+        lines.append(f"  Varies between runs: {key}: {abbreviate(fields, 4)}")
+    lines.append(f"  Not compared: {', '.join(['Events', 'the order of most lists', *_described(trace.locks)])}")
+    errors = logged_errors(line for step in trace.steps for line in step.output).values()
+    if errors:
+        total = counted(sum(map(len, errors)), "error")
+        lines.append(f"  The operator logged {total}. The most frequent: {summarize(max(errors, key=len)[-1].text)}")
+    lines += [f"  Not simulated: {gap}" for gap in trace.gaps]
+    return _joined(lines)
+
+
+def varying_fields(reference: Reference) -> dict[str, list[str]]:
+    """Return the fields that vary between the references, apart from times, by object."""
+    now = reference.traces[0].start_time
+    fields: dict[str, list[str]] = {}
+    for key, path in sorted(reference.masks.values | reference.masks.subtrees):
+        values = [state.value(key, path) or "" for state in reference.states]
+        if not any(without_times(value, now) == '"<time>"' for value in values):
+            fields.setdefault(describe(key), []).append(format_path(path))
+    return fields
+
+
+def announcement(finding: Suspect) -> str:
+    """Return the lines that are printed when a finding is confirmed."""
+    failure = finding.failure
+    return _joined([f"Found a {failure.severity}: {failure.title}.", f"  {finding.first.trace.history}"])
+
+
+def render(report: Report) -> str:
+    """Return the findings, the inconclusive histories and the exemptions that were used."""
+    parts = list(map(describe_finding, report.findings))
+    if inconclusive := report.with_status(Status.INCONCLUSIVE):
+        parts.append(_joined(["Inconclusive:", *(line for result in inconclusive for line in _doubt(result))]))
+    if uses := report.exemption_uses():
+        lines = ["Exemptions that were used (--html and -o json have each difference):"]
+        for name, differences in uses.items():
+            example = str(next(iter(differences.values())))[:_MAX_REASON_LENGTH]
+            lines.append(f"  {name}, in {_histories(len(differences))}. For example: {example}")
+        parts.append(_joined(lines))
+    return "\n\n".join(parts)
+
+
+def describe_finding(finding: Finding) -> str:
+    """Return a finding with its history, differences, writes and output, and how to replay or accept it."""
+    first, *others = finding.results
+    lines = [f"{finding.label}: {finding.title}.", f"  {first.history}", f"  After {finding.step.title}:"]
+    lines += _indented(_shortened(list(map(str, first.differences))))
+    if finding.explanation:
+        lines.append(f"  {finding.explanation}")
+    if finding.reruns:
+        lines.append(f"  Recurred in {finding.recurrences} of {counted(finding.reruns, 'rerun')}.")
+    same_cause = []
+    for result in others:
+        same_cause.append(str(result.history))
+        new = [str(difference) for difference in result.differences if difference not in first.differences]
+        same_cause += [f"  {text}" for text in _shortened(new, 3)]
+    sections = {
+        "Same cause": same_cause,
+        "Last writes": list(map(str, timeline.last_writes(finding.trace, finding.step))),
+        "Last output": finding.last_output,
+    }
+    for title, content in sections.items():
+        if content:
+            lines += [f"  {title}:", *_indented(content)]
+    lines += [f"  Replay: {finding.replay}", f"  Accept: {finding.accepting_options}"]
+    return _joined(lines)
+
+
+def summary(report: Report) -> str:
+    """Return a line with the outcomes of each check, and a last line with the number of findings."""
+    lines = []
+    mostly_unchecked = []
+    only = report.exploration.only
+    for check in CHECKS:
+        counts = Counter(result.status for result in report.results if result.history.check == check)
+        if counts:
+            outcomes = ", ".join(f"{counts[status]} {status}" for status in Status if counts[status])
+            lines.append(f"{check}: {outcomes}")
+        elif check in _NOTHING_TO_TRY and (check in only or not only):
+            lines.append(f"{check}: none, since {_NOTHING_TO_TRY[check]}")
+        if 2 * (counts[Status.NOT_TRIED] + counts[Status.INCONCLUSIVE]) > counts.total():
+            mostly_unchecked.append(check)
+    verdict = count_findings(report) if report.results else "Only the reference runs were made"
+    if mostly_unchecked:
+        verdict += f", but less than half of the {' and '.join(mostly_unchecked)} could be checked"
+        if report.with_status(Status.NOT_TRIED):
+            verdict += ": raise --time-limit"
+    return _joined([*lines, verdict])
+
+
+def count_findings(report: Report) -> str:
+    """Return the number of findings of each severity, such as ``1 bug, 2 warnings``."""
+    counts = Counter(finding.severity for finding in report.findings)
+    return ", ".join(counted(counts[severity], severity) for severity in Severity)
+
+
+def _doubt(result: Result) -> list[str]:
+    lines = [f"  {result.history.id}: {result.reason.splitlines()[0][:_MAX_REASON_LENGTH]}"]
+    return lines + _indented(_shortened(list(map(str, result.differences)), 3))
+
+
+def _histories(number: int) -> str:
+    return "1 history" if number == 1 else f"{number} histories"
+
+
+def _described(keys: Iterable[ObjectKey]) -> list[str]:
+    return sorted(map(describe, keys))
+
+
+def _shortened(lines: Sequence[str], limit: int = _SHOWN) -> list[str]:
+    if len(lines) <= limit + 1:
+        return list(lines)
+    return [*lines[:limit], f"and {len(lines) - limit} more"]
+
+
+def _indented(lines: Iterable[str]) -> list[str]:
+    return [f"    {line}" for line in lines]
+
+
+def _joined(lines: Iterable[str]) -> str:
+    return "\n".join(map(printable, lines))

@@ -1,0 +1,79 @@
+"""Selects the writes that explain a finding."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from fnmatch import fnmatchcase
+from itertools import groupby
+from typing import Final
+
+from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.explore.traces.keys import describe
+from crdkit.explore.traces.requests import Request
+from crdkit.explore.traces.trace import Phase, StepTrace, Trace
+from crdkit.explore.verdicts.verdict import StepVerdict
+
+_LAST_WRITES: Final = 8
+
+
+def notable(requests: Iterable[Request]) -> list[Request]:
+    """Return the requests that changed something, were rejected or met a fault, without immediate repeats."""
+    shown = (request for request in requests if request.changed or request.fault or request.is_rejected)
+    return [next(same) for _, same in groupby(shown, lambda request: (request.target, request.code, request.fault))]
+
+
+def last_writes(trace: Trace, step: StepTrace) -> list[Request]:
+    """Return the last writes of the step that went wrong, after the request that met the fault."""
+    writes = notable(step.requests)[-_LAST_WRITES:]
+    faults = [request for own in trace.steps for request in own.requests if request.fault]
+    if faults and faults[0] not in writes:
+        return [faults[0], *writes]
+    return writes
+
+
+def decisive_write(trace: Trace, failure: StepVerdict, reference: Trace) -> str:
+    """Describe the write that best explains the first difference of a step, or say that there was none."""
+    key = failure.differences[0].key
+    step = failure.step
+    if key is None:
+        return ""
+    if step.phase is not Phase.FAULT:
+        writes = _writes_to(key, [step])
+        if writes:
+            return f"Last write to it: {str(writes[-1]).strip()}"
+        return f"The operator did not write {describe(key)}."
+    steps = [own for own in trace.steps if own.phase is not Phase.SCENARIO and own.began <= step.began]
+    actual = _writes_to(key, steps)
+    expected = _writes_to(key, reference.steps[steps[0].index : step.index + 1])
+    if steps[0].title != reference.steps[steps[0].index].title:  # The scenario has no such step.
+        expected = []
+    for request in _surplus(actual, expected):
+        if request.target.verb in ("create", "delete") and request.changed:
+            return f"Decisive write: {str(request).strip()}"
+    if missing := _surplus(expected, actual):
+        return f"Missing write: {missing[0].target}"
+    if actual:
+        return f"Last write to it: {str(actual[-1]).strip()}"
+    return f"The operator did not write {describe(key)}."
+
+
+def _writes_to(key: ObjectKey, steps: Sequence[StepTrace]) -> list[Request]:
+    """Return the writes that changed an object or were rejected. The name in ``key`` may be a pattern."""
+    writes = []
+    for request in (request for step in steps for request in step.requests):
+        is_own = request.key._replace(name=key.name) == key and fnmatchcase(request.key.name, key.name)
+        if is_own and (request.changed or request.is_rejected):
+            writes.append(request)
+    return writes
+
+
+def _surplus(requests: Sequence[Request], others: Sequence[Request]) -> list[Request]:
+    """Return the requests beyond the number that ``others`` has with the same verb and subresource."""
+    allowed = Counter((request.target.verb, request.target.subresource) for request in others)
+    surplus = []
+    for request in requests:
+        allowed[request.target.verb, request.target.subresource] -= 1
+        if allowed[request.target.verb, request.target.subresource] < 0:
+            surplus.append(request)
+    return surplus

@@ -1,0 +1,157 @@
+"""`Attempt`, which builds the trace of a history, and the wait for the end of its steps."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import contextmanager
+from typing import Final, Protocol
+
+from crdkit.explore.runs.operator import Crashed
+from crdkit.explore.runs.recorder import Recorder
+from crdkit.explore.runs.run import Run
+from crdkit.explore.scenario import ExploreError
+from crdkit.explore.traces.histories import History
+from crdkit.explore.traces.trace import Failure, Phase, Trace
+from crdkit.testing import Rejected
+
+_PAUSE_SECONDS: Final = 0.5
+_FIRST_UPDATE_SECONDS: Final = 2.0
+_MAX_UPDATE_SECONDS: Final = 16.0
+
+
+class Supervisor(Protocol):
+    """Decides when a step may end, and receives the traces."""
+
+    def ask(self, traces: Sequence[Trace]) -> Collection[str]:
+        """Send some unfinished traces. Return the IDs of the histories, sent now or earlier, whose step may end."""
+
+    def deliver(self, trace: Trace) -> None:
+        """Send a finished trace."""
+
+
+class StepFailed(Exception):
+    """A step could not be completed, which ends the attempt. The trace has the reason."""
+
+
+class Attempt:
+    """An attempt at a history. ``fresh`` records the run that an edit is compared with."""
+
+    def __init__(self, history: History, recorder: Recorder, fresh: Recorder | None = None) -> None:
+        self.history = history
+        self.recorder = recorder
+        self.fresh = fresh
+        self.deadline: float | None = None
+        """When the current step ends at the latest. It is set when the operator first comes to rest."""
+        self._next_update = 0.0
+        self._update_seconds = _FIRST_UPDATE_SECONDS
+
+    def trace(self) -> Trace:
+        """Return the trace as of the last `capture`."""
+        run = self.recorder.run
+        return Trace(
+            history=self.history,
+            steps=list(self.recorder.steps),
+            start_time=run.journal.start_time,
+            fresh=list(self.fresh.steps) if self.fresh else [],
+            is_copy=bool(self.recorder.namespace),
+            has_fired=run.operator.has_met_fault,
+            locks=sorted(run.journal.locks),
+        )
+
+    def capture(self) -> None:
+        """Bring the trace up to date."""
+        self.recorder.capture()
+        if self.fresh:
+            self.fresh.capture()
+
+    def update(self) -> bool:
+        """Capture the trace if that is due, and return whether it was.
+
+        It is due when objects have changed, and otherwise ever more rarely, since errors can recur without a change.
+        """
+        now = time.monotonic()
+        has_changed = self.recorder.has_changed() or (self.fresh is not None and self.fresh.has_changed())
+        if self.deadline is None:
+            self.deadline = now + self.recorder.run.setup.timing.recovery
+            self._update_seconds = _FIRST_UPDATE_SECONDS
+        elif now >= self._next_update:
+            self._update_seconds = min(2 * self._update_seconds, _MAX_UPDATE_SECONDS)
+        elif not has_changed and now < self.deadline:
+            return False
+        self._next_update = now + self._update_seconds
+        self.capture()
+        return True
+
+
+def wait_for_any(
+    attempts: Sequence[Attempt], runs: Sequence[Run], supervisor: Supervisor, quiet: float
+) -> list[Attempt]:
+    """Wait until the current step of one of some attempts has ended, and return all for which it has.
+
+    A step ends when the ``runs`` are at rest and the supervisor agrees, or after the recovery timeout.
+    """
+    runs[0].settle(quiet)
+    pause = 0.0
+    while True:
+        for run in runs:
+            if run.poll(pause / len(runs)).is_active or (pause and not run.is_idle):
+                run.settle(quiet)
+        now = time.monotonic()
+        updated = [attempt for attempt in attempts if attempt.update()]
+        may_end = supervisor.ask([attempt.trace() for attempt in updated])
+        ended = []
+        for attempt in attempts:
+            if attempt.history.id in may_end:
+                ended.append(attempt)
+            elif attempt.deadline is not None and now >= attempt.deadline:
+                attempt.recorder.steps[-1].timed_out = True
+                ended.append(attempt)
+        for attempt in ended:
+            attempt.deadline = None
+        if ended:
+            return ended
+        pause = _PAUSE_SECONDS
+
+
+class SoleAttempt(Attempt):
+    """An attempt that has a run to itself. Its methods raise `StepFailed`."""
+
+    def __init__(self, history: History, run: Run, supervisor: Supervisor) -> None:
+        super().__init__(history, Recorder(run))
+        self.run = run
+        self._supervisor = supervisor
+
+    @contextmanager
+    def recording_failure(self) -> Iterator[None]:
+        """Record in the current step why the block has failed, if it does."""
+        try:
+            yield
+        except (Rejected, ValueError, ExploreError) as error:
+            self.recorder.fail(failure_of(error))
+            raise StepFailed from error
+
+    def perform(self, index: int, phase: Phase = Phase.SCENARIO) -> None:
+        """Begin and perform a step of the scenario, without waiting for its effects."""
+        self.recorder.begin_scenario_step(index, phase)
+        with self.recording_failure():
+            self.run.perform(index)
+
+    def wait(self, quiet: float = 0) -> None:
+        """Wait for the end of the current step, with a longer ``quiet`` period than usual if one is given."""
+        with self.recording_failure():
+            wait_for_any([self], [self.run], self._supervisor, max(quiet, self.run.setup.timing.quiet))
+
+    def follow(self, last: int) -> None:
+        """Perform the steps of the scenario up to ``last``. The attempt fails if one of them times out."""
+        for index in range(last + 1):
+            self.perform(index)
+            self.wait()
+            if self.recorder.steps[-1].timed_out:
+                raise StepFailed
+
+
+def failure_of(error: Exception) -> Failure:
+    """Return the record of an error that has ended a step."""
+    code = error.code if isinstance(error, Rejected) else 0
+    return Failure(str(error), code, is_crash=isinstance(error, Crashed))

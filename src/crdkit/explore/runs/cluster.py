@@ -1,0 +1,90 @@
+"""The simulated cluster in which one run at a time takes place."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Sequence
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Final
+from urllib.parse import urlsplit
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver import kubeconfig
+from crdkit.apiserver.auth.user import MASTERS, User
+from crdkit.apiserver.settings import LOOPBACK
+from crdkit.checkers.manifests.identity import group_kind
+from crdkit.explore.runs.journal import Journal
+from crdkit.explore.runs.setup import Setup
+from crdkit.explore.scenario import ExploreError, Release
+from crdkit.explore.traces.ignore import Ignore
+from crdkit.simulation.programs.options import parse_commands, parse_routes, resolve_routes
+from crdkit.simulation.supervision.environment import isolated_environment
+from crdkit.simulation.supervision.restartable import RestartableCommand
+from crdkit.testing import Rejected, Server
+
+_OPERATOR: Final = User("operator", (MASTERS,))
+
+
+class Cluster:
+    """A test server on which a release is ready to start. Raises `ExploreError`. Call `close` afterwards."""
+
+    def __init__(self, setup: Setup, release: Release) -> None:
+        self.release = release
+        self._token = secrets.token_hex()
+        self.server = Server(
+            kube_version=setup.kube,
+            simulate=True,
+            simulation_rules=setup.rules,
+            exec=parse_commands(setup.programs),
+            exec_allow=parse_routes(setup.routes) if setup.programs else None,
+            tokens={self._token: _OPERATOR},
+        )
+        with ExitStack() as cleanup:
+            try:
+                cleanup.enter_context(self.server)
+                self._install(setup)
+                self.command = self._command(setup, cleanup) if release.command else None
+            except (Rejected, ValueError, OSError) as error:
+                raise ExploreError(f"the setup failed: {error}") from error
+            self.server.checkpoint()
+            self.monitor = self.server.monitor()
+            self.journal = Journal(self.server, self.monitor, Ignore(setup.ignore))
+            home = Path(self.server.kubeconfig).with_name("home")
+            self.environment = isolated_environment(self.server.kubeconfig, home)
+            """The environment of a command that acts as the administrator."""
+            self.close = cleanup.pop_all().close
+
+    def delete(self, objects: Sequence[JsonObject], namespace: str = "default") -> None:
+        """Delete the objects that still exist, last first. ``namespace`` is the default. Raises `Rejected`."""
+        for obj in reversed(objects):
+            metadata = obj["metadata"]
+            own_namespace = metadata.get("namespace") or namespace
+            try:
+                self.server.delete(str(group_kind(obj)), metadata.get("name", ""), namespace=own_namespace)
+            except Rejected as error:
+                if error.code != 404:  # The operator or the garbage collector may have been faster.
+                    raise
+
+    def _install(self, setup: Setup) -> None:
+        if setup.scenario.pods:
+            self.server.simulation.add_rules([{"behavior": setup.scenario.pods}])
+        self.server.simulation.add_rules(setup.scenario.rules)
+        if objects := self.release.prerequisites(setup.kube):
+            self.server.apply(objects)
+
+    def _command(self, setup: Setup, cleanup: ExitStack) -> RestartableCommand:
+        server = self.server
+        if setup.scenario.service_account:
+            namespace, _, name = setup.scenario.service_account.rpartition("/")
+            path = server.kubeconfig_for(name, namespace=namespace or "default")
+        else:
+            path = f"{server.kubeconfig}.operator"
+            ca_bundle = server.certificate_authority.read_bytes()
+            kubeconfig.write(Path(path), url=server.url, token=self._token, ca_bundle=ca_bundle)
+        command = RestartableCommand(path, in_cluster=setup.scenario.in_cluster)
+        if setup.is_isolated:
+            port = urlsplit(server.url).port or 0
+            routes = resolve_routes(parse_routes(setup.routes))
+            command.isolate([(LOOPBACK, port, LOOPBACK, port), *routes], cleanup)
+        return command

@@ -1,0 +1,232 @@
+"""The procedure of edits: one run creates each edited sample, and another creates, edits and restores the original.
+
+The two runs use different clusters, so that the namespaces, and any hashes of them, are the same. Several edits can
+share a pair of runs, each with a copy of the samples in a namespace of its own.
+"""
+
+from __future__ import annotations
+
+import time
+import zlib
+from collections.abc import Sequence
+from typing import Final
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.manifests.identity import group_kind
+from crdkit.explore.runs.attempt import Attempt, Supervisor, failure_of, wait_for_any
+from crdkit.explore.runs.operator import Crashed
+from crdkit.explore.runs.recorder import Recorder
+from crdkit.explore.runs.run import Run
+from crdkit.explore.scenario import ExploreError
+from crdkit.explore.traces.histories import Edit
+from crdkit.explore.traces.output import is_panic
+from crdkit.explore.traces.trace import Phase
+from crdkit.testing import Rejected
+
+_COPIED_KINDS: Final = ("Secret", "ConfigMap", "ServiceAccount")
+_FRESH_WAIT_SECONDS: Final = 10.0
+"""How long a fresh create gets for a ``wait`` between two steps. With some edits, that wait never ends."""
+
+
+class Inseparable(Exception):
+    """Something has happened that cannot be attributed to one edit. The rest need runs of at most ``size`` edits."""
+
+    def __init__(self, size: int) -> None:
+        self.size = size
+
+
+class _EditAttempt(Attempt):
+    """An attempt at an edit, in the samples' own namespace or in a copy."""
+
+    def __init__(self, edit: Edit, updated: Run, fresh: Run, *, is_copy: bool) -> None:
+        self.edit = edit
+        self.namespace = ""
+        self._home = edit.edited["metadata"]["namespace"]
+        if is_copy:
+            self.namespace = f"edit-{zlib.crc32(edit.id.encode()):08x}"
+            updated.journal.aliases[self.namespace] = self._home
+            fresh.journal.aliases[self.namespace] = self._home
+        self.fresh_recorder = Recorder(fresh, self.namespace)
+        super().__init__(edit, Recorder(updated, self.namespace), self.fresh_recorder)
+
+    def create(self, recorder: Recorder, index: int) -> None:
+        """Perform one of the steps that create the samples. Raises `Rejected`, `ValueError` or `ExploreError`."""
+        run = recorder.run
+        recorder.begin_scenario_step(index)
+        objects = list(run.setup.scenario.steps[index].applied)
+        if not objects:
+            run.perform(index)
+            return
+        if recorder is self.fresh:
+            objects = [self.edit.edited if self._is_sample(obj) else obj for obj in objects]
+        if self.namespace and index == 1:
+            objects += self._prerequisites(run)
+        self._apply(run, objects)
+
+    def advance(self) -> bool:
+        """Begin the next step of the run with the edit. Return False if there is none. Raises as `create` does."""
+        step = self.recorder.steps[-1]
+        run = self.recorder.run
+        if step.phase is Phase.UNDO or (step.phase is Phase.SCENARIO and step.timed_out):
+            return False
+        if step.index < self.edit.step:
+            self.create(self.recorder, step.index + 1)
+        elif step.phase is Phase.SCENARIO:
+            self.recorder.begin("the edit", Phase.EDIT, step.index)
+            self._apply(run, [self.edit.edited])
+        else:
+            self.recorder.begin("undoing the edit", Phase.UNDO, step.index)
+            steps = run.setup.scenario.steps[: step.index + 1]
+            self._apply(run, [obj for step in steps for obj in step.applied if self._is_sample(obj)])
+        return True
+
+    def _is_sample(self, obj: JsonObject) -> bool:
+        sample = self.edit.sample
+        metadata = obj["metadata"]
+        return (group_kind(obj), metadata.get("name"), metadata["namespace"]) == (
+            sample.group_kind,
+            sample.name,
+            self._home,
+        )
+
+    def _prerequisites(self, run: Run) -> list[JsonObject]:
+        """Return the copy of the samples' namespace, and those of the setup's objects in it that samples refer to."""
+        labels = run.server.get("Namespace", self._home)["metadata"]["labels"]
+        objects = [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": self.namespace, "labels": labels}}]
+        for obj in run.setup.release.manifests:
+            if obj["kind"] in _COPIED_KINDS and obj["metadata"].get("namespace", "default") == self._home:
+                objects.append(obj)
+        return objects
+
+    def _apply(self, run: Run, objects: Sequence[JsonObject]) -> None:
+        if self.namespace:
+            objects = [obj | {"metadata": obj["metadata"] | {"namespace": self.namespace}} for obj in objects]
+        run.server.apply(objects)
+
+
+class EditBatch:
+    """Some edits in one pair of runs. With ``in_copies``, each has its own namespace. Otherwise there must be one."""
+
+    def __init__(
+        self, edits: Sequence[Edit], updated: Run, fresh: Run, supervisor: Supervisor, *, in_copies: bool
+    ) -> None:
+        self._updated = updated
+        self._fresh = fresh
+        self._supervisor = supervisor
+        self._timing = updated.setup.timing
+        self._last_step = edits[0].step
+        self._open = [_EditAttempt(edit, updated, fresh, is_copy=in_copies) for edit in edits]
+        self._namespaces = {attempt.namespace for attempt in self._open}
+        self._is_shared = len(edits) > 1
+        self._in_copies = in_copies
+        self._start_times: dict[Run, float] = {}
+        """When each operator was ready, in seconds since the start of its run."""
+        self._with_failed_webhook: set[Run] = set()
+        """The runs in which a webhook has failed on an edit, which accounts for a panic."""
+
+    def perform(self) -> None:
+        """Try the edits, and deliver the trace of each. Raises `Inseparable`, or `ExploreError` before any edit."""
+        try:
+            self._create_fresh()
+            if self._open:
+                self._edit()
+        except Crashed as error:
+            if not self._start_times:
+                raise
+            if self._is_shared:
+                raise Inseparable((len(self._open) + 1) // 2) from error
+            attempt = self._open[0]
+            is_fresh = self._updated.operator.programs.exit_status() is None
+            self._fail(attempt, attempt.fresh_recorder if is_fresh else attempt.recorder, error)
+
+    def _start(self, run: Run, recorders: Sequence[Recorder]) -> None:
+        """Perform step 0, which all edits share."""
+        for recorder in recorders:
+            recorder.begin_scenario_step(0)
+        run.perform(0)
+        run.settle(self._timing.edit_quiet)
+        self._wait_for_conditions(run, recorders, self._timing.recovery)
+        self._start_times[run] = run.journal.seconds
+
+    def _create_fresh(self) -> None:
+        run = self._fresh
+        self._start(run, [attempt.fresh_recorder for attempt in self._open])
+        for index in range(1, self._last_step + 1):
+            for attempt in list(self._open):
+                try:
+                    attempt.create(attempt.fresh_recorder, index)
+                except Crashed:
+                    raise
+                except (Rejected, ValueError, ExploreError) as error:
+                    self._fail(attempt, attempt.fresh_recorder, error)
+            if index < self._last_step or run.setup.is_exclusive:
+                run.settle(self._timing.reference_quiet)
+                recorders = [attempt.fresh_recorder for attempt in self._open]
+                self._wait_for_conditions(run, recorders, _FRESH_WAIT_SECONDS)
+        if run.setup.is_exclusive:
+            run.operator.programs.kill()
+        elif self._open:
+            run.settle(self._timing.quiet)
+
+    def _wait_for_conditions(self, run: Run, recorders: Sequence[Recorder], seconds: float) -> None:
+        deadline = time.monotonic() + seconds
+        while True:
+            for recorder in recorders:
+                recorder.capture()
+            if time.monotonic() > deadline or not any(recorder.steps[-1].unmet for recorder in recorders):
+                return
+            run.settle(self._timing.quiet)
+
+    def _edit(self) -> None:
+        runs = [self._updated]
+        if not self._updated.setup.is_exclusive:
+            runs.append(self._fresh)
+        self._start(self._updated, [attempt.recorder for attempt in self._open])
+        ended: Sequence[Attempt] = list(self._open)
+        while True:
+            self._check_separation()
+            for attempt in [attempt for attempt in self._open if attempt in ended]:
+                self._advance(attempt)
+            if not self._open:
+                return
+            ended = wait_for_any(self._open, runs, self._supervisor, self._timing.edit_quiet)
+
+    def _advance(self, attempt: _EditAttempt) -> None:
+        step = attempt.recorder.steps[-1]
+        if self._in_copies and step.phase is Phase.SCENARIO and step.timed_out:
+            raise Inseparable(1)  # The samples do not work in another namespace.
+        try:
+            if not attempt.advance():
+                self._finish(attempt)
+        except Crashed:
+            raise
+        except (Rejected, ValueError, ExploreError) as error:
+            if self._in_copies and attempt.recorder.steps[-1].phase is Phase.SCENARIO:
+                raise Inseparable(1) from error
+            self._fail(attempt, attempt.recorder, error)
+
+    def _check_separation(self) -> None:
+        """Raise `Inseparable` if the operator has written or panicked outside the copies of the samples."""
+        if not self._in_copies:
+            return
+        for run, since in self._start_times.items():
+            written = {
+                request.target.namespace
+                for request in run.journal.requests
+                if request.changed and request.seconds > since
+            }
+            panics = [line for line in run.journal.output if is_panic(line.text)]
+            unexplained = [line for line in panics if not any(name in line.text for name in self._namespaces)]
+            if written - self._namespaces or (unexplained and run not in self._with_failed_webhook):
+                raise Inseparable((len(self._open) + 1) // 2)
+
+    def _fail(self, attempt: _EditAttempt, recorder: Recorder, error: Exception) -> None:
+        failure = failure_of(error)
+        if failure.code >= 500:
+            self._with_failed_webhook.add(recorder.run)
+        recorder.fail(failure)
+        self._finish(attempt)
+
+    def _finish(self, attempt: _EditAttempt) -> None:
+        self._open.remove(attempt)
+        self._supervisor.deliver(attempt.trace())

@@ -1,0 +1,117 @@
+"""The procedure of a history with a fault."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from crdkit.apiserver.test_hooks.faults import Fault
+from crdkit.apiserver.test_hooks.matching import RequestMatcher
+from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
+from crdkit.explore.runs.run import Run
+from crdkit.explore.scenario import ExploreError
+from crdkit.explore.traces.histories import InjectedFault
+from crdkit.explore.traces.trace import Phase
+from crdkit.testing import Rejected
+
+_LAG_SECONDS: Final = 1.0
+_REWIND_LAG_SECONDS: Final = 3.0
+"""How long an operator sees the past. It must have started its controllers in that time."""
+_CODES: Final = {"error": 500, "discovery": 503}
+_KILLING: Final = ("kill", "down", "stale")
+_WEBHOOK_FAILURES: Final = ("failed calling webhook", "conversion webhook for")
+"""How the API server says that it could not call a webhook."""
+
+
+def inject(attempt: SoleAttempt, history: InjectedFault) -> None:
+    """Follow the scenario with a fault in one of its steps. Raises `StepFailed` if the history ends early."""
+    if history.type == "rewind":
+        _rewind(attempt, history)
+        return
+    run = attempt.run
+    attempt.follow(history.step - 1)
+    _arm(run, history)
+    index = history.step
+    if history.type == "down":
+        _perform(attempt, index, Phase.DOWN)
+        attempt.wait()
+        if not run.operator.has_met_fault:
+            return
+        index += 1
+    _perform(attempt, index, Phase.FAULT)
+    run.operator.stays_down = False
+    quiet = run.setup.timing.quiet
+    if history.type in ("lag", "stale"):
+        quiet += _LAG_SECONDS
+    attempt.wait(quiet)
+    run.server.faults.clear()
+    if run.operator.has_met_fault:
+        for later in range(index + 1, len(run.setup.scenario.steps)):
+            _perform(attempt, later, Phase.FAULT)
+            attempt.wait()
+
+
+def _arm(run: Run, history: InjectedFault) -> None:
+    """Inject the fault of a history into a run that has reached its step."""
+    if history.type == "lag":
+        fault = Fault(_all_of_resource(history, "watch"), times=None, lag=_LAG_SECONDS)
+    elif history.type == "discovery":
+        matcher = RequestMatcher(path=history.target.name, user=history.user)
+        fault = Fault(matcher, code=_CODES[history.type], nth=history.number)
+    else:
+        matcher = RequestMatcher(**history.target._asdict(), user=history.user)
+        code = _CODES.get(history.type)
+        fault = Fault(matcher, code=code, drop=code is None, nth=history.number, changes_only=True)
+    if history.type in _KILLING:
+        fault.on_drop = run.operator.programs.kill
+    if history.type == "stale":
+        run.operator.faults_at_restart = _stale_view(history, run.cluster.monitor.revision, _LAG_SECONDS)
+    run.operator.stays_down = history.type == "down"
+    run.operator.fault = run.cluster.monitor.inject(fault)
+
+
+def _rewind(attempt: SoleAttempt, history: InjectedFault) -> None:
+    """Follow the scenario, and restart the operator with a view of the moment after an earlier step's action."""
+    run = attempt.run
+    attempt.follow(history.number - 1)
+    attempt.perform(history.number)
+    revision = run.cluster.monitor.revision
+    for index in range(history.number, history.step + 1):
+        if index > history.number:
+            attempt.perform(index)
+        attempt.wait()
+        if attempt.recorder.steps[-1].timed_out:
+            raise StepFailed
+    conditions = run.setup.scenario.steps[history.step].conditions
+    attempt.recorder.begin("the restart", Phase.FAULT, history.step, conditions)
+    faults = _stale_view(history, revision, _REWIND_LAG_SECONDS)
+    run.operator.fault = faults[0]
+    run.operator.faults_at_restart = faults
+    run.operator.kill()
+    attempt.wait(run.setup.timing.quiet + _REWIND_LAG_SECONDS)
+
+
+def _stale_view(history: InjectedFault, revision: int, lag: float) -> list[Fault]:
+    """Return the faults by which a new informer starts at an old revision, and catches up only after ``lag``."""
+    return [
+        Fault(_all_of_resource(history, "list"), stale=str(revision)),
+        Fault(_all_of_resource(history, "watch"), times=None, lag=lag),
+    ]
+
+
+def _all_of_resource(history: InjectedFault, verb: str) -> RequestMatcher:
+    return RequestMatcher(verb=verb, group=history.target.group, resource=history.target.resource)
+
+
+def _perform(attempt: SoleAttempt, index: int, phase: Phase) -> None:
+    """Perform a step. If that needs the killed operator's webhook, try again once it is back, as a user would."""
+    run = attempt.run
+    attempt.recorder.begin_scenario_step(index, phase)
+    with attempt.recording_failure():
+        try:
+            run.perform(index)
+        except (Rejected, ExploreError) as error:
+            if not (run.operator.has_met_fault and any(text in str(error) for text in _WEBHOOK_FAILURES)):
+                raise
+            run.operator.stays_down = False
+            run.settle(run.setup.timing.quiet)
+            run.perform(index)

@@ -1,0 +1,236 @@
+"""Follows the objects of a cluster, and the requests and the output of its operator during a run."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from functools import cache
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.run import ADMIN
+from crdkit.apiserver.test_hooks.matching import WRITE_VERBS
+from crdkit.apiserver.test_hooks.recorder import RecordedRequest
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
+from crdkit.explore.traces import keys
+from crdkit.explore.traces.fields import IDENTIFIER, flatten, without_bookkeeping, without_times
+from crdkit.explore.traces.ignore import Ignore
+from crdkit.explore.traces.keys import key_of
+from crdkit.explore.traces.requests import Request, Target
+from crdkit.explore.traces.trace import Line, Snapshot
+from crdkit.simulation.objects import digest, is_ready
+from crdkit.testing import Rejected, Server
+from crdkit.testing.monitor import Monitor
+
+_MAX_LINE_LENGTH: Final = 2000
+_MAX_LINES: Final = 20_000
+
+
+class Activity(NamedTuple):
+    """Whether anything has happened in some period, and whether objects have changed in more than their timestamps."""
+
+    is_active: bool
+    has_changed: bool
+
+
+class Change(NamedTuple):
+    """A change of an object in more than its timestamps, ``seconds`` after the start of the run."""
+
+    seconds: float
+    key: ObjectKey
+
+
+class Journal:
+    """Follows a server. Call `begin` after each reset, and `update` regularly."""
+
+    def __init__(self, server: Server, monitor: Monitor, ignore: Ignore) -> None:
+        self._server = server
+        self._monitor = monitor
+        self._ignore = ignore
+        self._kind_of = cache(self._look_up_kind)
+        self.objects: dict[str, JsonObject] = {}
+        """The objects apart from Events, by storage key."""
+        self._forget_run()
+
+    def _forget_run(self) -> None:
+        self.start_time = time.time()
+        self._began = time.monotonic()
+        self.requests: list[Request] = []
+        """The operator's requests, apart from those about Events and locks."""
+        self.changes: list[Change] = []
+        self.output: list[Line] = []
+        """The end of the operator's output."""
+        self.locks: set[ObjectKey] = set()
+        """The Leases and other locks that the operator has written."""
+        self.aliases: dict[str, str] = {}
+        """The namespace of the samples, for each namespace with a copy of them."""
+        self._touched: dict[str, JsonObject] = {}
+        self._originals: list[JsonObject] = []
+        self._seen: set[str] = set()
+        self._written: set[ObjectKey] = set()
+        self._with_status: set[ObjectKey] = set()
+        self._deleted: list[ObjectKey] = []
+        self._kinds_of_identifiers: dict[str, str] = {}
+        self._partial_line = b""
+
+    def begin(self) -> None:
+        """Forget the previous run."""
+        self.update()
+        self._forget_run()
+
+    @property
+    def seconds(self) -> float:
+        """The time since the start of the run."""
+        return time.monotonic() - self._began
+
+    def update(self) -> Activity:
+        """Take in the latest requests and changes."""
+        observation = self._monitor.poll()
+        locks = {key_of(obj) for _, obj in observation.changes if obj and keys.is_lock(obj)}
+        known_requests = len(self.requests)
+        for recorded in observation.requests:
+            if recorded.user != ADMIN.name:
+                self._on_request(recorded, locks)
+        has_changed = False
+        for storage_key, obj in observation.changes:
+            if self._on_change(storage_key, obj):
+                has_changed = True
+        has_written = any(request.is_write for request in self.requests[known_requests:])
+        return Activity(observation.is_busy or has_changed or has_written, has_changed)
+
+    def add_output(self, data: bytes) -> None:
+        """Take in what the operator has printed."""
+        *lines, rest = (self._partial_line + data).split(b"\n")
+        self._partial_line = rest[:_MAX_LINE_LENGTH]
+        seconds = self.seconds
+        self.output += [Line(seconds, line[:_MAX_LINE_LENGTH].decode(errors="replace")) for line in lines]
+        del self.output[:-_MAX_LINES]
+
+    def snapshot(self, namespace: str = "") -> Snapshot:
+        """Return the objects that have been written in a namespace, or by default in the whole cluster."""
+        objects = [obj for obj in self._touched.values() if namespace in ("", obj["metadata"].get("namespace"))]
+        unready = [obj for obj in objects if key_of(obj).group_kind == keys.POD and not is_ready(obj)]
+        originals = [] if namespace else list(self._originals)
+        return Snapshot(
+            objects=objects,
+            compared=frozenset(key_of(obj) for obj in objects if self._is_compared(obj)),
+            deleted=[key for key in self._deleted if namespace in ("", key.namespace)],
+            originals=originals,
+            with_status=frozenset(key for key in self._with_status if namespace in ("", key.namespace)),
+            scripted=frozenset(map(key_of, self._monitor.scripted_to_fail(unready))),
+            identifiers=self._placeholders(objects + originals),
+        )
+
+    def _placeholders(self, objects: list[JsonObject]) -> dict[str, str]:
+        """Return a placeholder for each UID and address in some objects that the cluster has assigned."""
+        current = {identifier: obj["kind"] for obj in self.objects.values() for identifier in _identifiers(obj)}
+        placeholders = {}
+        for identifier in set(IDENTIFIER.findall(json.encode(objects).decode())):
+            noun = "address" if "." in identifier else "UID"
+            if identifier in current:
+                placeholders[identifier] = f"<{noun} of a {current[identifier]}>"
+            elif identifier in self._kinds_of_identifiers:
+                placeholders[identifier] = f"<old {noun} of a {self._kinds_of_identifiers[identifier]}>"
+        return placeholders
+
+    def _on_request(self, recorded: RecordedRequest, locks: set[ObjectKey]) -> None:
+        info = recorded.target
+        if info.resource == "events":
+            return
+        kind = self._kind_of(info.resource, info.group)
+        namespace = "" if kind == keys.NAMESPACE else info.namespace
+        key = ObjectKey(kind, namespace, info.name)
+        if (info.resource == "leases" and recorded.code != 403) or key in locks or key in self.locks:
+            if info.verb in WRITE_VERBS:
+                self.locks.add(key)
+            return
+        if recorded.changed:
+            self._written.add(key)
+            if info.subresource == "status":
+                self._with_status.add(key)
+        name = info.name if info.is_resource else info.path
+        request = Request(
+            seconds=self.seconds,
+            target=Target(info.verb, info.group, info.resource, info.subresource, info.namespace, name),
+            key=key,
+            code=recorded.code,
+            changed=recorded.changed,
+            user=recorded.user,
+            message=recorded.message,
+            allows_stale=recorded.allows_stale,
+            fault=recorded.fault,
+        )
+        self.requests.append(request)
+
+    def _look_up_kind(self, resource: str, group: str) -> GroupKind:
+        try:
+            return GroupKind(group, self._server.resolve(f"{resource}.{group}".rstrip(".")).resource.kind)
+        except Rejected:  # The operator has asked for something that is not installed.
+            return GroupKind(group, resource)
+
+    def _on_change(self, storage_key: str, stored: JsonObject | None) -> bool:
+        """Store an object, or remove it. Return whether more than a timestamp or an ignored field has changed."""
+        old = self.objects.pop(storage_key, None)
+        if stored and keys.is_event(stored):
+            return False
+        new = _reduced(stored) if stored else None
+        if new:
+            self.objects[storage_key] = new
+        obj = new or old
+        if obj is None or keys.is_lock(obj):
+            return False
+        self._note_write(storage_key, old, new)
+        key = key_of(obj)
+        self._kinds_of_identifiers |= dict.fromkeys(_identifiers(obj), key.group_kind.kind)
+        original_key = key._replace(namespace=self.aliases.get(key.namespace, key.namespace))
+        if self._is_compared(obj):
+            if not new:
+                self._deleted.append(key)
+            elif old and not self._differ(original_key, old, new):
+                return False
+        if self._ignore.matches(original_key):
+            return False
+        self.changes.append(Change(self.seconds, key))
+        return True
+
+    def _note_write(self, storage_key: str, old: JsonObject | None, new: JsonObject | None) -> None:
+        if old and storage_key not in self._seen:
+            self._originals.append(old)
+        self._seen.add(storage_key)
+        if new:
+            self._touched[storage_key] = new
+        else:
+            self._touched.pop(storage_key, None)
+
+    def _differ(self, key: ObjectKey, old: JsonObject, new: JsonObject) -> bool:
+        """Return whether two versions of an object differ in more than timestamps and ignored fields."""
+        before = flatten(without_bookkeeping(old))
+        after = flatten(without_bookkeeping(new))
+        for path, _ in before.items() ^ after.items():
+            values = {without_times(fields.get(path, ""), self.start_time) for fields in (before, after)}
+            if len(values) > 1 and not self._ignore.matches(key, path):
+                return True
+        return False
+
+    def _is_compared(self, obj: JsonObject) -> bool:
+        key = key_of(obj)
+        return not keys.is_derived(obj) or key in self._written or key._replace(name="") in self._written
+
+
+def _reduced(obj: JsonObject) -> JsonObject:
+    """Return an object without managedFields, and a CRD with a hash in place of each schema."""
+    obj["metadata"].pop("managedFields", None)
+    if key_of(obj).group_kind == keys.CRD:
+        for version in obj["spec"]["versions"]:
+            version["schema"] = digest(version.get("schema"))
+    return obj
+
+
+def _identifiers(obj: JsonObject) -> Iterator[str]:
+    """Yield the UID and the IP addresses that the cluster has assigned to an object."""
+    yield obj["metadata"].get("uid", "")
+    if obj["apiVersion"] == "v1" and obj["kind"] in ("Pod", "Service"):
+        yield from (address["ip"] for address in obj["status"].get("podIPs", ()))
+        yield from (address.get("ip", "") for address in obj["status"].get("loadBalancer", {}).get("ingress", ()))
+        yield from obj["spec"].get("clusterIPs", ())

@@ -1,0 +1,144 @@
+"""Starts the operator, restarts it as a kubelet would, and knows whether it is still starting."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable
+from typing import Final
+
+from crdkit.apiserver.test_hooks.faults import Fault
+from crdkit.explore.runs.cluster import Cluster
+from crdkit.explore.runs.setup import Setup
+from crdkit.explore.scenario import ExploreError, Release
+from crdkit.explore.traces.keys import key_of
+from crdkit.explore.traces.requests import Request, Target
+
+_START_SECONDS: Final = 120.0
+_LAUNCH_SECONDS: Final = 10.0
+_MAX_RESTARTS: Final = 8
+
+
+class Crashed(ExploreError):
+    """The operator has exited although no fault explains that, or exits after every restart."""
+
+
+class Operator:
+    """The operator during one run. After a restart, it has the recovery timeout to lead and watch again."""
+
+    def __init__(self, cluster: Cluster, setup: Setup) -> None:
+        self._cluster = cluster
+        self._setup = setup
+        self.programs = cluster.command or cluster.monitor.supervise()
+        self.fault: Fault | None = None
+        """The injected fault. Once it has fired, the operator may exit."""
+        self.faults_at_restart: list[Fault] = []
+        """The faults to inject before the next restart."""
+        self.stays_down = False
+        """Whether the operator is not restarted once the fault has fired."""
+        self.has_work = False
+        """Whether a step after the start has begun. The watches that only such work needs may never be made again."""
+        self.is_starting = False
+        self._is_killed = False
+        self._restarts = 0
+        self._start_time = 0.0
+        self._is_watching = False
+        self._needs_lock = False
+        self._watches: set[Target] = set()
+        self._missing_watches: set[Target] = set()
+
+    @property
+    def has_met_fault(self) -> bool:
+        """Whether a request has met the injected fault."""
+        return self.fault is not None and self.fault.hits > 0
+
+    def start(self, release: Release) -> None:
+        """Start a release. Raises `Rejected`."""
+        if self._cluster.command:
+            self._cluster.command.start(release.command)
+        elif objects := release.starters(self._setup.kube):
+            self._cluster.server.apply(objects)
+        self._note_start()
+
+    def kill(self) -> None:
+        """Kill the operator. The next calls of `update` restart it."""
+        self._is_killed = True
+        self.programs.kill()
+
+    def stop(self) -> None:
+        """Stop the cluster's release, so that another can start. Raises `Rejected` or `ExploreError`."""
+        for obj in self._cluster.release.starters(self._setup.kube):
+            if obj["kind"] in ("Deployment", "StatefulSet"):  # These stay, since an update of them can fail.
+                self._cluster.server.apply(obj | {"spec": obj["spec"] | {"replicas": 0}})
+            elif "webhooks" not in obj:
+                self._cluster.delete([obj])
+        deadline = time.monotonic() + _START_SECONDS
+        while self.programs.process_ids() or (not self._cluster.command and self.programs.exit_status() is not None):
+            if time.monotonic() > deadline:
+                raise ExploreError("the previous release does not stop")
+            self.programs.kill()
+            time.sleep(0.1)
+        self._watches.clear()
+        self._release_locks()
+
+    def update(self, requests: Iterable[Request], exit_status: int | None) -> None:
+        """Take in the latest requests and exit status. Raises `ExploreError` if the operator crashes or is stuck."""
+        for request in requests:
+            if request.target.verb in ("list", "watch"):
+                self._is_watching = True
+            if request.target.verb == "watch":
+                self._missing_watches.discard(request.target)
+                if not self.has_work:
+                    self._watches.add(request.target)
+        if exit_status is not None:
+            self._on_exit(exit_status)
+        elif self.is_starting:
+            self._check_start()
+
+    def _note_start(self) -> None:
+        self.is_starting = True
+        self._is_watching = False
+        self._start_time = time.monotonic()
+        self._missing_watches = set(self._watches)
+
+    def _on_exit(self, status: int) -> None:
+        # Some operators exit on purpose while they set up their certificates.
+        is_deliberate = status == 0 and not self._cluster.command
+        if not (self.has_met_fault or self._is_killed or is_deliberate):
+            raise Crashed(f"the operator exited with status {status}")
+        if self._restarts == _MAX_RESTARTS:
+            raise Crashed("the operator exits after every restart")
+        self.is_starting = False
+        if self.stays_down and self.has_met_fault:
+            return
+        while self.faults_at_restart:
+            self._cluster.monitor.inject(self.faults_at_restart.pop())
+        self._restarts += 1
+        self._release_locks()
+        self.programs.restart()
+        self._note_start()
+
+    def _check_start(self) -> None:
+        seconds = time.monotonic() - self._start_time
+        running = self.programs.process_ids()
+        timeout = self._setup.timing.recovery
+        is_late = bool(self._missing_watches) or (self._needs_lock and not self._cluster.journal.locks)
+        if self._is_watching and not (is_late and seconds < timeout):
+            failures = self._cluster.monitor.wait_for_webhooks()
+            if failures and self.programs.process_ids() == running:
+                raise ExploreError(failures[0])
+            self.is_starting = bool(failures)
+            return
+        simulation = self._cluster.server.simulation
+        if running and seconds > max(_START_SECONDS, timeout):
+            raise ExploreError("; ".join(["the operator did not list or watch anything", *simulation.setup_warnings()]))
+        if not running and seconds > _LAUNCH_SECONDS:
+            details = [*simulation.last_output(), *simulation.setup_warnings()]
+            raise ExploreError("; ".join(["the operator did not start", *details]))
+
+    def _release_locks(self) -> None:
+        """Delete the Leases of a process that has exited, so that its successor need not wait until they expire."""
+        journal = self._cluster.journal
+        locks = [obj for obj in journal.objects.values() if key_of(obj) in journal.locks]
+        self._needs_lock = bool(locks)
+        journal.locks = set()
+        self._cluster.delete([obj for obj in locks if obj["kind"] != "Lease" or "renewTime" in obj["spec"]])

@@ -1,0 +1,155 @@
+"""The procedures of the references, of drift and of an upgrade. Each raises `StepFailed` if it ends early."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from fnmatch import fnmatchcase
+from typing import Final
+
+from typing_extensions import override
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.manifests.identity import ObjectKey, defined_kind, group_kind, needs_operator, object_key
+from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
+from crdkit.explore.runs.run import Run
+from crdkit.explore.traces import keys
+from crdkit.explore.traces.histories import Deletion, LongReference, ReferenceRun, Upgrade
+from crdkit.explore.traces.keys import key_of
+from crdkit.explore.traces.trace import Phase, Trace
+from crdkit.testing import Rejected
+
+_REVISIONS_APART: Final = 10
+_KEPT_BY_UPGRADES: Final = (keys.CRD, keys.NAMESPACE)
+
+
+class ReferenceAttempt(SoleAttempt):
+    """An attempt whose trace also has what is not simulated, and the CRDs from which edits are derived."""
+
+    crds: tuple[JsonObject, ...] = ()
+
+    @override
+    def trace(self) -> Trace:
+        simulation = self.run.server.simulation
+        gaps = simulation.gaps()
+        if not self.run.setup.previous:  # The rules for the previous release's programs would be listed as unused.
+            gaps += simulation.setup_warnings()
+        return replace(super().trace(), gaps=gaps, crds=list(self.crds))
+
+
+def follow_scenario(attempt: ReferenceAttempt, history: ReferenceRun) -> None:
+    """Perform all steps of the scenario."""
+    run = attempt.run
+    timing = run.setup.timing
+    for number in range(history.number * _REVISIONS_APART):  # The runs would otherwise agree on resourceVersions.
+        run.server.apply({"apiVersion": "v1", "kind": "Event", "metadata": {"name": f"{number}"}, "involvedObject": {}})
+    for index in range(len(run.setup.scenario.steps)):
+        if index == 1:
+            with attempt.recording_failure():
+                run.poll(history.number * timing.stagger)
+        attempt.perform(index)
+        attempt.wait(timing.reference_quiet)
+    if history.number == 0:
+        kinds = {group_kind(obj) for step in run.setup.scenario.steps for obj in step.applied}
+        attempt.crds = tuple(crd for crd in run.server.list(str(keys.CRD)) if defined_kind(crd) in kinds)
+
+
+def linger(attempt: SoleAttempt, history: LongReference) -> None:
+    """Perform the steps up to one, which ends only with the recovery timeout."""
+    attempt.follow(history.step - 1)
+    attempt.perform(history.step)
+    attempt.wait()
+
+
+def delete_child(attempt: SoleAttempt, history: Deletion) -> None:
+    """Follow the scenario, and delete one of the operator's objects."""
+    attempt.follow(history.step)
+    attempt.recorder.begin("the deletion", Phase.DELETION, history.step)
+    objects = [obj for obj in attempt.run.journal.objects.values() if _matches(key_of(obj), history.key)]
+    with attempt.recording_failure():
+        attempt.run.cluster.delete(objects[:1])
+    attempt.wait()
+
+
+def _matches(key: ObjectKey, pattern: ObjectKey) -> bool:
+    return key._replace(name=pattern.name) == pattern and fnmatchcase(key.name, pattern.name)
+
+
+class UpgradeAttempt(SoleAttempt):
+    """An attempt that also records, after the upgrade, how the custom resources appear to a client."""
+
+    @override
+    def capture(self) -> None:
+        super().capture()
+        step = self.recorder.steps[-1]
+        if step.phase is not Phase.UPGRADE:
+            return
+        versions = _storage_versions(self.run)
+        step.unusable = []
+        for index, stored in enumerate(step.snapshot.objects):
+            if needs_operator(stored, self.run.setup.kube):
+                obj, problem = _read_and_update(self.run, stored, versions.get(str(group_kind(stored)), ""))
+                step.snapshot.objects[index] = obj
+                if problem:
+                    step.unusable.append((key_of(stored), problem))
+
+
+def upgrade(attempt: UpgradeAttempt, history: Upgrade) -> None:
+    """Follow the scenario with the previous release, and switch to the current one."""
+    quiet = attempt.run.setup.timing.reference_quiet
+    for index in range(history.step + 1):
+        attempt.perform(index, Phase.PREVIOUS_RELEASE)
+        attempt.wait(quiet)
+        if attempt.recorder.steps[-1].timed_out:
+            raise StepFailed
+    attempt.recorder.begin("the upgrade", Phase.UPGRADE, history.step)
+    with attempt.recording_failure():
+        _switch(attempt.run)
+    attempt.wait(quiet)
+
+
+def _switch(run: Run) -> None:
+    """Replace the manifests and the operator, as ``helm upgrade`` would. Raises `Rejected` or `ExploreError`."""
+    release = run.setup.release
+    kept = set(map(object_key, release.manifests))
+    removed = [obj for obj in run.cluster.release.manifests if object_key(obj) not in kept]
+    run.cluster.delete([obj for obj in removed if group_kind(obj) not in _KEPT_BY_UPGRADES])
+    # The old webhooks may have to admit the new manifests, but only the new program is to convert the stored objects.
+    prerequisites = release.prerequisites(run.setup.kube)
+    for obj in sorted(prerequisites, key=lambda obj: group_kind(obj) != keys.NAMESPACE):
+        if group_kind(obj) != keys.CRD and not needs_operator(obj, run.setup.kube):
+            run.server.apply(obj)
+    run.operator.stop()
+    if prerequisites:
+        run.server.apply(prerequisites)
+    run.start(release)
+
+
+def _storage_versions(run: Run) -> dict[str, str]:
+    """Return the storage version of each CRD, by ``Kind.group``."""
+    versions = {}
+    for obj in run.journal.objects.values():
+        if group_kind(obj) == keys.CRD:
+            names = [version["name"] for version in obj["spec"]["versions"] if version["storage"]]
+            versions[str(defined_kind(obj))] = names[0]
+    return versions
+
+
+def _read_and_update(run: Run, stored: JsonObject, version: str) -> tuple[JsonObject, str]:
+    """Return a custom resource as a client reads it, and why it cannot be read or updated, if that is so.
+
+    The stored object has the old version and defaults, which no client sees.
+    """
+    key = key_of(stored)
+    try:
+        resource = run.server.resolve(f"{key.group_kind.kind}.{version}.{key.group_kind.group}")
+    except Rejected:  # The storage version need not be served.
+        return stored, ""
+    path = resource.path(key.namespace or None, key.name)
+    read = run.server.request("GET", path)
+    if read.code != 200:
+        return stored, f"cannot be read: {read.body['message']}"
+    patch = {"metadata": {"annotations": {"crdkit/upgraded": "yes"}}}
+    update = run.server.request("PATCH", f"{path}?dryRun=All", patch)
+    if update.code != 200:
+        return read.body, f"cannot be updated: {update.body['message']}"
+    return read.body, ""

@@ -1,0 +1,115 @@
+"""Cuts the journal of a run into the steps of a trace."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Final
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.explore.runs.run import Run
+from crdkit.explore.scenario import Condition
+from crdkit.explore.traces.requests import Request
+from crdkit.explore.traces.trace import Failure, Line, Phase, Snapshot, StepTrace
+
+_MAX_LINES: Final = 2000
+_MAX_REQUESTS: Final = 5000
+
+
+class Recorder:
+    """Records the steps of a run, or only what concerns one ``namespace`` with a copy of the samples."""
+
+    def __init__(self, run: Run, namespace: str = "") -> None:
+        self.run = run
+        self.namespace = namespace
+        self.steps: list[StepTrace] = []
+        """The steps so far. The last one is as of the last call of `capture`."""
+        self._conditions: Sequence[Condition] = ()
+
+    def begin(self, title: str, phase: Phase, index: int, conditions: Sequence[Condition] = ()) -> None:
+        """Begin a step, which takes over where the previous one was last captured."""
+        began = self.steps[-1].ended if self.steps else 0
+        self.steps.append(StepTrace(title, phase, index, began=began, ended=began))
+        self._conditions = conditions
+        if self.namespace:
+            self._conditions = [condition._replace(namespace=self.namespace) for condition in conditions]
+
+    def begin_scenario_step(self, index: int, phase: Phase = Phase.SCENARIO) -> None:
+        """Begin a step of the scenario."""
+        step = self.run.setup.scenario.steps[index]
+        self.begin(f"step {index} ({step.title})", phase, index, step.conditions)
+
+    def has_changed(self) -> bool:
+        """Return whether an object has changed since the last `capture`."""
+        for change in reversed(self.run.journal.changes):
+            if change.seconds <= self.steps[-1].ended:
+                return False
+            if self.namespace in ("", change.key.namespace):
+                return True
+        return False
+
+    def capture(self) -> None:
+        """Bring the last step up to date."""
+        journal = self.run.journal
+        step = self.steps[-1]
+        changes = [change for change in journal.changes if self._is_own(change.seconds, change.key.namespace)]
+        requests = [request for request in journal.requests if self._is_own(request.seconds, request.target.namespace)]
+        output = [line for line in journal.output if line.seconds > step.began and self.namespace in line.text]
+        self.steps[-1] = replace(
+            step,
+            ended=journal.seconds,
+            last_change=changes[-1].seconds if changes else step.began,
+            snapshot=self._moved_snapshot(journal.snapshot(self.namespace)),
+            requests=[self._moved_request(request) for request in _both_ends(requests)],
+            output=[Line(line.seconds, self._moved(line.text)) for line in output[-_MAX_LINES:]],
+            changes=list(Counter(self._moved_key(change.key) for change in changes).items()),
+            unmet=self.run.unmet(self._conditions),
+            is_idle=self.run.is_idle,
+            is_settled=self.run.is_settled,
+        )
+
+    def fail(self, failure: Failure) -> None:
+        """End the last step, which could not be completed."""
+        self._conditions = ()
+        self.capture()
+        self.steps[-1].failure = failure._replace(message=self._moved(failure.message))
+
+    def _is_own(self, seconds: float, namespace: str) -> bool:
+        return seconds > self.steps[-1].began and self.namespace in ("", namespace)
+
+    def _moved(self, text: str) -> str:
+        """Return a text with the namespace of the samples in place of that of their copy."""
+        if not self.namespace:
+            return text
+        return text.replace(self.namespace, self.run.journal.aliases[self.namespace])
+
+    def _moved_key(self, key: ObjectKey) -> ObjectKey:
+        return ObjectKey(key.group_kind, self._moved(key.namespace), self._moved(key.name))
+
+    def _moved_request(self, request: Request) -> Request:
+        if not self.namespace:
+            return request
+        key = self._moved_key(request.key)
+        target = request.target._replace(namespace=key.namespace, name=key.name)
+        return request._replace(key=key, target=target, message=self._moved(request.message))
+
+    def _moved_snapshot(self, snapshot: Snapshot) -> Snapshot:
+        if not self.namespace:
+            return snapshot
+        return replace(
+            snapshot,
+            objects=json.decode(self._moved(json.encode(snapshot.objects).decode()).encode()),
+            compared=frozenset(map(self._moved_key, snapshot.compared)),
+            deleted=list(map(self._moved_key, snapshot.deleted)),
+            with_status=frozenset(map(self._moved_key, snapshot.with_status)),
+            scripted=frozenset(map(self._moved_key, snapshot.scripted)),
+        )
+
+
+def _both_ends(requests: list[Request]) -> list[Request]:
+    """Return the first and the last requests of an operator that sends too many to keep."""
+    if len(requests) <= _MAX_REQUESTS:
+        return requests
+    return requests[: _MAX_REQUESTS // 2] + requests[-_MAX_REQUESTS // 2 :]

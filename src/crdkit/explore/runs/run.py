@@ -1,0 +1,127 @@
+"""`Run`, one start of the operator on a clean cluster."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterable
+from tempfile import TemporaryFile
+from typing import Final
+
+from crdkit.explore import scenario
+from crdkit.explore.runs.cluster import Cluster
+from crdkit.explore.runs.journal import Activity
+from crdkit.explore.runs.operator import Operator
+from crdkit.explore.runs.setup import Setup
+from crdkit.explore.scenario import Condition, ExploreError, Release
+from crdkit.simulation.supervision.command import Command
+
+_STEP_SECONDS: Final = 60.0
+"""How long objects may keep changing after a step, unless the recovery timeout is longer."""
+_COMMAND_SECONDS: Final = 300.0
+_POLL_SECONDS: Final = 0.125
+_IDLE_CPU_SHARE: Final = 0.04
+
+
+class Run:
+    """Performs steps on a cluster, and follows the operator. ``sleep`` raises if the exploration has been stopped.
+
+    The methods raise `Crashed` if the operator exits, and `ExploreError` if it does not start.
+    """
+
+    def __init__(self, setup: Setup, cluster: Cluster, sleep: Callable[[float], None]) -> None:
+        self.setup = setup
+        self.cluster = cluster
+        self.server = cluster.server
+        self.journal = cluster.journal
+        self._sleep = sleep
+        self.server.reset()
+        self.journal.begin()
+        self.operator = Operator(cluster, setup)
+        self.is_idle = True
+        """Whether the operator had stopped writing and computing at the end of the last `settle`."""
+        self.is_settled = True
+        """Whether the objects had stopped changing then."""
+
+    def perform(self, index: int) -> None:
+        """Perform a step of the scenario, without waiting for its effects. Raises `Rejected` or `ValueError` too."""
+        server = self.server
+        self.operator.has_work = index > 0
+        match self.setup.scenario.steps[index].action:
+            case None:
+                self.start(self.cluster.release)
+            case scenario.Apply(objects):
+                server.apply(objects)
+            case scenario.Delete(objects, namespace):
+                self.cluster.delete(objects, namespace)
+            case scenario.DeleteByName(kind, name, namespace):
+                server.delete(kind, name, namespace=namespace)
+            case scenario.Patch(kind, name, namespace, body, subresource):
+                server.patch(kind, name, body, namespace=namespace, subresource=subresource)
+            case scenario.Advance(seconds):
+                server.simulation.advance(seconds)
+            case scenario.Shell(script):
+                self._run_script(script)
+
+    def start(self, release: Release) -> None:
+        """Start a release, and apply those of its manifests that need it. Raises `Rejected` too."""
+        self.operator.start(release)
+        if objects := release.dependents(self.setup.kube):
+            self.settle(self.setup.timing.quiet)
+            self.server.apply(objects)
+
+    def unmet(self, conditions: Iterable[Condition]) -> list[str]:
+        """Describe those of some conditions that do not hold."""
+        return [str(condition) for condition in conditions if not condition.is_met(self.server)]
+
+    def poll(self, pause: float = 0) -> Activity:
+        """Sleep, take in what has happened, and restart the operator if need be."""
+        self._sleep(pause)
+        # The status is read first, so that the request which killed the operator is known.
+        exit_status = self.operator.programs.exit_status()
+        known_requests = len(self.journal.requests)
+        activity = self.journal.update()
+        self.journal.add_output(self.operator.programs.read_output())
+        was_starting = self.operator.is_starting
+        self.operator.update(self.journal.requests[known_requests:], exit_status)
+        if was_starting or self.operator.is_starting:
+            return Activity(is_active=True, has_changed=True)
+        return activity
+
+    def settle(self, quiet: float) -> None:
+        """Wait until the operator has been idle for ``quiet`` seconds, or is unlikely ever to be."""
+        timing = self.setup.timing
+        began = time.monotonic()
+        last_activity = began
+        last_change = began
+        cpu_seconds: float | None = None
+        while True:
+            activity = self.poll(max(_POLL_SECONDS, quiet / 8))
+            now = time.monotonic()
+            if activity.is_active:
+                last_activity = now
+                cpu_seconds = None
+            else:
+                usage = self.operator.programs.usage()
+                if cpu_seconds is None:
+                    cpu_seconds = usage.seconds
+                if usage.is_runnable or abs(usage.seconds - cpu_seconds) > _IDLE_CPU_SHARE * quiet:
+                    last_activity = now
+                    cpu_seconds = usage.seconds
+            if activity.has_changed:
+                last_change = now
+            if self.operator.is_starting:
+                began = now
+            self.is_idle = now - last_activity >= quiet
+            self.is_settled = self.is_idle or now - last_change >= timing.busy
+            if self.is_settled or now - began > max(_STEP_SECONDS, timing.recovery) + timing.busy:
+                return
+
+    def _run_script(self, script: str) -> None:
+        deadline = time.monotonic() + _COMMAND_SECONDS
+        with TemporaryFile() as output:
+            with Command(["/bin/sh", "-c", script], self.cluster.environment, output=output) as command:
+                while command.poll() is None and time.monotonic() < deadline:
+                    self.poll(_POLL_SECONDS)
+            if status := command.wait():
+                output.seek(max(0, output.tell() - 1000))
+                raise ExploreError(f"exit status {status}: {output.read().decode(errors='replace').strip()}")

@@ -1,0 +1,152 @@
+"""The main function of a worker process, and the messages that it exchanges with the scheduler."""
+
+from __future__ import annotations
+
+import gc
+import os
+import signal
+import sys
+import traceback
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import ExitStack, contextmanager, suppress
+from multiprocessing.connection import Connection
+from typing import NamedTuple
+
+from crdkit.apiserver.process import GC_THRESHOLDS
+from crdkit.explore.runs import faults, procedures
+from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
+from crdkit.explore.runs.cluster import Cluster
+from crdkit.explore.runs.edits import EditBatch, Inseparable
+from crdkit.explore.runs.run import Run
+from crdkit.explore.runs.setup import Setup
+from crdkit.explore.scenario import ExploreError, Release
+from crdkit.explore.traces.histories import Deletion, Edit, History, InjectedFault, LongReference, ReferenceRun, Upgrade
+from crdkit.explore.traces.trace import Trace
+from crdkit.simulation.simulation import StillBusy
+from crdkit.testing import Rejected
+
+
+class Job(NamedTuple):
+    """One history, or several edits. With ``in_copies``, each edit gets a copy of the samples' namespace."""
+
+    histories: Sequence[History]
+    in_copies: bool = False
+
+
+class Question(NamedTuple):
+    """Asks which histories of the job may end their current step. The response is a set of IDs."""
+
+    traces: Sequence[Trace]
+    """The traces that have changed since the last question."""
+
+
+class JobEnded(NamedTuple):
+    """Says that a worker is free again, and what has become of the histories without a trace."""
+
+    error: str = ""
+    """Why they could not be tried."""
+    is_internal_error: bool = False
+    batch_size: int = 0
+    """If it is not 0, they must be tried again in jobs of at most this size."""
+
+
+Message = Question | Trace | JobEnded
+
+
+def main(connection: Connection, setup: Setup) -> None:
+    """Perform the jobs that arrive over a connection, until it is closed."""
+    os.setsid()  # Ctrl-C would otherwise kill the operators, which would look like crashes.
+    signal.signal(signal.SIGTERM, _exit)
+    gc.freeze()  # As in a server process, collections need not scan the imported modules.
+    gc.set_threshold(*GC_THRESHOLDS)
+    with suppress(EOFError, ConnectionError), ExitStack() as cleanup:
+        cleanup.callback(signal.signal, signal.SIGTERM, signal.SIG_DFL)
+        worker = Worker(connection, setup, cleanup)
+        while True:
+            connection.send(worker.perform(connection.recv()))
+
+
+def _exit(_number: int, _frame: object) -> None:
+    signal.signal(signal.SIGTERM, signal.SIG_IGN)  # A second signal must not interrupt the cleanup.
+    sys.exit(0)
+
+
+class Worker:
+    """Performs one job at a time, on clusters that it keeps for later jobs until ``cleanup``."""
+
+    def __init__(self, connection: Connection, setup: Setup, cleanup: ExitStack) -> None:
+        self._connection = connection
+        self._setup = setup
+        self._cleanup = cleanup
+        self._idle: list[Cluster] = []
+
+    def ask(self, traces: Sequence[Trace]) -> Collection[str]:
+        """Return the IDs of the histories whose step may end."""
+        self._connection.send(Question(traces))
+        may_end: Collection[str] = self._connection.recv()
+        return may_end
+
+    def deliver(self, trace: Trace) -> None:
+        """Send a finished trace."""
+        self._connection.send(trace)
+
+    def perform(self, job: Job) -> JobEnded:
+        """Perform a job, and deliver its traces. Raises `EOFError` or `ConnectionError` if the scheduler has gone."""
+        try:
+            edits = [history for history in job.histories if isinstance(history, Edit)]
+            if edits:
+                with self._run(self._setup.release) as fresh, self._run(self._setup.release) as updated:
+                    EditBatch(edits, updated, fresh, self, in_copies=job.in_copies).perform()
+            else:
+                self._perform_alone(job.histories[0])
+        except Inseparable as error:
+            return JobEnded(batch_size=max(1, error.size))
+        except (ExploreError, Rejected, StillBusy) as error:
+            return JobEnded(str(error) or type(error).__name__)
+        except (EOFError, ConnectionError):
+            raise
+        except Exception:  # noqa: BLE001 (the other histories can still be tried)
+            return JobEnded(traceback.format_exc(), is_internal_error=True)
+        return JobEnded()
+
+    def _perform_alone(self, history: History) -> None:
+        release = self._setup.release
+        if isinstance(history, Upgrade) and self._setup.previous:
+            release = self._setup.previous
+        with self._run(release) as run:
+            attempt = SoleAttempt(history, run, self)
+            with suppress(StepFailed):  # The trace says why.
+                match history:
+                    case ReferenceRun():
+                        attempt = procedures.ReferenceAttempt(history, run, self)
+                        procedures.follow_scenario(attempt, history)
+                    case LongReference():
+                        procedures.linger(attempt, history)
+                    case Deletion():
+                        procedures.delete_child(attempt, history)
+                    case InjectedFault():
+                        faults.inject(attempt, history)
+                    case Upgrade():
+                        attempt = procedures.UpgradeAttempt(history, run, self)
+                        procedures.upgrade(attempt, history)
+            self.deliver(attempt.trace())
+
+    @contextmanager
+    def _run(self, release: Release) -> Iterator[Run]:
+        """Provide a run on a clean cluster with a release."""
+        cluster = next((cluster for cluster in self._idle if cluster.release is release), None)
+        if cluster:
+            self._idle.remove(cluster)
+        else:
+            cluster = Cluster(self._setup, release)
+            self._cleanup.callback(cluster.close)
+        run = Run(self._setup, cluster, self._sleep)
+        try:
+            yield run
+        finally:
+            run.operator.programs.stop()
+            self._idle.append(cluster)
+
+    def _sleep(self, seconds: float) -> None:
+        if self._connection.poll(seconds):  # Nothing arrives unasked during a job, so this is the end of the stream.
+            raise EOFError

@@ -1,0 +1,85 @@
+"""Saves an `Exploration` as compressed JSON, and loads it again. Loading creates only the types that it declares."""
+
+from __future__ import annotations
+
+import dataclasses
+import enum
+import gzip
+import types
+import typing
+import zlib
+from functools import cache
+from pathlib import Path
+from typing import Any, Final
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.explore.traces.trace import Exploration
+
+_FORMAT: Final = "crdkit explore traces, version 1"
+_TYPE_KEY: Final = "class"
+
+
+def save(exploration: Exploration, path: Path) -> None:
+    """Write an exploration to a file. Raises `OSError`."""
+    data = json.encode({"format": _FORMAT, "exploration": _encode(exploration)})
+    path.write_bytes(gzip.compress(data, compresslevel=3))
+
+
+def load(path: Path) -> Exploration:
+    """Read a file from `save`. Raises `OSError`, or `ValueError` if it is not one."""
+    data = path.read_bytes()
+    try:
+        content = json.decode(gzip.decompress(data))
+        if content["format"] != _FORMAT:
+            raise ValueError(content["format"])  # noqa: TRY301 (reported like any other wrong content)
+        exploration: Exploration = _decode(Exploration, content["exploration"])
+    except (OSError, EOFError, zlib.error, ValueError, LookupError, TypeError, AttributeError) as error:
+        raise ValueError("expected a file from --save of this version of crdkit") from error
+    return exploration
+
+
+def _encode(value: Any) -> Any:
+    if isinstance(value, enum.Enum):
+        return value.value
+    if dataclasses.is_dataclass(value):
+        content = {field.name: _encode(getattr(value, field.name)) for field in dataclasses.fields(value)}
+        return content | {_TYPE_KEY: type(value).__name__}
+    if isinstance(value, list | tuple | frozenset):
+        return [_encode(item) for item in value]
+    return value
+
+
+def _decode(annotation: Any, value: Any) -> Any:
+    """Return the value with a type annotation that `_encode` has turned into JSON."""
+    origin = typing.get_origin(annotation)
+    arguments = typing.get_args(annotation)
+    if origin in (types.UnionType, typing.Union):
+        return _decode_union(arguments, value)
+    if origin in (list, frozenset):
+        return origin(_decode(arguments[0], item) for item in value)
+    if origin is tuple:
+        return tuple(_decode(argument, item) for argument, item in zip(arguments, value, strict=True))
+    if origin is dict:
+        return dict(value)
+    if dataclasses.is_dataclass(annotation) and isinstance(annotation, type):
+        hints = _type_hints(annotation)
+        names = [field.name for field in dataclasses.fields(annotation)]
+        return annotation(**{name: _decode(hints[name], value[name]) for name in names})
+    if issubclass(annotation, tuple):
+        return annotation(*map(_decode, _type_hints(annotation).values(), value))
+    return annotation(value)
+
+
+def _decode_union(alternatives: tuple[Any, ...], value: Any) -> Any:
+    """Return an optional value, or one of several dataclasses."""
+    if value is None and types.NoneType in alternatives:
+        return None
+    if isinstance(value, dict):
+        by_name = {alternative.__name__: alternative for alternative in alternatives}
+        return _decode(by_name[value[_TYPE_KEY]], value)
+    return _decode(alternatives[0], value)
+
+
+@cache
+def _type_hints(cls: type) -> dict[str, Any]:
+    return typing.get_type_hints(cls)

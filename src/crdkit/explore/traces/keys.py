@@ -1,0 +1,75 @@
+"""Identifies objects by their `ObjectKey`, and recognizes those that Kubernetes itself maintains."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, builtin_groups, group_kind
+from crdkit.simulation.objects import LEADER_ANNOTATION, annotations_of, controller_of, labels_of
+
+CLAIM: Final = GroupKind("", "PersistentVolumeClaim")
+CRD: Final = GroupKind("apiextensions.k8s.io", "CustomResourceDefinition")
+JOB: Final = GroupKind("batch", "Job")
+NAMESPACE: Final = GroupKind("", "Namespace")
+POD: Final = GroupKind("", "Pod")
+REVISION: Final = GroupKind("apps", "ControllerRevision")
+SECRET: Final = GroupKind("", "Secret")
+SERVICE: Final = GroupKind("", "Service")
+STATEFUL_SET: Final = GroupKind("apps", "StatefulSet")
+VOLUME: Final = GroupKind("", "PersistentVolume")
+WORKLOAD_GROUPS: Final = ("apps", "batch")
+_EVENTS: Final = (GroupKind("", "Event"), GroupKind("events.k8s.io", "Event"))
+_LEASE: Final = GroupKind("coordination.k8s.io", "Lease")
+_MADE_BY_WORKLOADS: Final = (POD, REVISION, JOB, GroupKind("apps", "ReplicaSet"))
+_DERIVED_MARKERS: Final = ("endpoints.kubernetes.io/managed-by", "pv.kubernetes.io/provisioned-by")
+
+
+def key_of(obj: JsonObject) -> ObjectKey:
+    """Return the key of a stored object. That of a cluster-scoped object has an empty namespace."""
+    metadata = obj["metadata"]
+    return ObjectKey(group_kind(obj), metadata.get("namespace", ""), metadata["name"])
+
+
+def is_custom(key: ObjectKey) -> bool:
+    """Return whether a key is that of a custom resource."""
+    return key.group_kind.group not in builtin_groups()
+
+
+def place_of(key: ObjectKey) -> str:
+    """Return ``namespace/name``, or only the name of a cluster-scoped object."""
+    if key.namespace:
+        return f"{key.namespace}/{key.name}"
+    return key.name
+
+
+def describe(key: ObjectKey) -> str:
+    """Return a key as reports show it: ``Service default/web``, or ``Website.example.com default/blog``."""
+    if is_custom(key):
+        return f"{key.group_kind} {place_of(key)}"
+    return f"{key.group_kind.kind} {place_of(key)}"
+
+
+def is_event(obj: JsonObject) -> bool:
+    """Return whether an object is an Event."""
+    return group_kind(obj) in _EVENTS
+
+
+def is_lock(obj: JsonObject) -> bool:
+    """Return whether an object is a Lease, or the ConfigMap or Endpoints of an older leader election."""
+    return group_kind(obj) == _LEASE or LEADER_ANNOTATION in annotations_of(obj)
+
+
+def is_derived(obj: JsonObject) -> bool:
+    """Return whether a built-in controller makes an object from another."""
+    kind = group_kind(obj)
+    owner = controller_of(obj)
+    if kind in _MADE_BY_WORKLOADS and owner:
+        return group_kind(owner).group in WORKLOAD_GROUPS
+    if kind == GroupKind("discovery.k8s.io", "EndpointSlice") and owner:
+        return group_kind(owner) == SERVICE
+    if kind == GroupKind("", "ConfigMap"):
+        return bool(obj["metadata"]["name"] == "kube-root-ca.crt")
+    if kind == GroupKind("networking.k8s.io", "IPAddress"):
+        return True
+    return any(marker in labels_of(obj) or marker in annotations_of(obj) for marker in _DERIVED_MARKERS)

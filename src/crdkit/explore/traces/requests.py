@@ -1,0 +1,89 @@
+"""The requests of an operator."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final, NamedTuple
+
+from crdkit.apiserver.test_hooks.matching import WRITE_VERBS
+from crdkit.checkers.manifests.identity import ObjectKey
+
+REPEATS: Final = 3
+"""The number of different seconds in which something must fail to count as persistent."""
+_HARMLESS_CODES: Final = (404, 409, 410, 429)
+
+
+class Target(NamedTuple):
+    """The verb and the object of a request. The name of a create is the name or generateName in its body.
+
+    A discovery request has no resource, and its path as the name.
+    """
+
+    verb: str
+    group: str = ""
+    resource: str = ""
+    subresource: str = ""
+    namespace: str = ""
+    name: str = ""
+
+    @property
+    def group_resource(self) -> tuple[str, str]:
+        """The API group and the plural name of the resource."""
+        return self.group, self.resource
+
+    def __str__(self) -> str:
+        resource = f"{self.resource}/{self.subresource}".rstrip("/")
+        place = self.name
+        if resource not in ("", "namespaces"):
+            place = f"{self.namespace}/{self.name}".strip("/")
+        return " ".join(filter(None, (self.verb, resource, place)))
+
+
+class Request(NamedTuple):
+    """A request of the operator about the object ``key``, ``seconds`` after the start of the run."""
+
+    seconds: float
+    target: Target
+    key: ObjectKey
+    code: int = 200
+    changed: bool = False
+    """Whether it created, modified or deleted an object."""
+    user: str = ""
+    message: str = ""
+    allows_stale: bool = False
+    """Whether it is a list that a real cluster may serve from an outdated cache."""
+    fault: str = ""
+    """A description of the injected fault that it met, if any."""
+
+    @property
+    def is_write(self) -> bool:
+        """Whether the request tried to change something."""
+        return self.target.verb in WRITE_VERBS
+
+    @property
+    def is_rejected(self) -> bool:
+        """Whether the request failed for a reason that a retry does not remove."""
+        if self.code < 400 or self.fault or not self.target.resource:
+            return False
+        return self.code not in _HARMLESS_CODES or (self.code == 404 and self.target.verb == "create")
+
+    def __str__(self) -> str:
+        text = f"{self.seconds:5.1f}s {self.code} {self.target}"
+        return f"{text}  <- the injected fault" if self.fault else text
+
+
+def rejections(requests: Iterable[Request]) -> dict[Request, int]:
+    """Return the last request for each target that is still being rejected, and in how many seconds it has been.
+
+    A quick series of retries thus counts once, since it may only be waiting for a cache.
+    """
+    latest: dict[Target, Request] = {}
+    seconds: dict[Target, set[int]] = {}
+    for request in requests:
+        if request.is_rejected:
+            latest[request.target] = request
+            seconds.setdefault(request.target, set()).add(int(request.seconds))
+        elif request.target in latest:
+            del latest[request.target]
+            del seconds[request.target]
+    return {request: len(seconds[target]) for target, request in latest.items()}

@@ -1,0 +1,147 @@
+"""`Trace`, the record of what happened in one attempt at a history. It contains observations, and no verdict."""
+
+from __future__ import annotations
+
+import enum
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.explore.traces.histories import History, PlannedHistory
+from crdkit.explore.traces.requests import Request
+
+
+class Phase(enum.Enum):
+    """The part of a history that a step belongs to. It decides what the step is compared with."""
+
+    SCENARIO = "scenario"
+    """A step of the scenario, before anything else has happened."""
+    FAULT = "fault"
+    """A step with the fault, or after it."""
+    DOWN = "down"
+    """A step at the end of which the operator is not running."""
+    EDIT = "edit"
+    UNDO = "undo"
+    DELETION = "deletion"
+    PREVIOUS_RELEASE = "previous release"
+    UPGRADE = "upgrade"
+
+
+class Line(NamedTuple):
+    """A line of the operator's output, ``seconds`` after the start of the run."""
+
+    seconds: float
+    text: str
+
+
+class Failure(NamedTuple):
+    """Why a step could not be completed. ``code`` is the HTTP status if the server rejected the step's request."""
+
+    message: str
+    code: int = 0
+    is_crash: bool = False
+    """Whether the operator has exited."""
+
+
+@dataclass
+class Snapshot:
+    """The objects that have been written since the setup, at one moment."""
+
+    objects: list[JsonObject] = field(default_factory=list)
+    compared: frozenset[ObjectKey] = frozenset()
+    """The objects apart from those that only built-in controllers have derived from others."""
+    deleted: list[ObjectKey] = field(default_factory=list)
+    """Such an object for each time that it has been deleted."""
+    originals: list[JsonObject] = field(default_factory=list)
+    """The objects of the setup that have been written, as they were before."""
+    with_status: frozenset[ObjectKey] = frozenset()
+    """The objects whose status the operator has written."""
+    scripted: frozenset[ObjectKey] = frozenset()
+    """The pods that fail or wait because a rule or an annotation says so."""
+    identifiers: dict[str, str] = field(default_factory=dict)
+    """A placeholder for each UID and IP address in the objects that the cluster has assigned."""
+
+
+@dataclass
+class StepTrace:
+    """What happened in one step. Times are in seconds since the start of the run."""
+
+    title: str
+    phase: Phase
+    index: int
+    """The last step of the scenario that has been performed."""
+    began: float = 0
+    ended: float = 0
+    last_change: float = 0
+    """When an object last changed in more than its timestamps."""
+    snapshot: Snapshot = field(default_factory=Snapshot)
+    """The objects at the end."""
+    requests: list[Request] = field(default_factory=list)
+    """The operator's requests, apart from those about Events and locks."""
+    output: list[Line] = field(default_factory=list)
+    changes: list[tuple[ObjectKey, int]] = field(default_factory=list)
+    """How often each object has changed in more than its timestamps."""
+    unmet: list[str] = field(default_factory=list)
+    """The conditions of the scenario's ``wait`` steps that do not hold."""
+    unusable: list[tuple[ObjectKey, str]] = field(default_factory=list)
+    """After an upgrade, the custom resources that a client cannot read or update, with the reason."""
+    failure: Failure | None = None
+    is_idle: bool = True
+    """Whether the operator had stopped writing and computing."""
+    is_settled: bool = True
+    """Whether the objects had stopped changing."""
+    timed_out: bool = False
+    """Whether the operator was given the whole recovery timeout."""
+
+
+@dataclass
+class Trace:
+    """One attempt at a history."""
+
+    history: History
+    steps: list[StepTrace]
+    start_time: float = 0
+    """The Unix time at which the run began."""
+    fresh: list[StepTrace] = field(default_factory=list)
+    """For an edit, the steps of a second run, which creates the edited sample directly."""
+    is_copy: bool = False
+    """Whether the samples were copied to another namespace. The trace shows their own in its place."""
+    has_fired: bool = False
+    """Whether a request has met the injected fault."""
+    error: str = ""
+    """Why the history could not be tried, if that is not the operator's fault."""
+    locks: list[ObjectKey] = field(default_factory=list)
+    """The Leases and other locks that the operator has written."""
+    gaps: list[str] = field(default_factory=list)
+    """For a reference, what the operator relies on although it is not simulated."""
+    crds: list[JsonObject] = field(default_factory=list)
+    """For a reference, the CRDs of the samples. Snapshots have only a hash of each schema."""
+
+
+class StepOutline(NamedTuple):
+    """The title of a step of the scenario, and its line in the file."""
+
+    title: str
+    line: int = 1
+
+
+@dataclass
+class Exploration:
+    """Everything that verdicts and reports are based on, apart from the user's choice of what to accept."""
+
+    file: str
+    """The scenario, or the first path with manifests."""
+    steps: list[StepOutline]
+    given: frozenset[str] = frozenset()
+    """The scalars in the objects and patches of the scenario's steps, as JSON."""
+    installed: frozenset[ObjectKey] = frozenset()
+    """The objects in the manifests of the releases, each with an empty namespace."""
+    ignore: list[str] = field(default_factory=list)
+    """The scenario's own entries."""
+    only: list[str] = field(default_factory=list)
+    arguments: list[str] = field(default_factory=list)
+    """The arguments of ``crdkit explore`` that a replay needs, up to ``--``."""
+    command: list[str] = field(default_factory=list)
+    plan: list[PlannedHistory] = field(default_factory=list)
+    traces: list[Trace] = field(default_factory=list)

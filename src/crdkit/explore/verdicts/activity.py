@@ -1,0 +1,50 @@
+"""Finds the signs in the requests and the output of a step that an operator is not getting anywhere."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import Final
+
+from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.explore.traces.output import is_panic, logged_errors, summarize
+from crdkit.explore.traces.requests import REPEATS, Target
+from crdkit.explore.traces.trace import StepTrace
+from crdkit.explore.verdicts.differences import Difference, Rule
+
+_HOT_LOOP_RATE: Final = 1.5
+"""Writes of one object per second. A timer rarely fires more than once."""
+_HOT_LOOP_SECONDS: Final = 3.0
+_REST_SECONDS: Final = 1.0
+
+
+def hot_loop(step: StepTrace) -> list[Difference]:
+    """Report a write that the operator repeats rapidly, if it has not come to rest."""
+    if step.is_idle or not step.requests:
+        return []
+    # Requests get their time when a run looks at them, so those that have piled up count once.
+    moments: dict[tuple[ObjectKey, Target], set[float]] = {}
+    for request in step.requests:
+        if request.is_write and request.seconds > step.requests[-1].seconds - _HOT_LOOP_SECONDS:
+            moments.setdefault((request.key, request.target), set()).add(round(request.seconds, 1))
+    for (key, target), times in sorted(moments.items()):
+        if len(times) > _HOT_LOOP_RATE * _HOT_LOOP_SECONDS:
+            return [Difference(Rule.ENDLESS_WRITES, key, f'the operator never stops sending "{target}"')]
+    return []
+
+
+def persistent_errors(step: StepTrace, usual: Collection[str] = ()) -> list[str]:
+    """Return the errors that the operator logs again and again, even at rest. ``usual`` ones are left out."""
+    errors = []
+    for signature, lines in logged_errors(step.output).items():
+        is_repeated = len({int(line.seconds) for line in lines}) >= REPEATS
+        if is_repeated and lines[-1].seconds > step.last_change + _REST_SECONDS and signature not in usual:
+            errors.append(lines[-1].text)
+    return errors
+
+
+def panics(step: StepTrace) -> list[Difference]:
+    """Report the first panic in the operator's output."""
+    for line in step.output:
+        if is_panic(line.text):
+            return [Difference(Rule.CRASH, None, f"the operator panics: {summarize(line.text)}")]
+    return []

@@ -1,0 +1,204 @@
+"""`Comparison`, which sets one step of a trace against what it should equal, and finds all differences."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import cached_property
+from typing import Final
+
+from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.checkers.report.formats import abbreviate
+from crdkit.explore.traces import keys
+from crdkit.explore.traces.fields import format_path, without_times
+from crdkit.explore.traces.histories import Deletion, Edit
+from crdkit.explore.traces.output import is_panic
+from crdkit.explore.traces.requests import REPEATS, rejections
+from crdkit.explore.traces.trace import Failure, Phase, Snapshot, StepTrace, Trace
+from crdkit.explore.verdicts import activity, differences
+from crdkit.explore.verdicts.differences import Difference, Rule
+from crdkit.explore.verdicts.reference import Reference
+from crdkit.explore.verdicts.state import Masks, State
+from crdkit.simulation.objects import controller_of, uid_of
+
+_SIGNS_OF_NO_CREATE: Final = (Rule.MISSING, Rule.NOT_READY)
+_UNREACHABLE_WEBHOOK: Final = "failed calling webhook"
+
+
+class TraceStates:
+    """The states at the end of the steps of a trace, which its comparisons share."""
+
+    def __init__(self, trace: Trace, masks: Masks) -> None:
+        self.trace = trace
+        self.steps = [State(step.snapshot, masks) for step in trace.steps]
+        self.fresh = State(trace.fresh[-1].snapshot if trace.fresh else Snapshot(), masks)
+
+
+class Comparison:
+    """The step at a ``position`` in a trace, and the states by which it is evaluated."""
+
+    def __init__(self, states: TraceStates, position: int, reference: Reference) -> None:
+        self.trace = states.trace
+        self.reference = reference
+        self.position = position
+        self.states = states
+        self.step = self.trace.steps[position]
+        self.actual = states.steps[position]
+        self.previous = states.steps[position - 1] if position else State(Snapshot(), self.actual.masks)
+        """The state of the same run before the step."""
+        self.expected = reference.states[self.step.index]
+        """What a fresh install has."""
+        self.counterpart: State | None = None
+        """If the step is a change by the user, what a fresh install of the input before that change has."""
+        match self.step.phase:
+            case Phase.EDIT:
+                self.expected = states.fresh
+                self.counterpart = self.previous
+            case Phase.UNDO:
+                self.expected = states.steps[position - 2]
+                self.counterpart = states.fresh
+            case Phase.DELETION:
+                self.counterpart = self.expected
+            case Phase.UPGRADE:
+                self.counterpart = self.previous
+
+    @property
+    def is_change(self) -> bool:
+        """Whether the step is an edit, a deletion or an upgrade, which a fresh install has not been through."""
+        return self.counterpart is not None
+
+    @property
+    def sample(self) -> ObjectKey | None:
+        """The custom resource that is edited, if the history is an edit."""
+        return self.trace.history.sample if isinstance(self.trace.history, Edit) else None
+
+    def without_times(self, value: str | None) -> str | None:
+        """Return the value of a field with a placeholder for each time that is not in the past."""
+        return value and without_times(value, self.trace.start_time)
+
+    def is_new_value(self, difference: Difference) -> bool:
+        """Return whether a change has given a field a value that no fresh install has, before or after the change."""
+        if self.counterpart is None or difference.rule is not Rule.DIFFERENT or difference.actual is None:
+            return False
+        other = self.counterpart.value(difference.key, difference.path)
+        return self.without_times(difference.actual) != self.without_times(other)
+
+    @cached_property
+    def differences(self) -> list[Difference]:
+        """All differences of the step, before any exemption."""
+        step = self.step
+        if step.failure:
+            return [failure_difference(step.failure)]
+        if step.phase is Phase.SCENARIO and self.sample:
+            return self._missing_before_edit()
+        found = self._object_differences()
+        found += self._rejected_writes(found)
+        found += activity.hot_loop(step)
+        found += self._panics()
+        found += [Difference(Rule.WAIT, None, f"the wait for {condition} has timed out") for condition in step.unmet]
+        found += [Difference(Rule.UNUSABLE, key, problem) for key, problem in step.unusable]
+        if step.phase is Phase.UPGRADE:
+            found += self._restarted_workloads()
+        return found
+
+    def _object_differences(self) -> list[Difference]:
+        history = self.trace.history
+        is_deletion = isinstance(history, Deletion) and self.step.phase is Phase.DELETION
+        deleted = history.key if isinstance(history, Deletion) and is_deletion else None
+        found = list(differences.object_differences(self.expected, self.actual))
+        if any(difference.place == (Rule.MISSING, deleted, ()) for difference in found):
+            return [Difference(Rule.NOT_RESTORED, deleted, "is not created again")]
+        baseline = self.previous if self.is_change else self.expected
+        found += [
+            difference for difference in differences.recreated(self.actual, baseline) if difference.key != deleted
+        ]
+        found += differences.inconsistencies(self.expected, self.actual)
+        found += differences.unready_workloads(self.expected, self.actual)
+        found += self._regenerated()
+        found += self._unfinished_handlers()
+        return found
+
+    def _unfinished_handlers(self) -> Iterator[Difference]:
+        """Yield the kopf handlers that have failed in this step. kopf keeps the record of one for an undone edit."""
+        for key, handler in sorted(set(self.actual.unfinished_handlers()) - set(self.expected.unfinished_handlers())):
+            path = ("metadata", "annotations", handler)
+            if self.actual.value(key, path) != self.previous.value(key, path):
+                yield Difference(Rule.UNFINISHED, key, f"the kopf handler {handler} has not finished")
+
+    def _regenerated(self) -> list[Difference]:
+        """Return the random values that the step has replaced, unless the scenario asks for that."""
+        states = self.reference.states
+        index = self.step.index
+        intended = set()
+        if not self.is_change and self.position:
+            before = states[self.trace.steps[self.position - 1].index]
+            intended = {found.place for found in differences.regenerated(before, states[index], states[0])}
+        found = differences.regenerated(self.previous, self.actual, states[index])
+        return [difference for difference in found if difference.place not in intended]
+
+    def _missing_before_edit(self) -> list[Difference]:
+        """Return the signs that the samples have not been created as in the reference.
+
+        A copy of them in another namespace can differ in any field, so only the objects' presence is compared.
+        """
+        if not self.position:
+            return []
+        installed = self.reference.states[0].keys
+        namespace = self.sample.namespace if self.sample else ""
+        found = [
+            Difference(Rule.WAIT, None, f"the wait for {condition} has timed out") for condition in self.step.unmet
+        ]
+        for difference in self._object_differences():
+            if difference.key is None or difference.key in installed:
+                continue
+            is_visible = not self.trace.is_copy or difference.key.namespace == namespace
+            if is_visible and difference.rule in (*_SIGNS_OF_NO_CREATE, Rule.UNFINISHED):
+                found.append(difference)
+        return found
+
+    def _rejected_writes(self, found: list[Difference]) -> list[Difference]:
+        """Return the writes that are rejected repeatedly, or while their object is wrong."""
+        wrong = {difference.key for difference in found if not difference.is_in_status}
+        rejected = []
+        for request, seconds in rejections(self.step.requests).items():
+            key = request.key._replace(name=self.actual.masks.stable_name(request.key.name))
+            is_lasting = seconds >= REPEATS or key in wrong
+            if request.is_write and is_lasting and request.target not in self.reference.rejected:
+                detail = f'the server rejects "{request.target}": {request.message}'
+                if request.target.subresource not in ("exec", "portforward", "proxy"):
+                    rejected.append(Difference(Rule.REJECTED_WRITE, key, detail))
+        return rejected
+
+    def _panics(self) -> list[Difference]:
+        steps: list[StepTrace] = [self.step]
+        if self.step.phase is Phase.EDIT:
+            steps += self.trace.fresh
+        return [difference for step in steps for difference in activity.panics(step)][:1]
+
+    def _restarted_workloads(self) -> Iterator[Difference]:
+        """Yield the workloads and bare pods whose running pods have been replaced, with the fields that changed."""
+        remaining = {uid_of(pod) for pod in self.actual.of_kind(keys.POD)}
+        by_uid = {uid_of(obj): obj for obj in self.previous.snapshot.objects}
+        restarted = set()
+        for pod in self.previous.of_kind(keys.POD):
+            if pod["status"]["phase"] == "Running" and uid_of(pod) not in remaining:
+                owner = pod
+                while (parent := by_uid.get(controller_of(owner).get("uid", ""))) and parent["apiVersion"] == "apps/v1":
+                    owner = parent
+                restarted.add(self.actual.masks.stable_key(owner))
+        changes = list(differences.object_differences(self.previous, self.actual))
+        for key in sorted(restarted):
+            paths = [format_path(change.path) for change in changes if change.key == key and "template" in change.path]
+            reason = f", for a change of {abbreviate(paths)}" if paths else ""
+            yield Difference(Rule.RESTARTED, key, f"its pods are restarted{reason}")
+
+
+def failure_difference(failure: Failure) -> Difference:
+    """Return the difference that a step has if it could not be completed."""
+    if failure.is_crash:
+        return Difference(Rule.CRASH, None, failure.message)
+    # kopf's webhooks reject with 500 by default, so the code alone does not show that a webhook is broken.
+    if failure.code >= 500 and (_UNREACHABLE_WEBHOOK in failure.message or is_panic(failure.message)):
+        return Difference(Rule.WEBHOOK_FAILED, None, failure.message)
+    if failure.code:
+        return Difference(Rule.STEP_REJECTED, None, failure.message)
+    return Difference(Rule.STEP_FAILED, None, failure.message)

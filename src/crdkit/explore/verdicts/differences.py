@@ -1,0 +1,200 @@
+"""`Difference`, and the differences between the objects of two runs. Nothing is left out here."""
+
+from __future__ import annotations
+
+import base64
+import enum
+import re
+from collections.abc import Iterator
+from itertools import takewhile, zip_longest
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.explore.traces import keys
+from crdkit.explore.traces.fields import Fields, Path, format_path
+from crdkit.explore.verdicts.state import State
+
+_MAX_VALUE_LENGTH: Final = 120
+_MIN_RANDOM_LENGTH: Final = 8
+"""Shorter values may be equal by chance."""
+_WORD: Final = re.compile(rb"[0-9A-Za-z]{6,}")
+_DELETION_TIMESTAMP: Final = ("metadata", "deletionTimestamp")
+
+
+class Rule(enum.Enum):
+    """The ways in which a run can differ, from likely causes to likely consequences."""
+
+    CRASH = "crash"
+    WEBHOOK_FAILED = "webhook-failed"
+    STEP_FAILED = "step-failed"
+    STEP_REJECTED = "step-rejected"
+    REJECTED_WRITE = "rejected"
+    UNUSABLE = "unusable"
+    NOT_RESTORED = "not-restored"
+    RECREATED = "recreated"
+    TERMINATING = "terminating"
+    MISSING = "missing"
+    EXTRA = "extra"
+    REGENERATED = "regenerated"
+    INCONSISTENT = "inconsistent"
+    DIFFERENT = "different"
+    ENDLESS_WRITES = "endless-writes"
+    RESTARTED = "restarted"
+    NOT_READY = "not-ready"
+    UNFINISHED = "unfinished"
+    WAIT = "wait"
+
+
+class Difference(NamedTuple):
+    """One way in which a run departs from what it is compared with. Without a ``key``, it is about the whole run."""
+
+    rule: Rule
+    key: ObjectKey | None
+    detail: str
+    """This may vary between runs with the same bug."""
+    path: Path = ()
+    expected: str | None = None
+    actual: str | None = None
+    """The values of a field, as JSON."""
+
+    @property
+    def place(self) -> tuple[Rule, ObjectKey | None, Path]:
+        """The parts that are the same in each run with the bug."""
+        return self.rule, self.key, self.path
+
+    @property
+    def subject(self) -> str:
+        """The object, or an empty string."""
+        return keys.describe(self.key) if self.key else ""
+
+    @property
+    def is_in_status(self) -> bool:
+        """Whether it is about a field of a status."""
+        return self.path[:1] == ("status",)
+
+    def is_about(self, *kinds: object) -> bool:
+        """Return whether it is about an object of one of some kinds."""
+        return self.key is not None and self.key.group_kind in kinds
+
+    def __str__(self) -> str:
+        return ": ".join(filter(None, (self.subject, format_path(self.path), self.detail)))
+
+
+def object_differences(expected: State, actual: State) -> Iterator[Difference]:
+    """Yield the missing, extra, terminating and different objects of a run."""
+    for key in sorted(expected.keys | actual.keys | expected.deletions.keys() | actual.deletions.keys()):
+        if key in actual.objects and expected.contents(key) == actual.contents(key):
+            continue
+        pairs = zip_longest(_versions(key, expected, actual), _versions(key, actual, expected))
+        for number, (wanted, found) in enumerate(pairs):
+            if found is None:
+                yield Difference(Rule.MISSING, key, "is missing")
+            elif _DELETION_TIMESTAMP in found and _DELETION_TIMESTAMP not in (wanted or ()):
+                finalizers = found.get(("metadata", "finalizers"), "[]")
+                yield Difference(Rule.TERMINATING, key, f"stays terminating, with the finalizers {finalizers}")
+            elif wanted is None:
+                yield Difference(Rule.EXTRA, key, "exists once too often" if number else "should not exist")
+            else:
+                yield from _field_differences(key, wanted, found)
+
+
+def _versions(key: ObjectKey, state: State, other: State) -> list[Fields]:
+    """Return the fields of the objects with a key. Only the ``other`` run knows one that this run has left alone."""
+    if key in state.objects or key in state.deletions:
+        return state.fields(key)
+    return other.original(key)
+
+
+def _field_differences(key: ObjectKey, wanted: Fields, found: Fields) -> Iterator[Difference]:
+    for path in sorted(wanted.keys() | found.keys()):
+        expected = wanted.get(path)
+        actual = found.get(path)
+        if expected != actual:
+            yield Difference(Rule.DIFFERENT, key, _contrast(actual, expected), path, expected, actual)
+
+
+def _contrast(actual: str | None, expected: str | None) -> str:
+    """Return both values of a field. Of long ones, it shows the part in which they first differ."""
+    pairs = zip(actual or "", expected or "", strict=False)
+    same = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
+    start = same - _MAX_VALUE_LENGTH // 4 if same > _MAX_VALUE_LENGTH // 2 else 0
+    return f"{_excerpt(actual, start)}, expected {_excerpt(expected, start)}"
+
+
+def _excerpt(value: str | None, start: int) -> str:
+    if value is None:
+        return "unset"
+    text = value[start : start + _MAX_VALUE_LENGTH]
+    if start:
+        text = f"…{text}"
+    if len(value) > start + _MAX_VALUE_LENGTH:
+        text += "…"
+    return text
+
+
+def recreated(actual: State, baseline: State) -> Iterator[Difference]:
+    """Yield the objects that exist although they have been deleted more often than in a ``baseline`` that has them."""
+    for key in sorted(actual.deletions - baseline.deletions):
+        if key in actual.objects and key in baseline.objects:
+            yield Difference(Rule.RECREATED, key, "was deleted and created again")
+
+
+def regenerated(before: State, after: State, template: State) -> Iterator[Difference]:
+    """Yield the random values in Secrets that have been lost. ``template`` is another run with such Secrets.
+
+    A value such as a connection string may change, as long as it keeps the part that the other run does not have.
+    """
+    for key, path in sorted(after.masks.values):
+        if key.group_kind != keys.SECRET or path[0] != "data":
+            continue
+        old = before.value(key, path)
+        new = after.value(key, path)
+        if old is None or new is None or old == new:
+            continue
+        random_words = _words(old) - _words(template.value(key, path) or '""')
+        if not random_words or not random_words <= _words(new):
+            yield Difference(Rule.REGENERATED, key, "was generated again", path)
+
+
+def _words(value: str) -> set[bytes]:
+    return set(_WORD.findall(secret_bytes(value)))
+
+
+def secret_bytes(value: str) -> bytes:
+    """Decode a field in the data of a Secret, which is given as JSON."""
+    try:
+        return base64.b64decode(json.decode(value.encode()))
+    except ValueError:  # A random name in it may have been replaced by a pattern.
+        return value.encode()
+
+
+def inconsistencies(expected: State, actual: State) -> Iterator[Difference]:
+    """Yield the copies of a random value that do not agree, although they do in the expected state."""
+    first_copies: dict[str, tuple[str, str]] = {}
+    for key, path in sorted(expected.masks.values):
+        wanted = expected.value(key, path) or ""
+        found = actual.value(key, path)
+        if found is None or len(actual.objects[key]) > 1 or len(wanted) < _MIN_RANDOM_LENGTH:
+            continue
+        value, place = first_copies.setdefault(wanted, (found, f"{keys.describe(key)}: {format_path(path)}"))
+        if found != value:
+            yield Difference(Rule.INCONSISTENT, key, f"differs from {place}", path, value, found)
+
+
+def unready_workloads(expected: State, actual: State) -> Iterator[Difference]:
+    """Yield the workloads that have the expected number of replicas, but fewer ready pods."""
+    for key in sorted(expected.keys & actual.keys):
+        if key.group_kind.group != "apps" or "replicas" not in actual.first(key).get("spec", ()):
+            continue
+        wanted, wanted_replicas = _ready_pods(expected, key)
+        ready, replicas = _ready_pods(actual, key)
+        if ready < wanted and replicas == wanted_replicas:
+            yield Difference(Rule.NOT_READY, key, f"ready pods: {ready}, expected {wanted}")
+
+
+def _ready_pods(state: State, key: ObjectKey) -> tuple[int, int]:
+    """Return the number of ready and of desired pods of the workloads with a key."""
+    workloads = state.objects[key]
+    ready = sum(workload["status"].get("readyReplicas", 0) for workload in workloads)
+    return ready, sum(workload["spec"]["replicas"] for workload in workloads)

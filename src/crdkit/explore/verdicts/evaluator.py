@@ -1,0 +1,269 @@
+"""`Evaluator`, which evaluates the traces of an exploration together, and groups their failures into findings."""
+
+from __future__ import annotations
+
+import enum
+from dataclasses import dataclass, field
+from typing import Final
+
+from crdkit.explore.scenario import ExploreError
+from crdkit.explore.traces.histories import Edit, History, InjectedFault, LongReference, ReferenceRun
+from crdkit.explore.traces.ignore import Ignore
+from crdkit.explore.traces.trace import Exploration, Trace
+from crdkit.explore.verdicts import activity, causes, soundness
+from crdkit.explore.verdicts.causes import Cause, Severity
+from crdkit.explore.verdicts.comparison import Comparison, TraceStates
+from crdkit.explore.verdicts.differences import Difference
+from crdkit.explore.verdicts.reference import Reference, learn_masks
+from crdkit.explore.verdicts.state import Masks
+from crdkit.explore.verdicts.verdict import Policy, StepVerdict, Verdict, evaluate
+
+MAX_ATTEMPTS: Final = 3
+"""How often one history is tried: once, and then in up to two reruns."""
+
+
+class Status(enum.StrEnum):
+    """The outcome of a history."""
+
+    FAILED = "failed"
+    PASSED = "passed"
+    INCONCLUSIVE = "inconclusive"
+    NOT_TRIED = "not tried"
+    ACCEPTED = "accepted"
+    """The user ignores the history, or a baseline has its differences."""
+
+
+@dataclass
+class Result:
+    """The outcome of all attempts at a history. ``verdict`` is that of the attempt which decides it."""
+
+    history: History
+    status: Status
+    verdict: Verdict | None = None
+    step: StepVerdict | None = None
+    """The step that has failed or is inconclusive."""
+    reason: str = ""
+    """Why the history is inconclusive."""
+
+    @property
+    def differences(self) -> list[Difference]:
+        """The differences that no exemption has removed."""
+        return self.step.differences if self.step else []
+
+    @property
+    def exempted(self) -> list[tuple[str, Difference]]:
+        """The other differences, each after the name of its exemption."""
+        steps = self.verdict.steps if self.verdict else []
+        return [entry for step in steps for entry in step.exempted]
+
+
+@dataclass
+class Suspect:
+    """The histories that have failed for the same cause. It becomes a finding once it `is_confirmed`."""
+
+    cause: Cause
+    attempts: dict[str, list[Verdict]] = field(default_factory=dict)
+    """All attempts at each history, by its ID. The first has this cause."""
+    has_long_reference: bool = False
+
+    @property
+    def first(self) -> Verdict:
+        """The attempt that shows the cause best: one that has recurred, if possible after the whole timeout."""
+        best = max(self.attempts.values(), key=lambda own: (self.recurrences(own) > 0, _has_timed_out(own[0])))
+        return best[0]
+
+    @property
+    def failure(self) -> StepVerdict:
+        """The step in which that attempt has failed."""
+        assert self.first.failure is not None
+        return self.first.failure
+
+    @property
+    def is_lasting(self) -> bool:
+        """Whether waiting is known not to help."""
+        verdicts = [verdict for own in self.attempts.values() for verdict in own if self.cause.overlaps(verdict.cause)]
+        return not self.cause.can_recover or any(map(_has_timed_out, verdicts))
+
+    @property
+    def has_recurred(self) -> bool:
+        """Whether it has recurred in a rerun or, as a race often does, after another fault."""
+        if isinstance(self.first.trace.history, InjectedFault) and len(self.attempts) > 1:
+            return True
+        return any(map(self.recurrences, self.attempts.values()))
+
+    @property
+    def is_confirmed(self) -> bool:
+        """Whether it lasts, recurs, and is not something that the operator does by itself in time."""
+        return self.is_lasting and self.has_recurred and (self.has_long_reference or not self.cause.can_recover)
+
+    def recurrences(self, attempts: list[Verdict]) -> int:
+        """Return the number of reruns of one history that have failed in the same way."""
+        return sum(self.cause.overlaps(verdict.cause) for verdict in attempts[1:])
+
+
+class Evaluator:
+    """Evaluates an exploration, to which `add` appends traces. ``disabled`` names the exemptions to turn off."""
+
+    def __init__(self, exploration: Exploration, ignore: list[str], disabled: frozenset[str] = frozenset()) -> None:
+        self.exploration = exploration
+        self.policy = Policy(Ignore([*exploration.ignore, *ignore]), disabled, exploration.given, exploration.installed)
+        self._reference: Reference | None = None
+        self._traces: dict[str, list[Trace]] = {}
+        self._verdicts: dict[str, list[Verdict]] = {}
+        self.revision = 0
+        """A number that changes whenever earlier verdicts may have."""
+        for trace in exploration.traces:
+            self._traces.setdefault(trace.history.id, []).append(trace)
+
+    @property
+    def reference(self) -> Reference:
+        """What the references have shown. They must have been added. Raises `ExploreError` if they are unsound."""
+        if self._reference is None:
+            traces = [trace for trace in self.exploration.traces if isinstance(trace.history, ReferenceRun)]
+            if not traces:
+                raise ExploreError("there is no reference run")
+            for trace in traces:
+                self.check_reference(trace)
+            self._reference = Reference(sorted(traces, key=lambda trace: trace.history.id), self.policy.ignore)
+            for trace in self.exploration.traces:
+                self.learn_from(trace)
+        return self._reference
+
+    def check_reference(self, trace: Trace) -> None:
+        """Raise `ExploreError` if the finished trace of a reference run is unsound."""
+        if trace.error:
+            raise ExploreError(trace.error)
+        for step in trace.steps:
+            if problem := soundness.problem_of(trace, step, self.policy.ignore):
+                raise ExploreError(soundness.explain(problem.description, trace.steps))
+
+    def add(self, trace: Trace) -> None:
+        """Add a finished trace."""
+        self.exploration.traces.append(trace)
+        self._traces.setdefault(trace.history.id, []).append(trace)
+        self._verdicts.pop(trace.history.id, None)
+        if self._reference is not None:
+            self.learn_from(trace)
+
+    def learn_from(self, trace: Trace) -> None:
+        """Take in what a trace shows about the operator in general. Only a long reference must be finished."""
+        has_learned = self.reference.note_condition_logs(trace)
+        if isinstance(trace.history, LongReference):
+            self.reference.add_long(trace, trace.history)
+            has_learned = True
+        if has_learned:
+            self.revision += 1
+            self._verdicts = {
+                history_id: verdicts
+                for history_id, verdicts in self._verdicts.items()
+                if not any(step.differences for verdict in verdicts for step in verdict.steps)
+            }
+
+    def evaluate(self, trace: Trace) -> Verdict:
+        """Evaluate a trace, which may be unfinished, in the light of the other attempts at its history."""
+        return evaluate(trace, self.reference, self.policy, self._masks(trace))
+
+    def verdicts(self, history_id: str) -> list[Verdict]:
+        """Return the verdict on each finished attempt at a history."""
+        if history_id not in self._verdicts:
+            self._verdicts[history_id] = list(map(self.evaluate, self._traces.get(history_id, ())))
+        return self._verdicts[history_id]
+
+    def suspects(self) -> list[Suspect]:
+        """Return the failures of the planned histories, grouped by their cause."""
+        suspects: dict[Cause, Suspect] = {}
+        for history in self.exploration.plan:
+            verdicts = self.verdicts(history.id)
+            failed = [index for index, verdict in enumerate(verdicts) if verdict.failure]
+            if not failed or self.policy.ignore.matches_history(history.id):
+                continue
+            first = verdicts[failed[0]]
+            assert first.cause is not None
+            assert first.failure is not None
+            suspect = suspects.setdefault(first.cause, Suspect(first.cause))
+            suspect.attempts[history.id] = [first, *(verdict for verdict in verdicts if verdict is not first)]
+            if first.failure.step.index in self.reference.long_steps:
+                suspect.has_long_reference = True
+        return list(suspects.values())
+
+    def findings(self) -> list[Suspect]:
+        """Return the confirmed suspects, the bugs first."""
+        confirmed = [*self._hot_loop(), *(suspect for suspect in self.suspects() if suspect.is_confirmed)]
+        return sorted(confirmed, key=lambda suspect: suspect.failure.severity is not Severity.BUG)
+
+    def results(self) -> list[Result]:
+        """Return the outcome of each planned history, after that of a reference with a finding."""
+        results = [
+            Result(found.first.trace.history, Status.FAILED, found.first, found.failure) for found in self._hot_loop()
+        ]
+        suspects = {history_id: suspect for suspect in self.suspects() for history_id in suspect.attempts}
+        for history in self.exploration.plan:
+            if self.policy.ignore.matches_history(history.id):
+                results.append(Result(history, Status.ACCEPTED))
+            elif history.id in suspects:
+                results.append(_result_of_suspect(history, suspects[history.id]))
+            else:
+                results.append(_result_without_failure(history, self.verdicts(history.id)))
+        return results
+
+    def _masks(self, trace: Trace) -> Masks:
+        """Return the reference's masks, and for an edit also what varies between its fresh creates."""
+        if not isinstance(trace.history, Edit):
+            return self.reference.masks
+        others = [other for other in self._traces.get(trace.history.id, ()) if other is not trace]
+        alike = [other for other in (trace, *others) if other.is_copy == trace.is_copy]
+        runs = [other.fresh[-1:] for other in alike if other.fresh and not other.fresh[-1].failure]
+        return learn_masks(self.reference.masks, runs) if len(runs) > 1 else self.reference.masks
+
+    def _hot_loop(self) -> list[Suspect]:
+        """Return a finding if the operator never stops writing even in the references."""
+        verdicts = []
+        for trace in self.reference.traces:
+            for position, step in enumerate(trace.steps):
+                found = [
+                    loop for loop in activity.hot_loop(step) if loop.key and not self.policy.ignore.matches(loop.key)
+                ]
+                if found and step.timed_out:
+                    comparison = Comparison(TraceStates(trace, self.reference.masks), position, self.reference)
+                    verdicts.append(
+                        Verdict(trace, [StepVerdict(step, found, title=causes.title_of(found[0], comparison))])
+                    )
+                    break
+        if len(verdicts) < 2 or verdicts[0].cause is None:
+            return []
+        return [Suspect(verdicts[0].cause, {verdicts[0].trace.history.id: verdicts}, has_long_reference=True)]
+
+
+def _has_timed_out(verdict: Verdict) -> bool:
+    return verdict.failure is not None and verdict.failure.step.timed_out
+
+
+def _result_of_suspect(history: History, suspect: Suspect) -> Result:
+    first, *others = suspect.attempts[history.id]
+    is_own_failure_proven = _has_timed_out(first) or not suspect.cause.can_recover
+    passed = [verdict for verdict in others if not (verdict.failure or verdict.doubt or verdict.incomplete)]
+    if passed and not is_own_failure_proven:
+        return Result(history, Status.PASSED, passed[0])  # The first attempt did not wait long enough.
+    if suspect.is_confirmed:
+        return Result(history, Status.FAILED, first, first.failure)
+    if not suspect.is_lasting:
+        reason = "the operator was not given the whole recovery timeout"
+    elif suspect.has_recurred:
+        reason = "there is no reference of equal length"
+    elif any(len(attempts) > 1 for attempts in suspect.attempts.values()):
+        reason = "the differences did not recur"
+    else:
+        reason = "the history was not rerun"
+    return Result(history, Status.INCONCLUSIVE, first, first.failure, reason)
+
+
+def _result_without_failure(history: History, verdicts: list[Verdict]) -> Result:
+    if not verdicts:
+        return Result(history, Status.NOT_TRIED)
+    for verdict in verdicts:
+        if not (verdict.doubt or verdict.incomplete):
+            return Result(history, Status.PASSED, verdict)
+    verdict = verdicts[-1]
+    if verdict.doubt:
+        return Result(history, Status.INCONCLUSIVE, verdict, verdict.doubt, verdict.doubt.inconclusive)
+    return Result(history, Status.INCONCLUSIVE, verdict, reason=verdict.incomplete)

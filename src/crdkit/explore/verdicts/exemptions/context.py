@@ -1,0 +1,25 @@
+"""`Context`, the evidence by which an exemption decides."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.explore.traces.ignore import Ignore
+from crdkit.explore.verdicts.comparison import Comparison
+from crdkit.explore.verdicts.differences import Difference
+
+
+@dataclass(frozen=True)
+class Context:
+    """A comparison, and what the user has said."""
+
+    comparison: Comparison
+    ignore: Ignore
+    given: frozenset[str]
+    """The scalars that the user has set, in the scenario or by the edit, as JSON."""
+    installed: frozenset[ObjectKey]
+    """The objects in the manifests of the releases, each with an empty namespace."""
+    remaining: Sequence[Difference] = ()
+    """For an exemption that makes a step inconclusive, the differences that no other has exempted."""

@@ -1,0 +1,142 @@
+"""The exemptions for whole objects that may stay, go or be replaced."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from crdkit.apimachinery.meta.quantity import parse_quantity
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.manifests.identity import GroupKind
+from crdkit.explore.traces import keys
+from crdkit.explore.traces.histories import Deletion
+from crdkit.explore.traces.trace import Phase
+from crdkit.explore.verdicts.differences import Difference, Rule
+from crdkit.explore.verdicts.exemptions.context import Context
+from crdkit.simulation.objects import is_true
+
+WITH_DATA: Final = (keys.CLAIM, keys.VOLUME, keys.NAMESPACE)
+"""The kinds whose deletion loses data. That of a Secret shows in its values."""
+_KEPT: Final = (
+    keys.CLAIM,
+    keys.VOLUME,
+    keys.SECRET,
+    GroupKind("cert-manager.io", "Certificate"),
+    GroupKind("cert-manager.io", "CertificateRequest"),
+    GroupKind("cert-manager.io", "Issuer"),
+)
+_REQUESTED_SIZE: Final = ("spec", "resources", "requests", "storage")
+
+
+def is_rejected_change(difference: Difference, context: Context) -> bool:
+    """Return whether the server or a webhook has rejected an edit or a deletion."""
+    phase = context.comparison.step.phase
+    return difference.rule is Rule.STEP_REJECTED and phase in (Phase.EDIT, Phase.UNDO, Phase.DELETION)
+
+
+def is_revision_history(difference: Difference, context: Context) -> bool:
+    """Return whether ControllerRevisions differ, while the run has at least one."""
+    return difference.is_about(keys.REVISION) and bool(context.comparison.actual.of_kind(keys.REVISION))
+
+
+def is_kept_data(difference: Difference, context: Context) -> bool:
+    """Return whether an object with data or credentials is left after a change."""
+    if difference.rule is not Rule.EXTRA or difference.key is None:
+        return False
+    comparison = context.comparison
+    is_duplicate = difference.key in comparison.expected.objects and not difference.is_about(keys.CLAIM, keys.VOLUME)
+    return comparison.is_change and difference.is_about(*_KEPT) and not is_duplicate
+
+
+def is_finished_job(difference: Difference, context: Context) -> bool:
+    """Return whether a Job that has finished is left, or has not been run again, after a change."""
+    comparison = context.comparison
+    if not (comparison.is_change and difference.is_about(keys.JOB)) or difference.key is None:
+        return False
+    if difference.rule not in (Rule.EXTRA, Rule.DIFFERENT):
+        return False
+    return all(map(_has_finished, comparison.actual.objects.get(difference.key, ())))
+
+
+def _has_finished(job: JsonObject) -> bool:
+    return is_true(job["status"], "Complete") or is_true(job["status"], "Failed")
+
+
+def is_replaced_object(difference: Difference, context: Context) -> bool:
+    """Return whether an object without data has been replaced after a change."""
+    return difference.rule is Rule.RECREATED and context.comparison.is_change and not difference.is_about(*WITH_DATA)
+
+
+def is_immutable_claim_template(difference: Difference, context: Context) -> bool:
+    """Return whether the size in a claim template differs, while claims exist and none of them is too small."""
+    if "volumeClaimTemplates" not in difference.path or difference.path[-4:] != _REQUESTED_SIZE:
+        return False
+    comparison = context.comparison
+    if not (comparison.is_change and difference.expected and difference.actual):
+        return False
+    for other in comparison.differences:
+        if other.is_about(keys.CLAIM) and other.path == _REQUESTED_SIZE and not _is_larger(other):
+            return False
+    return bool(comparison.actual.of_kind(keys.CLAIM))
+
+
+def is_claim_that_cannot_shrink(difference: Difference, context: Context) -> bool:
+    """Return whether a difference is due to a claim that has kept a size which is larger than the expected one."""
+    comparison = context.comparison
+    if not (comparison.is_change and difference.is_about(keys.CLAIM, keys.VOLUME)):
+        return False
+    if difference.rule is Rule.REJECTED_WRITE:
+        sizes = [other for other in comparison.differences if other.key == difference.key]
+        return any(other.path == _REQUESTED_SIZE and _is_larger(other) for other in sizes)
+    is_kept = comparison.previous.value(difference.key, difference.path) == difference.actual
+    return difference.path[-1:] == ("storage",) and is_kept and _is_larger(difference)
+
+
+def _is_larger(difference: Difference) -> bool:
+    if difference.actual is None or difference.expected is None:
+        return False
+    actual, expected = (parse_quantity(value.strip('"')) for value in (difference.actual, difference.expected))
+    return actual.compare(expected) > 0
+
+
+def is_after_deleted_secret(difference: Difference, context: Context) -> bool:
+    """Return whether random values have changed after the deletion of a Secret with such values."""
+    comparison = context.comparison
+    history = comparison.trace.history
+    if not isinstance(history, Deletion) or difference.rule not in (Rule.REGENERATED, Rule.INCONSISTENT):
+        return False
+    is_random = any(key == history.key for key, _ in comparison.actual.masks.values)
+    return history.key.group_kind == keys.SECRET and is_random
+
+
+def is_skipped_work(difference: Difference, context: Context) -> bool:
+    """Return whether a missing object is only a leftover of work that the operator has skipped while it was down.
+
+    That is a claim, or an object without an owner that the reference keeps after the deletion of a sample.
+    """
+    comparison = context.comparison
+    skipped = next((step.index for step in comparison.trace.steps if step.phase is Phase.DOWN), 0)
+    if difference.rule is not Rule.MISSING or not skipped:
+        return False
+    earlier, before, after = comparison.reference.states[skipped - 1 : skipped + 2]
+    if difference.key not in before.keys - earlier.keys:
+        return False
+    if difference.is_about(keys.CLAIM):
+        return True
+    deleted = [before.first(key) for key in before.keys if key not in after.objects]
+    return not _has_owner(after.first(difference.key)) and not all(map(_has_owner, deleted))
+
+
+def _has_owner(obj: JsonObject) -> bool:
+    return "ownerReferences" in obj.get("metadata", ())
+
+
+def is_installed_manifest(difference: Difference, context: Context) -> bool:
+    """Return whether, after an upgrade, an object from the manifests differs that the operator has not written."""
+    comparison = context.comparison
+    if comparison.step.phase is not Phase.UPGRADE or difference.key is None or difference.rule is Rule.UNUSABLE:
+        return False
+    if difference.key._replace(namespace="") not in context.installed:
+        return False
+    requests = [request for step in comparison.trace.steps for request in step.requests]
+    is_written = any(request.key == difference.key and (request.changed or request.is_rejected) for request in requests)
+    return difference.rule is Rule.RESTARTED or not is_written

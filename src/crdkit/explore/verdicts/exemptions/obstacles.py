@@ -1,0 +1,184 @@
+"""The exemptions that make a step inconclusive, since something keeps it from being compared.
+
+Each function returns the evidence, or an empty string if the exemption does not apply.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import string_at
+from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.explore.traces import keys
+from crdkit.explore.traces.fields import format_path
+from crdkit.explore.traces.keys import describe, key_of
+from crdkit.explore.traces.output import logged_errors, summarize
+from crdkit.explore.traces.requests import rejections
+from crdkit.explore.traces.trace import Phase
+from crdkit.explore.verdicts.activity import persistent_errors
+from crdkit.explore.verdicts.comparison import Comparison
+from crdkit.explore.verdicts.differences import Difference, Rule
+from crdkit.explore.verdicts.exemptions.context import Context
+from crdkit.explore.verdicts.state import State
+from crdkit.simulation.objects import controller_of, labels_of
+
+_READY: Final = ("status", "conditions", "[Ready]", "status")
+_STREAMS: Final = ("exec", "portforward", "proxy")
+_NETWORK_ERRORS: Final = (
+    "dial tcp",
+    "dial udp",
+    "failure in name resolution",
+    "Name or service not known",
+    "Cannot connect to",
+    "Connection refused",
+)
+"""How Go, the C library and aiohttp say that a connection could not be made."""
+_ALWAYS_COUNTED: Final = (Rule.CRASH, Rule.WEBHOOK_FAILED)
+
+
+def failing_fresh_create(context: Context) -> str:
+    """Return why the operator cannot create the edited sample even from scratch."""
+    comparison = context.comparison
+    if comparison.step.phase is not Phase.EDIT or _has(context, *_ALWAYS_COUNTED):
+        return ""
+    fresh = comparison.states.fresh
+    steps = comparison.trace.fresh[1:]
+    requests = [request for step in steps for request in step.requests]
+    lacks_objects = bool(comparison.previous.keys - fresh.keys)
+    for request in rejections(requests):
+        if (
+            request.is_write
+            and request.target not in comparison.reference.rejected
+            and request.key not in fresh.objects
+        ):
+            return f'the server rejects "{request.target}": {request.message}'
+    for _, handler in fresh.unfinished_handlers():
+        return f"the kopf handler {handler} fails"
+    if lacks_objects and not any(request.code == 201 for request in requests):
+        return "it creates nothing"
+    if lacks_objects and (
+        comparison.previous.value(comparison.sample, _READY),
+        fresh.value(comparison.sample, _READY),
+    ) == (
+        '"True"',
+        '"False"',
+    ):
+        return "it lacks objects, and its condition Ready is False"
+    if lacks_objects and _has_long_reference(comparison):
+        for error in persistent_errors(steps[-1], comparison.reference.errors):
+            return f"it keeps logging {summarize(error)}"
+    return ""
+
+
+def blocked_rollout(context: Context) -> str:
+    """Return the pod that cannot start because of the edit, and so holds up the operator or a rolling update."""
+    comparison = context.comparison
+    if comparison.step.phase not in (Phase.EDIT, Phase.UNDO) or _has(context, *_ALWAYS_COUNTED, Rule.REJECTED_WRITE):
+        return ""
+    usual = len(_stuck_pods(comparison.reference.states[comparison.step.index]))
+    in_fresh = _stuck_pods(comparison.states.fresh)
+    if len(in_fresh) <= usual:
+        return ""
+    if comparison.step.phase is Phase.UNDO:
+        for pod in comparison.actual.pending_pods():
+            if _awaits_manual_deletion(pod, context):
+                return f"Kubernetes does not replace {describe(key_of(pod))}, which never started"
+        return ""
+    in_run = _stuck_pods(comparison.actual)
+    if len(in_run) > usual:
+        return in_run[0]
+    # The edit has not reached a pod. That counts, unless only the fresh create is held up.
+    if all(difference.rule is Rule.EXTRA or difference.is_in_status for difference in context.remaining):
+        return f"in the fresh create, {in_fresh[0]}"
+    return ""
+
+
+def _stuck_pods(state: State) -> list[str]:
+    """Describe the pods that have not started, and the workloads that have not been able to create all of theirs."""
+    descriptions = [f"{describe(key_of(pod))} cannot start" for pod in state.pending_pods()]
+    for key in sorted(state.keys):
+        workload = state.first(key)
+        if key.group_kind.group != "apps" or "replicas" not in workload.get("spec", ()):
+            continue
+        if workload["status"].get("replicas", 0) < workload["spec"]["replicas"]:
+            descriptions.append(f"{describe(key)} lacks pods")
+    return descriptions
+
+
+def _awaits_manual_deletion(pod: JsonObject, context: Context) -> bool:
+    """Return whether a pod has an old revision of a StatefulSet whose template has been restored.
+
+    See "Forced rollback" on the page "StatefulSets" of the Kubernetes documentation.
+    """
+    key = ObjectKey(keys.STATEFUL_SET, key_of(pod).namespace, controller_of(pod).get("name", ""))
+    stateful_set = context.comparison.actual.first(key)
+    if string_at(stateful_set, "spec", "updateStrategy", "type") != "RollingUpdate":
+        return False
+    is_restored = not any(difference.key == key and "template" in difference.path for difference in context.remaining)
+    revision = labels_of(pod).get("controller-revision-hash")
+    return is_restored and revision != string_at(stateful_set, "status", "updateRevision")
+
+
+def needed_application(context: Context) -> str:
+    """Return the operator's failure to reach a pod, of a sort that no fresh install has in the same time."""
+    comparison = context.comparison
+    if not comparison.is_change or _has(context, *_ALWAYS_COUNTED, Rule.REJECTED_WRITE, Rule.NOT_RESTORED):
+        return ""
+    for request in rejections(comparison.step.requests):
+        if request.target.subresource in _STREAMS and request.target not in comparison.reference.rejected:
+            return f'"{request.target}" fails: {request.message}'
+    if not _has_long_reference(comparison):
+        return ""
+    usual = set(comparison.reference.errors)
+    for step in comparison.trace.fresh:
+        usual.update(logged_errors(step.output))
+    for error in persistent_errors(comparison.step, usual):
+        if any(text in error for text in _NETWORK_ERRORS):
+            return summarize(error)
+    return ""
+
+
+def declined_in_status(context: Context) -> str:
+    """Return the field in which the operator reports on an edit that it leaves undone, until the edit is undone."""
+    comparison = context.comparison
+    if comparison.step.phase is not Phase.EDIT or comparison.trace.steps[-1].phase is not Phase.UNDO:
+        return ""
+    if _has(context, *_ALWAYS_COUNTED):
+        return ""
+    writes = [request for request in comparison.step.requests if request.is_write and request.key != comparison.sample]
+    wrong = {difference.key for difference in context.remaining} - {comparison.sample}
+    if not wrong or any(request.changed or request.is_rejected for request in writes):
+        return ""
+    for difference in comparison.differences:
+        if difference.key == comparison.sample and _is_report(difference, comparison):
+            return f"{format_path(difference.path)} is {difference.actual}"
+    return ""
+
+
+def _is_report(difference: Difference, comparison: Comparison) -> bool:
+    """Return whether a text in the status is unlike any fresh install's, and goes away when the edit is undone."""
+    is_text = (difference.actual or "").startswith('"') and difference.path[-1:] != ("observedGeneration",)
+    if not (difference.is_in_status and is_text and comparison.is_new_value(difference)):
+        return False
+    before = comparison.previous.value(difference.key, difference.path)
+    return comparison.states.steps[-1].value(difference.key, difference.path) == before
+
+
+def rewritten_spec(context: Context) -> str:
+    """Return a field of the sample's spec that the operator or a webhook has written differently in the two runs."""
+    if _has(context, *_ALWAYS_COUNTED, Rule.REJECTED_WRITE):
+        return ""
+    for difference in context.remaining:
+        if difference.key == context.comparison.sample and difference.path[:1] == ("spec",):
+            return f"{format_path(difference.path)}: {difference.detail}"
+    return ""
+
+
+def _has(context: Context, *rules: Rule) -> bool:
+    return any(difference.rule in rules for difference in context.remaining)
+
+
+def _has_long_reference(comparison: Comparison) -> bool:
+    """Return whether it is known which errors the operator logs in time even without a change."""
+    return comparison.step.index in comparison.reference.long_steps

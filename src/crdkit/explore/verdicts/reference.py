@@ -1,0 +1,101 @@
+"""`Reference`, which has what the runs without any fault or edit have shown."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from crdkit.apimachinery.meta.values import items_at
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
+from crdkit.explore.scenario import ExploreError
+from crdkit.explore.traces.fields import Path
+from crdkit.explore.traces.histories import LongReference
+from crdkit.explore.traces.ignore import Ignore
+from crdkit.explore.traces.keys import describe, key_of
+from crdkit.explore.traces.output import logged_errors
+from crdkit.explore.traces.requests import Target, rejections
+from crdkit.explore.traces.trace import StepTrace, Trace
+from crdkit.explore.verdicts import activity, soundness
+from crdkit.explore.verdicts.differences import Rule, object_differences
+from crdkit.explore.verdicts.state import Masks, State
+
+
+class Reference:
+    """The states after each step, and what is usual for the operator. Raises `ExploreError` if the runs are unsound."""
+
+    def __init__(self, traces: Sequence[Trace], ignore: Ignore) -> None:
+        self.traces = traces
+        self.masks = learn_masks(Masks(), [trace.steps for trace in traces])
+        self.states = [self._agreed_state(index, ignore) for index in range(len(traces[0].steps))]
+        """The state after each step of the scenario."""
+        if not any(request.changed for step in traces[0].steps[1:] for request in step.requests):
+            message = "the operator changed nothing in response to the steps"
+            raise ExploreError(soundness.explain(message, traces[0].steps))
+        self.errors: set[str] = set()
+        """The signatures of the errors that the operator logs."""
+        self.rejected: set[Target] = set()
+        """The requests that the server rejects."""
+        self.places: set[tuple[Rule, ObjectKey | None, Path]] = set()
+        """The places of the differences that a reference has too, such as those that come with time."""
+        self.long_steps: set[int] = set()
+        """The steps for which there is a long reference."""
+        self.condition_logs: set[GroupKind] = set()
+        """The kinds whose conditions are a log, as shown by one type of condition that is listed twice."""
+        for trace in traces:
+            self._note_usual(trace)
+
+    def add_long(self, trace: Trace, history: LongReference) -> None:
+        """Take in a reference with a long wait."""
+        self.long_steps.add(history.step)
+        self._note_usual(trace)
+        for step in trace.steps:
+            if not step.failure:
+                found = object_differences(self.states[step.index], State(step.snapshot, self.masks))
+                self.places.update(difference.place for difference in found)
+
+    def note_condition_logs(self, trace: Trace) -> bool:
+        """Look for conditions that are kept as a log in any trace. Return whether another kind has them."""
+        known = len(self.condition_logs)
+        for step in (*trace.steps, *trace.fresh):
+            for obj in step.snapshot.objects:
+                conditions = [item for item in items_at(obj, "status", "conditions") if isinstance(item, dict)]
+                if len({str(condition.get("type")) for condition in conditions}) < len(conditions):
+                    self.condition_logs.add(key_of(obj).group_kind)
+        return len(self.condition_logs) > known
+
+    def fullest_step(self) -> int:
+        """Return the first step after which the most objects exist."""
+        return max(range(len(self.states)), key=lambda index: len(self.states[index].keys))
+
+    def _note_usual(self, trace: Trace) -> None:
+        self.note_condition_logs(trace)
+        for step in trace.steps:
+            self.errors.update(logged_errors(step.output))
+            self.rejected.update(request.target for request in rejections(step.requests))
+            self.places.update(difference.place for difference in activity.hot_loop(step))
+
+    def _agreed_state(self, index: int, ignore: Ignore) -> State:
+        states = [State(trace.steps[index].snapshot, self.masks) for trace in self.traces]
+        originals = {key_of(obj) for state in states for obj in state.snapshot.originals}
+        disputed = []
+        for key in sorted({key for state in states for key in state.keys} - originals):
+            if len({len(state.objects.get(key, ())) for state in states}) > 1 and not ignore.matches(key):
+                disputed.append(describe(key))
+        if disputed:
+            title = self.traces[0].steps[index].title
+            message = f"after {title}, only some reference runs have {', '.join(disputed)}. Add a wait, or ignore them."
+            raise ExploreError(soundness.explain(message, self.traces[0].steps))
+        for state in states[1:]:
+            states[0].deletions |= state.deletions
+        return states[0]
+
+
+def learn_masks(masks: Masks, runs: Sequence[Sequence[StepTrace]]) -> Masks:
+    """Add the names and fields that vary between some runs of the same steps."""
+    names = []
+    for steps in runs:
+        written = {key for step in steps for key in (*step.snapshot.compared, *step.snapshot.deleted)}
+        names.append({key.name for key in written})
+    masks = masks.with_names(names)
+    for steps in zip(*runs, strict=False):
+        masks = masks.with_fields([step.snapshot for step in steps])
+    return masks

@@ -1,0 +1,209 @@
+"""`State`, the objects of a snapshot in a form that two runs can share, and `Masks`, which says what is random."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from itertools import zip_longest
+from typing import Final
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import items_at
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
+from crdkit.explore.traces import keys
+from crdkit.explore.traces.fields import IDENTIFIER, Fields, Path, flatten, without_bookkeeping
+from crdkit.explore.traces.keys import key_of
+from crdkit.explore.traces.trace import Snapshot
+from crdkit.simulation.objects import annotations_of
+
+CURRENT_GENERATION: Final = "<current generation>"
+OLD_GENERATION: Final = "<old generation>"
+_WITH_CONTROLLER: Final = (GroupKind("", "Node"), keys.CRD, GroupKind("policy", "PodDisruptionBudget"))
+_TOKEN_VOLUME: Final = re.compile(r"kube-api-access-\w{5}")
+_KOPF_PROGRESS: Final = '"success":false,"failure":false'
+_MAX_GENERATED_PREFIX: Final = 58
+_GENERATED_LENGTH: Final = 5
+
+
+@dataclass(frozen=True)
+class Masks:
+    """The names and fields that vary between runs with the same input."""
+
+    fixed_names: frozenset[str] = frozenset()
+    prefixes: frozenset[str] = frozenset()
+    """The beginnings of random names. They do not apply to ``fixed_names``."""
+    values: frozenset[tuple[ObjectKey, Path]] = frozenset()
+    """The fields that always exist, with different values."""
+    subtrees: frozenset[tuple[ObjectKey, Path]] = frozenset()
+    """The fields that do not always exist, and the maps with random keys."""
+
+    def stable_name(self, name: str) -> str:
+        """Return the name of an object, or a pattern such as ``web-*`` if the name is random."""
+        prefixes = [prefix for prefix in self.prefixes if name.startswith(prefix)]
+        if name in self.fixed_names or not prefixes:
+            return name
+        return f"{max(prefixes, key=len)}*"
+
+    def stable_key(self, obj: JsonObject) -> ObjectKey:
+        """Return the key of an object with its `stable_name`. The object may also have a generateName."""
+        key = key_of(obj)
+        prefix = obj["metadata"].get("generateName", "")
+        is_generated = len(key.name) == len(prefix[:_MAX_GENERATED_PREFIX]) + _GENERATED_LENGTH
+        if prefix and is_generated and key.name not in self.fixed_names:
+            return key._replace(name=f"{prefix}*")
+        return key._replace(name=self.stable_name(key.name))
+
+    def with_names(self, runs: Sequence[set[str]]) -> Masks:
+        """Add the random names, given the names of all objects that each of some runs has written."""
+        fixed = set.intersection(*runs)
+        everything = set.union(*runs)
+        candidates = [{_shared_prefix(name, everything - run) for name in run - fixed} for run in runs]
+        prefixes = set.intersection(*candidates) - {""}
+        return Masks(self.fixed_names | fixed, self.prefixes | prefixes, self.values, self.subtrees)
+
+    def with_fields(self, snapshots: Sequence[Snapshot]) -> Masks:
+        """Add the fields that vary, given the snapshot of each of some runs after the same step."""
+        states = [State(snapshot, self) for snapshot in snapshots]
+        values = set(self.values)
+        subtrees = set(self.subtrees)
+        for key in set.intersection(*(state.keys for state in states)):
+            for versions in zip_longest(*(state.fields(key) for state in states), fillvalue=Fields()):
+                for path, count in Counter(path for fields in versions for path in fields).items():
+                    if count < len(versions):
+                        subtrees.add((key, _varying_ancestor(path, versions)))
+                    elif len({fields[path] for fields in versions}) > 1:
+                        values.add((key, path))
+        return Masks(self.fixed_names, self.prefixes, frozenset(values), frozenset(subtrees))
+
+
+class State:
+    """The objects of a snapshot by their stable keys. Several objects share a key if their names are random.
+
+    In `contents` and `fields`, a UID or an address is replaced by the kind of object that has it, a random name by its
+    pattern, and an ``observedGeneration`` by whether it is current. So two runs can have equal objects.
+    """
+
+    def __init__(self, snapshot: Snapshot, masks: Masks) -> None:
+        self.snapshot = snapshot
+        self.masks = masks
+        self.objects: dict[ObjectKey, list[JsonObject]] = {}
+        self.keys: set[ObjectKey] = set()
+        """The keys of the objects that are compared."""
+        self.deletions = Counter(snapshot.deleted)
+        self._contents: dict[ObjectKey, list[JsonObject]] = {}
+        self._fields: dict[ObjectKey, list[Fields]] = {}
+        renames = {}
+        for obj in snapshot.objects:
+            key = key_of(obj)
+            stable = masks.stable_key(obj)
+            self.objects.setdefault(stable, []).append(obj)
+            if key in snapshot.compared:
+                self.keys.add(stable)
+            if stable != key:
+                renames[self._without_identifiers(key.name)] = stable.name
+        self._renames = sorted(renames.items(), key=lambda rename: -len(rename[0]))
+
+    def of_kind(self, kind: GroupKind) -> list[JsonObject]:
+        """Return all objects of a kind, including those that are not compared."""
+        return [obj for key, objects in self.objects.items() if key.group_kind == kind for obj in objects]
+
+    def first(self, key: ObjectKey | None) -> JsonObject:
+        """Return the first object with a key as it is stored, or an empty one if there is none."""
+        if key is None or key not in self.objects:
+            return {}
+        return self.objects[key][0]
+
+    def contents(self, key: ObjectKey) -> list[JsonObject]:
+        """Return the objects with a key, with placeholders."""
+        if key not in self._contents:
+            self._contents[key] = [self._content(obj) for obj in self.objects.get(key, ())]
+        return self._contents[key]
+
+    def fields(self, key: ObjectKey) -> list[Fields]:
+        """Return the fields of each object with a key, in an order that does not depend on random values."""
+        if key not in self._fields:
+            group = [flatten(content) for content in self.contents(key)]
+            if len(group) > 1:
+                group.sort(key=lambda fields: self._order(key, fields))
+            self._fields[key] = group
+        return self._fields[key]
+
+    def value(self, key: ObjectKey | None, path: Path) -> str | None:
+        """Return a field of the first object with a key, as JSON, or None if there is no such field."""
+        if key is None or key not in self.objects:
+            return None
+        return self.fields(key)[0].get(path)
+
+    def original(self, key: ObjectKey) -> list[Fields]:
+        """Return the fields of an object of the setup as they were before this run wrote it, if it did."""
+        return [flatten(self._content(obj)) for obj in self.snapshot.originals if key_of(obj) == key]
+
+    def unfinished_handlers(self) -> list[tuple[ObjectKey, str]]:
+        """Return each object for which a kopf handler has yet to succeed, with the annotation that says so."""
+        handlers = []
+        for key in sorted(self.keys):
+            for name, value in annotations_of(self.first(key)).items():
+                if _KOPF_PROGRESS in value:
+                    handlers.append((key, name))
+        return handlers
+
+    def pending_pods(self) -> list[JsonObject]:
+        """Return the pods that have not started, for example since they are unschedulable."""
+        return [pod for pod in self.of_kind(keys.POD) if pod["status"].get("phase") == "Pending"]
+
+    def _without_identifiers(self, text: str) -> str:
+        return IDENTIFIER.sub(lambda match: self.snapshot.identifiers.get(match[0], match[0]), text)
+
+    def _order(self, key: ObjectKey, fields: Fields) -> list[tuple[Path, str]]:
+        return sorted(item for item in fields.items() if (key, item[0]) not in self.masks.values)
+
+    def _content(self, obj: JsonObject) -> JsonObject:
+        key = key_of(obj)
+        content = without_bookkeeping(obj)
+        if key not in self.snapshot.with_status:  # Only built-in controllers have written the status.
+            if key.group_kind.group in keys.WORKLOAD_GROUPS or key.group_kind in _WITH_CONTROLLER:
+                content["status"] = None
+            elif key.group_kind == keys.POD:
+                content["status"] = {"phase": obj.get("status", {}).get("phase")}
+        # Identifiers come first, because a short name such as "a-3" can be part of a UID by chance.
+        text = self._without_identifiers(json.encode(content).decode())
+        for name, pattern in self._renames:
+            text = text.replace(name, pattern)
+        result: JsonObject = json.decode(_TOKEN_VOLUME.sub("kube-api-access-*", text).encode())
+        if generation := obj["metadata"].get("generation"):
+            _relate_generations(result, generation)
+        return result
+
+
+def _relate_generations(obj: JsonObject, generation: int) -> None:
+    """Replace the ``observedGeneration`` of a status and of its conditions by whether it is current."""
+    for part in (obj.get("status"), *items_at(obj, "status", "conditions")):
+        if isinstance(part, dict) and isinstance(part.get("observedGeneration"), int):
+            is_current = part["observedGeneration"] >= generation
+            part["observedGeneration"] = CURRENT_GENERATION if is_current else OLD_GENERATION
+
+
+def _shared_prefix(name: str, others: Iterable[str]) -> str:
+    """Return the longest beginning of a random name that ends in a separator and also begins another run's name."""
+    for end in range(len(name), 0, -1):
+        if name[end - 1] in "-." and any(other.startswith(name[:end]) for other in others):
+            return name[:end]
+    return ""
+
+
+def _varying_ancestor(path: Path, versions: Sequence[Fields]) -> Path:
+    """Return the map with random keys that contains a field which only some runs have, or else the field itself."""
+    for length in range(1, len(path)):
+        parent = path[:length]
+        children = [
+            {other[length] for other in fields if len(other) > length and other[:length] == parent}
+            for fields in versions
+        ]
+        counts = Counter(child for own in children for child in own)
+        all_have_a_unique_key = all(any(counts[child] == 1 for child in own) for own in children)
+        if counts[path[length]] == 1 and all_have_a_unique_key:
+            return parent
+    return path

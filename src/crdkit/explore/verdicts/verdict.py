@@ -1,0 +1,165 @@
+"""`evaluate`, which turns one trace into a `Verdict`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import Json
+from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.explore.traces.histories import Edit, InjectedFault
+from crdkit.explore.traces.ignore import Ignore
+from crdkit.explore.traces.trace import Phase, StepTrace, Trace
+from crdkit.explore.verdicts import causes, soundness
+from crdkit.explore.verdicts.causes import Cause, Severity
+from crdkit.explore.verdicts.comparison import Comparison, TraceStates, failure_difference
+from crdkit.explore.verdicts.differences import Difference, Rule
+from crdkit.explore.verdicts.exemptions.context import Context
+from crdkit.explore.verdicts.exemptions.table import EXEMPTIONS, OBSTACLES
+from crdkit.explore.verdicts.reference import Reference
+from crdkit.explore.verdicts.state import Masks
+
+_PREPARATIONS: Final = (Phase.SCENARIO, Phase.PREVIOUS_RELEASE, Phase.DOWN)
+
+
+class Policy(NamedTuple):
+    """What the user accepts, and has set."""
+
+    ignore: Ignore = Ignore()
+    disabled: frozenset[str] = frozenset()
+    """The names of the exemptions that are turned off."""
+    given: frozenset[str] = frozenset()
+    installed: frozenset[ObjectKey] = frozenset()
+    """These two are as in `Exploration`."""
+
+
+@dataclass
+class StepVerdict:
+    """The differences of one step that no exemption has removed, the likely cause first."""
+
+    step: StepTrace
+    differences: list[Difference] = field(default_factory=list)
+    exempted: list[tuple[str, Difference]] = field(default_factory=list)
+    """The other differences, each after the name of its exemption."""
+    obstacle: str = ""
+    """The name of the exemption that makes the step inconclusive, if there is one."""
+    inconclusive: str = ""
+    """Why the differences are no finding although they remain."""
+    severity: Severity = Severity.BUG
+    title: str = ""
+    """A sentence on what is wrong."""
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether the differences count."""
+        return bool(self.differences) and not self.inconclusive
+
+
+@dataclass
+class Verdict:
+    """The verdicts on the steps of a trace. ``incomplete`` says why it lacks a step that matters."""
+
+    trace: Trace
+    steps: list[StepVerdict]
+    incomplete: str = ""
+
+    @property
+    def failure(self) -> StepVerdict | None:
+        """The first step that has failed."""
+        return next((step for step in self.steps if step.has_failed), None)
+
+    @property
+    def cause(self) -> Cause | None:
+        """What the first failure has in common with others of the same bug."""
+        failure = self.failure
+        if failure is None:
+            return None
+        return causes.cause_of(self.trace.history, failure.step, failure.differences)
+
+    @property
+    def doubt(self) -> StepVerdict | None:
+        """The first step that is inconclusive."""
+        return next((step for step in self.steps if step.inconclusive), None)
+
+
+def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -> Verdict:
+    """Evaluate a trace of a planned history, which may be unfinished. ``masks`` include those of the reference."""
+    if trace.error:
+        return Verdict(trace, [], trace.error)
+    if isinstance(trace.history, Edit):
+        policy = policy._replace(given=policy.given | frozenset(scalars(trace.history.edited)))
+    if trace.fresh and trace.fresh[-1].failure:
+        # What stops the fresh create would stop the edit too.
+        failed = replace(trace.fresh[-1], phase=Phase.EDIT, title="creating the edited sample")
+        comparison = Comparison(TraceStates(replace(trace, steps=[failed]), masks), 0, reference)
+        return Verdict(trace, [_compare(comparison, policy)])
+    states = TraceStates(trace, masks)
+    steps = [_evaluate_step(Comparison(states, position, reference), policy) for position in range(len(trace.steps))]
+    return Verdict(trace, steps, _why_incomplete(trace))
+
+
+def scalars(value: Json) -> Iterator[str]:
+    """Yield the strings and numbers in a value, as JSON."""
+    if isinstance(value, dict):
+        value = list(value.values())
+    if isinstance(value, list):
+        for item in value:
+            yield from scalars(item)
+    else:
+        yield json.encode(value).decode()
+
+
+def _why_incomplete(trace: Trace) -> str:
+    if isinstance(trace.history, InjectedFault) and not trace.has_fired:
+        return "the fault never fired"
+    if not trace.steps or trace.steps[-1].phase in _PREPARATIONS:
+        return "the run ended early"
+    return ""
+
+
+def _evaluate_step(comparison: Comparison, policy: Policy) -> StepVerdict:
+    trace = comparison.trace
+    step = comparison.step
+    if step.phase is Phase.PREVIOUS_RELEASE:
+        problem = soundness.problem_of(trace, step, policy.ignore)
+        return StepVerdict(step, inconclusive=f"with the previous release, {problem.description}" if problem else "")
+    if step.phase is Phase.DOWN and trace.has_fired and not step.failure:
+        return StepVerdict(step)
+    verdict = _compare(comparison, policy)
+    if not verdict.has_failed:
+        return verdict
+    is_unprovoked = isinstance(trace.history, InjectedFault) and not trace.has_fired
+    follows_downtime = comparison.position > 0 and trace.steps[comparison.position - 1].phase is Phase.DOWN
+    if step.phase is Phase.SCENARIO or is_unprovoked:
+        verdict.inconclusive = "the run differs from the reference before anything has happened to it"
+    elif step.failure and follows_downtime and failure_difference(step.failure).rule is not Rule.CRASH:
+        verdict.inconclusive = "the next step needs the operator"
+    return verdict
+
+
+def _compare(comparison: Comparison, policy: Policy) -> StepVerdict:
+    """Apply the exemptions to the differences of a step."""
+    verdict = StepVerdict(comparison.step)
+    context = Context(comparison, policy.ignore, policy.given, policy.installed)
+    exemptions = [exemption for exemption in EXEMPTIONS if exemption.name not in policy.disabled]
+    for difference in comparison.differences:
+        exemption = next((exemption for exemption in exemptions if exemption.applies(difference, context)), None)
+        if exemption:
+            verdict.exempted.append((exemption.name, difference))
+        else:
+            verdict.differences.append(difference)
+    if not verdict.differences:
+        return verdict
+    verdict.differences.sort(key=causes.rank)
+    context = replace(context, remaining=verdict.differences)
+    for obstacle in OBSTACLES:
+        if obstacle.name not in policy.disabled and (evidence := obstacle.evidence(context)):
+            verdict.obstacle = obstacle.name
+            verdict.inconclusive = f"{obstacle.name}: {evidence}"
+            return verdict
+    bugs = [found for found in verdict.differences if causes.severity_of(found, comparison) is Severity.BUG]
+    verdict.severity = Severity.BUG if bugs else Severity.WARNING
+    verdict.title = causes.title_of((bugs or verdict.differences)[0], comparison)
+    return verdict

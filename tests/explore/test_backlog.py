@@ -1,0 +1,25 @@
+"""The order in which histories are tried."""
+
+from __future__ import annotations
+
+from crdkit.explore.backlog import Backlog
+from crdkit.explore.traces.histories import InjectedFault
+from crdkit.explore.traces.requests import Target
+from tests.explore.verdicts.builders import edit
+
+
+def test_the_checks_take_turns_and_edits_share_jobs() -> None:
+    edits = [edit([], [], [], field=name).history for name in "abcde"]
+    faults = [InjectedFault(name, 1, Target("create")) for name in ("kill", "error")]
+    backlog = Backlog([*faults, *edits], batch_size=2)
+    jobs = []
+    while backlog:
+        jobs.append(backlog.take(()))
+    assert jobs == [(edits[:2], True), (edits[2:4], True), (faults[:1], False), (edits[4:], False), (faults[1:], False)]
+
+
+def test_a_history_comes_last_if_one_with_its_topic_has_failed() -> None:
+    failed, same_write = (InjectedFault(name, 1, Target("create")) for name in ("kill", "error"))
+    other_write = InjectedFault("kill", 1, Target("delete"))
+    backlog = Backlog([same_write, other_write], batch_size=1)
+    assert [backlog.take([failed.topic]).histories for _ in range(2)] == [[other_write], [same_write]]

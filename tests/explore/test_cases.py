@@ -1,0 +1,74 @@
+"""The verdicts on the Kite operator: from recorded traces, and for some cases from new runs."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+import pytest
+
+from crdkit.explore.report import text
+from crdkit.explore.report.report import Report
+from crdkit.explore.traces import archive
+from crdkit.explore.verdicts.evaluator import Evaluator, Status
+from tests.explore.kites import CASES, RECORDINGS, record
+from tests.support.programs import require_user_namespaces
+
+
+def report_of(path: Path, *ignore: str, disabled: str = "") -> Report:
+    evaluator = Evaluator(archive.load(path), list(ignore), frozenset(disabled.split()))
+    return Report(evaluator, lambda entries: [False] * len(entries))
+
+
+def recorded(name: str, *ignore: str, disabled: str = "") -> Report:
+    return report_of(RECORDINGS / f"{name}.json.gz", *ignore, disabled=disabled)
+
+
+def check(report: Report, name: str) -> None:
+    findings = [f"{finding.severity}: {finding.title}" for finding in report.findings]
+    assert sorted(findings) == sorted(CASES[name].findings), text.render(report)
+    assert "; ".join(text.summary(report).splitlines()[:-1]) == CASES[name].outcomes, text.render(report)
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_recorded_traces(name: str) -> None:
+    check(recorded(name), name)
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(300)
+@pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans")
+@pytest.mark.parametrize("name", ["correct", "crashes", "leaks", "cache", "rewind", "upgrade-crd", "in-pod"])
+def test_new_runs(name: str, tmp_path: Path) -> None:
+    if name == "in-pod":
+        require_user_namespaces()
+    check(report_of(record(CASES[name], tmp_path)), name)
+
+
+@pytest.mark.parametrize("name", [name for name, case in CASES.items() if case.findings])
+def test_the_suggested_entries_accept_the_findings(name: str) -> None:
+    entries = [entry for finding in recorded(name).findings for entry in finding.accepting_entries]
+    report = recorded(name, *entries)
+    assert report.findings == []
+    assert report.with_status(Status.FAILED) == []
+
+
+def test_an_ignored_field_hides_no_other() -> None:
+    (finding,) = recorded("echoes", "ConfigMap: data").findings
+    assert finding.title == "StatefulSet default/a does not follow the edit in spec.replicas"
+
+
+def test_a_declined_edit_is_listed_with_the_status_and_the_differences() -> None:
+    (result,) = recorded("refuses").results
+    assert result.reason == 'declined-in-status: status.error is "the number of lines cannot be changed"'
+    assert 'ConfigMap default/a: data.lines: "1", expected "2"' in map(str, result.differences)
+
+
+def test_differences_that_no_run_waited_for_are_neither_a_finding_nor_a_pass() -> None:
+    report = recorded("token", disabled="kept-data")
+    (result,) = report.results
+    assert (result.status, result.reason) == (
+        Status.INCONCLUSIVE,
+        "the operator was not given the whole recovery timeout",
+    )
+    assert list(map(str, result.differences)) == ["Secret default/a: should not exist"]

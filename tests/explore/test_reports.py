@@ -1,0 +1,126 @@
+"""The formats and the exit status of ``crdkit explore``, on recorded traces."""
+
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+from xml.etree import ElementTree as ET
+
+import pytest
+from click.testing import CliRunner, Result
+
+from crdkit.cli.main import main
+from crdkit.explore.report.report import Report
+from crdkit.explore.report.text import render
+from crdkit.explore.report.timeline import decisive_write
+from tests.explore.kites import RECORDINGS
+from tests.explore.verdicts.builders import config, evaluator, fault, kite, long_reference, request, step, trace
+
+
+def load(name: str, *options: str) -> Result:
+    return CliRunner().invoke(main, ["explore", "--load", str(RECORDINGS / f"{name}.json.gz"), *options])
+
+
+def test_text() -> None:
+    result = load("leftover")
+    assert result.stdout.splitlines()[1:7] == [
+        "Bug 1: Service default/a is left behind.",
+        "  An edit of Kite a: remove spec.color.",
+        "  After the edit:",
+        "    Service default/a: should not exist",
+        "  The operator did not write Service default/a.",
+        "  Recurred in 1 of 1 rerun.",
+    ]
+    assert (
+        "  Replay: crdkit explore scenario.yaml --only edits:Kite/a:remove:spec.color -- kite-operator leftover\n"
+        in result.stdout
+    )
+    assert "  Accept: --ignore 'Service default/a'\n" in result.stdout
+    assert result.stderr == "edits: 1 failed\n1 bug, 0 warnings\n"
+
+
+def test_each_exemption_that_was_used_is_named() -> None:
+    assert "  kept-data, in 1 history. For example: Secret default/a: should not exist" in load("token").stdout
+    (history,) = json.loads(load("token", "-o", "json").stdout)["histories"]
+    assert history["exempted"]["kept-data"] == ["Secret default/a: should not exist"]
+
+
+@pytest.mark.parametrize(
+    ("name", "options", "status"),
+    [
+        ("leftover", [], 1),
+        ("leftover", ["--fail-on=bug"], 1),
+        ("leftover", ["--ignore=Service"], 0),
+        ("leftover", ["--ignore=edits:Kite/a:remove:*"], 0),
+        ("no-drift", [], 1),
+        ("no-drift", ["--fail-on=bug"], 0),
+        ("correct", [], 0),
+        ("correct", ["--fail-on=unchecked"], 1),
+        ("refuses", [], 2),
+        ("correct", ["--no-exemption=unknown"], 2),
+        ("correct", ["scenario.yaml"], 2),
+        ("absent", [], 2),
+    ],
+)
+def test_exit_status(name: str, options: list[str], status: int) -> None:
+    result = load(name, *options)
+    assert result.exit_code == status, result.output
+
+
+def test_the_json_report_serves_as_a_baseline(tmp_path: Path) -> None:
+    report = load("ignores", "-o", "json").stdout
+    assert [group["severity"] for group in json.loads(report)["groups"]] == ["bug"] * 3
+    (tmp_path / "known.json").write_text(report)
+    result = load("ignores", "--baseline", str(tmp_path / "known.json"))
+    assert result.exit_code == 0
+    assert result.stderr.endswith("edits: 2 passed, 3 accepted\n0 bugs, 0 warnings\n")
+
+
+@pytest.mark.parametrize(("severity", "failures"), [("warning", "2"), ("bug", "0")])
+def test_a_junit_case_fails_at_the_chosen_severity(severity: str, failures: str) -> None:
+    root = ET.fromstring(load("no-drift", "-o", "junit", "--fail-on", severity).stdout)
+    assert root.attrib == {"tests": "2", "failures": failures}
+
+
+def test_an_inconclusive_history_is_a_skipped_junit_case() -> None:
+    (skipped,) = ET.fromstring(load("refuses", "-o", "junit").stdout).iter("skipped")
+    assert "declined-in-status" in skipped.attrib["message"]
+
+
+def test_the_page_has_an_index_and_escapes_its_content(tmp_path: Path) -> None:
+    load("discovery", "--html", str(tmp_path / "report.html"))
+    page = (tmp_path / "report.html").read_text()
+    targets = re.findall(r'href="#([^"]+)"', page)
+    assert targets == re.findall(r'<section class="card" id="([^"]+)"', page)
+    assert targets[0] == "bug-1"
+    assert "&lt;- the injected fault</mark>" in page
+
+
+def test_bugs_come_before_warnings_and_all_histories_of_a_finding_are_shown() -> None:
+    source = evaluator([kite(phase="Up"), config("1")])
+    traces = [fault([kite(phase="Other"), config("1")], name, timed_out=True) for name in ("kill", "lost")]
+    traces += [fault([kite(phase="Up")], name, timed_out=True) for name in ("error", "stale", "lag")]
+    source.exploration.plan = [own.history for own in traces]
+    for own in (*traces, long_reference([kite(phase="Up"), config("1")])):
+        source.add(own)
+    text = render(Report(source, lambda entries: [False] * len(entries)))
+    assert re.findall(r"(?m)^(?:Bug|Warning) .*", text) == [
+        "Bug 1: ConfigMap default/a is missing.",
+        "Warning 1: Kite.example.com default/a has the wrong status.phase.",
+    ]
+    assert all(str(own.history) in text for own in traces)
+
+
+@pytest.mark.parametrize(
+    ("verbs", "explanation"),
+    [
+        ("create delete create", "Decisive write: 0.0s 200 delete configmaps default/a"),
+        ("", "Missing write: create configmaps default/a"),
+        ("create update", "Last write to it: 0.0s 200 update configmaps default/a"),
+    ],
+)
+def test_the_decisive_write_is_the_first_that_the_reference_lacks(verbs: str, explanation: str) -> None:
+    faulty = fault([config("2")], requests=[request(verb, config("2")) for verb in verbs.split()])
+    reference = trace(faulty.history, step([config("1")], requests=[request("create", config("1"))]))
+    assert decisive_write(faulty, evaluator([config("1")]).evaluate(faulty).failure, reference) == explanation

@@ -1,0 +1,40 @@
+"""Saving and loading traces."""
+
+from __future__ import annotations
+
+import gzip
+from pathlib import Path
+
+import pytest
+
+from crdkit.explore.traces import archive
+from crdkit.explore.traces.trace import Failure
+from tests.explore.verdicts.builders import config, edit, evaluator, fault, kite, repeated
+
+
+def test_an_exploration_is_loaded_as_it_was_saved(tmp_path: Path) -> None:
+    exploration = evaluator([kite()], given=['"a"']).exploration
+    exploration.traces += [
+        edit([kite()], [kite()], [kite()], failure=Failure("denied", 403), output=repeated("no")),
+        fault([config("1")], deleted=[config("1")], changes=[]),
+    ]
+    exploration.plan = [trace.history for trace in exploration.traces[1:]]
+    archive.save(exploration, tmp_path / "traces")
+    assert archive.load(tmp_path / "traces") == exploration
+
+
+@pytest.mark.parametrize(
+    "data",
+    [
+        b"",
+        b"not compressed",
+        gzip.compress(b"{}")[:-5],
+        gzip.compress(b"[]"),
+        gzip.compress(b'{"format": "other"}'),
+        gzip.compress(b'{"format": "crdkit explore traces, version 1", "exploration": {"file": "a"}}'),
+    ],
+)
+def test_another_file_is_rejected(tmp_path: Path, data: bytes) -> None:
+    (tmp_path / "traces").write_bytes(data)
+    with pytest.raises(ValueError, match="expected a file from --save"):
+        archive.load(tmp_path / "traces")

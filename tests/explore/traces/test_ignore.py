@@ -1,0 +1,49 @@
+"""The entries of ``--ignore``."""
+
+from __future__ import annotations
+
+import pytest
+
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
+from crdkit.explore.traces.ignore import Ignore, entry_for
+
+KEY = ObjectKey(GroupKind("example.com", "Kite"), "default", "a")
+PATH = ("status", "conditions", "[A]", "status")
+
+
+@pytest.mark.parametrize(
+    ("entry", "matches"),
+    [
+        ("Kite", True),
+        ("Kite.example.com", True),
+        ("Kite */a: status", True),
+        ("*: status.conditions[A].s*", True),
+        (entry_for(KEY, PATH), True),
+        ("Kite.other.com", False),
+        ("Kite default/b", False),
+        ("Kite: spec", False),
+        ("Log: *", False),
+        ("edits:*", False),
+    ],
+)
+def test_objects_and_fields(entry: str, matches: bool) -> None:
+    assert Ignore([entry]).matches(KEY, PATH) is matches
+
+
+@pytest.mark.parametrize(
+    ("entry", "matches"),
+    [
+        ("edits:Kite/a:set:spec.a[0]", True),
+        ("edits:*", True),
+        ("edits:Kite/a", False),
+        ("*", False),
+        ("*: spec", False),
+    ],
+)
+def test_histories(entry: str, matches: bool) -> None:
+    assert Ignore([entry]).matches_history("edits:Kite/a:set:spec.a[0]") is matches
+
+
+@pytest.mark.parametrize(("entry", "matches"), [("Log: *license*", True), ("Log: license", False), ("*", False)])
+def test_lines_of_output(entry: str, matches: bool) -> None:
+    assert Ignore([entry]).matches_line("ERROR no license") is matches

@@ -1,0 +1,25 @@
+"""Reading an operator's log."""
+
+from __future__ import annotations
+
+import json
+
+from crdkit.explore.traces.output import logged_errors, summarize
+from crdkit.explore.traces.trace import Line
+
+
+def test_errors_are_grouped_without_their_numbers_and_conflicts_are_left_out() -> None:
+    texts = ["12:00 ERROR no license", "12:01 ERROR no database 1f", "12:02 ERROR no database 2e", "12:03 INFO done"]
+    texts.append("12:04 ERROR the object has been modified")
+    groups = logged_errors(Line(0, text) for text in texts).values()
+    assert [[line.text for line in lines] for lines in groups] == [texts[:1], texts[1:3]]
+
+
+def test_the_error_at_the_end_of_a_long_json_line_is_kept() -> None:
+    line = json.dumps({"level": "error", "msg": "Reconciler error", "context": "x" * 1000, "error": 'no "db"'})
+    assert summarize(line) == 'error: Reconciler error: no "db"'
+
+
+def test_a_line_that_only_looks_like_json_is_shown() -> None:
+    assert summarize('{"msg": "\\q"') == '"\\q"'
+    assert summarize("{not json") == "{not json"

@@ -1,0 +1,22 @@
+"""The requests of an operator."""
+
+from __future__ import annotations
+
+import pytest
+
+from crdkit.explore.traces.requests import rejections
+from tests.explore.verdicts.builders import config, request
+
+
+@pytest.mark.parametrize(
+    ("responses", "counts"),
+    [
+        ([(0, 422), (1, 422), (2.5, 403)], [3]),
+        ([(0, 422), (0.1, 422), (0.2, 422)], [1]),
+        ([(0, 422), (1, 422), (2, 200)], []),
+        ([(0, 409), (1, 404)], []),
+    ],
+)
+def test_rejections_count_until_a_request_succeeds(responses: list[tuple[float, int]], counts: list[int]) -> None:
+    requests = [request("update", config("1"), code, seconds) for seconds, code in responses]
+    assert list(rejections(requests).values()) == counts

@@ -1,0 +1,132 @@
+"""Builds traces by hand, for the evidence that the small operators do not produce."""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Sequence
+from typing import Any
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.explore.traces import keys
+from crdkit.explore.traces.histories import Edit, History, InjectedFault, LongReference, ReferenceRun
+from crdkit.explore.traces.keys import key_of
+from crdkit.explore.traces.requests import Request, Target
+from crdkit.explore.traces.trace import Exploration, Line, Phase, Snapshot, StepOutline, StepTrace, Trace
+from crdkit.explore.verdicts.evaluator import Evaluator
+from crdkit.explore.verdicts.verdict import Verdict
+
+NOW = 1_800_000_000
+"""2027-01-15."""
+LIVE_UID = "00000000-0000-0000-0000-000000000001"
+OLD_UID = "00000000-0000-0000-0000-000000000002"
+_VERSIONS = {"Kite": "example.com/v1", "Job": "batch/v1", "StatefulSet": "apps/v1", "ControllerRevision": "apps/v1"}
+Objects = Sequence[JsonObject]
+
+
+def make(kind: str, name: str = "a", metadata: JsonObject | None = None, **content: Any) -> JsonObject:
+    metadata = {"name": name, "namespace": "default", "uid": f"{kind}-{name}", **(metadata or {})}
+    return {"apiVersion": _VERSIONS.get(kind, "v1"), "kind": kind, "metadata": metadata, "status": {}, **content}
+
+
+def kite(**status: Any) -> JsonObject:
+    return make("Kite", metadata={"generation": 2}, status=status)
+
+
+def conditions(*entries: str) -> JsonObject:
+    """Return a Kite with conditions, each given as ``TYPE STATUS [REASON]``."""
+    names = ("type", "status", "reason")
+    return kite(conditions=[dict(zip(names, entry.split(), strict=False)) for entry in entries])
+
+
+def config(value: str) -> JsonObject:
+    return make("ConfigMap", data={"value": value})
+
+
+def secret(name: str = "a", **data: str) -> JsonObject:
+    return make("Secret", name, data={key: base64.b64encode(value.encode()).decode() for key, value in data.items()})
+
+
+def claim(size: str) -> JsonObject:
+    return make("PersistentVolumeClaim", spec={"resources": {"requests": {"storage": size}}})
+
+
+def pod(phase: str, **status: Any) -> JsonObject:
+    owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "a", "controller": True}
+    return make("Pod", "a-0", {"ownerReferences": [owner]}, status={"phase": phase, **status})
+
+
+def request(verb: str, obj: JsonObject, code: int = 200, seconds: float = 0, subresource: str = "") -> Request:
+    key = key_of(obj)
+    target = Target(verb, key.group_kind.group, f"{obj['kind'].lower()}s", subresource, key.namespace, key.name)
+    is_write = verb not in ("get", "list", "watch")
+    return Request(seconds, target, key, code, changed=is_write and code < 400, message="no" if code >= 400 else "")
+
+
+def repeated(text: str, times: int = 6) -> list[Line]:
+    return [Line(2 * number, f"{number} ERROR {text}") for number in range(times)]
+
+
+def step(objects: Objects = (), phase: Phase = Phase.SCENARIO, index: int = 1, **details: Any) -> StepTrace:
+    snapshot = Snapshot(
+        objects=list(objects),
+        compared=frozenset(key_of(obj) for obj in objects if not keys.is_derived(obj)),
+        deleted=[key_of(obj) for obj in details.pop("deleted", ())],
+        originals=details.pop("originals", []),
+        scripted=frozenset(map(key_of, details.pop("scripted", ()))),
+        identifiers={LIVE_UID: "<UID of a Kite>", OLD_UID: "<old UID of a Kite>"},
+    )
+    details.setdefault("requests", [request("create", kite(), 201)] if phase is Phase.SCENARIO and index else [])
+    details.setdefault("ended", 20)
+    title = f"step {index}" if phase in (Phase.SCENARIO, Phase.FAULT) else phase.value
+    return StepTrace(title, phase, index, snapshot=snapshot, **details)
+
+
+def trace(history: History, *steps: StepTrace, **details: Any) -> Trace:
+    return Trace(history, [step(index=0), *steps], NOW, **details)
+
+
+def evaluator(*runs: Objects, ignore: Sequence[str] = (), disabled: str = "", given: Sequence[str] = ()) -> Evaluator:
+    """Return an evaluator with references of one step, which have ended with some objects."""
+    traces = [trace(ReferenceRun(number), step(objects)) for number, objects in enumerate(runs)]
+    return evaluator_of(traces, ignore=ignore, disabled=disabled, given=given)
+
+
+def evaluator_of(
+    traces: list[Trace], ignore: Sequence[str] = (), disabled: str = "", given: Sequence[str] = ()
+) -> Evaluator:
+    outlines = [StepOutline(own.title) for own in traces[0].steps]
+    exploration = Exploration("scenario.yaml", outlines, given=frozenset(given), traces=traces)
+    return Evaluator(exploration, list(ignore), frozenset(disabled.split()))
+
+
+def long_reference(objects: Objects, **details: Any) -> Trace:
+    return trace(LongReference(1), step(objects, timed_out=True, **details))
+
+
+def fault(objects: Objects, name: str = "kill", **details: Any) -> Trace:
+    history = InjectedFault(name, 1, Target("create", "", "secrets", "", "default", "a"))
+    return trace(history, step(objects, Phase.FAULT, **details), has_fired=True)
+
+
+def edit(
+    before: Objects,
+    fresh: Objects | StepTrace,
+    after: Objects,
+    undone: Objects | None = None,
+    field: str = "spec.size",
+    **details: Any,
+) -> Trace:
+    """Return the trace of an edit. By default, undoing it restores the objects. ``details`` are of the edit's step."""
+    history = Edit(f"edits:Kite/a:set:{field}", 1, key_of(kite()), field, f"set {field}", {"spec": "edited-value"})
+    steps = [step(before), step(after, Phase.EDIT, **details)]
+    if "failure" not in details:
+        steps.append(step(before if undone is None else undone, Phase.UNDO, deleted=details.get("deleted", ())))
+    return trace(history, *steps, fresh=[step(index=0), fresh if isinstance(fresh, StepTrace) else step(fresh)])
+
+
+def edit_verdict(before: Objects, *arguments: Any, **details: Any) -> Verdict:
+    return evaluator(before).evaluate(edit(before, *arguments, **details))
+
+
+def remaining(verdict: Verdict) -> list[str]:
+    return [str(difference) for own in verdict.steps for difference in own.differences]

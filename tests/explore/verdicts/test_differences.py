@@ -1,0 +1,165 @@
+"""The differences between the objects of two runs."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.explore.verdicts.state import Masks, State
+from tests.explore.verdicts.builders import (
+    LIVE_UID,
+    NOW,
+    OLD_UID,
+    Objects,
+    claim,
+    conditions,
+    config,
+    edit,
+    edit_verdict,
+    evaluator,
+    fault,
+    kite,
+    make,
+    remaining,
+    request,
+    secret,
+    step,
+)
+
+
+def after_fault(references: list[Objects], actual: Objects, **details: Any) -> list[str]:
+    return remaining(evaluator(*references).evaluate(fault(actual, **details)))
+
+
+def test_each_sort_of_difference_with_the_likely_cause_first() -> None:
+    terminating = make("Service", "d", {"deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": ["x"]})
+    expected = [kite(phase="Up"), make("Service", "b"), config("1")]
+    assert after_fault([expected], [kite(), make("Service", "c"), terminating, config("2")], deleted=[config("2")]) == [
+        "ConfigMap default/a: was deleted and created again",
+        'Service default/d: stays terminating, with the finalizers ["x"]',
+        "Service default/b: is missing",
+        "Service default/c: should not exist",
+        'ConfigMap default/a: data.value: "2", expected "1"',
+        'Kite.example.com default/a: status.phase: unset, expected "Up"',
+    ]
+
+
+def test_kinds_of_one_name_in_different_groups_are_different_objects() -> None:
+    knative = make("Service") | {"apiVersion": "serving.knative.dev/v1"}
+    assert after_fault([[make("Service"), knative]], [make("Service")]) == [
+        "Service.serving.knative.dev default/a: is missing"
+    ]
+
+
+def test_the_order_of_lists_and_the_resource_version_do_not_count() -> None:
+    actual = conditions("B False", "A True") | {"spec": {"tags": ["y", "x"]}}
+    actual["metadata"]["resourceVersion"] = "9"
+    assert after_fault([[conditions("A True", "B False") | {"spec": {"tags": ["x", "y"]}}]], [actual]) == []
+
+
+@pytest.mark.parametrize(
+    ("expected", "actual"),
+    [
+        ({"args": ["-a", "-b"]}, {"args": ["-b", "-a"]}),
+        ({"initContainers": [{"name": "a"}, {"name": "b"}]}, {"initContainers": [{"name": "b"}, {"name": "a"}]}),
+        ({"ingress": [{}]}, {}),
+        ({"podSelector": {}}, {}),
+        ({"generation": 2}, {"generation": 1}),
+        ({"observedGeneration": 2}, {"observedGeneration": 1}),
+        ({"sourceResourceVersion": "2"}, {"sourceResourceVersion": "1"}),
+        ({"child": LIVE_UID}, {"child": OLD_UID}),
+    ],
+)
+def test_no_meaning_is_lost(expected: JsonObject, actual: JsonObject) -> None:
+    assert after_fault([[kite(**expected)]], [kite(**actual)])
+
+
+@pytest.mark.parametrize("scale", [1, 1000, 10**9])
+def test_a_unix_time_may_differ_although_the_references_agree(scale: int) -> None:
+    assert after_fault([[kite(at=NOW * scale)]], [kite(at=(NOW + 5) * scale)]) == []
+
+
+def test_a_map_with_random_keys_may_have_any() -> None:
+    assert after_fault([[kite(tokens={key: 1})] for key in "xyz"], [kite(tokens={"w": 1})]) == []
+
+
+def test_random_names_are_counted() -> None:
+    def run(*names: str) -> Objects:
+        return [kite(worker=names[0]), *(make("Service", name) for name in names)]
+
+    references = [run(f"a-{suffix}", "a-db") for suffix in ("x1", "y2", "z3")]
+    assert after_fault(references, run("a-w4", "a-db")) == []
+    assert after_fault(references, run("a-w4", "a-v5")) == [
+        "Service default/a-db: is missing",
+        "Service default/a-*: exists once too often",
+    ]
+
+
+def test_a_random_name_that_is_part_of_a_uid_leaves_the_uid_alone() -> None:
+    masks = Masks(prefixes=frozenset(["0-"]))
+    first, second = (State(step([make("Service", name, owner=LIVE_UID)]).snapshot, masks) for name in ("0-x", "0-0"))
+    (key,) = first.keys
+    assert first.fields(key) == second.fields(key)
+    assert first.value(key, ("owner",)) == '"<UID of a Kite>"'
+
+
+def test_copies_of_a_random_value_must_agree() -> None:
+    references = [[secret(key=letter * 8), secret("b", key=letter * 8)] for letter in "xy"]
+    assert after_fault(references, [secret(key="z" * 8), secret("b", key="z" * 8)]) == []
+    assert after_fault(references, [secret(key="z" * 8), secret("b", key="w" * 8)]) == [
+        "Secret default/b: data.key: differs from Secret default/a: data.key"
+    ]
+
+
+@pytest.mark.parametrize(
+    ("password", "expected"), [("bbbbbbbb", []), ("dddddddd", ["Secret default/a: data.url: was generated again"])]
+)
+def test_a_value_in_a_secret_may_change_if_it_keeps_its_random_part(password: str, expected: list[str]) -> None:
+    first, second = ([secret(url=f"admin:{letter * 8}@database:1")] for letter in "ab")
+    after = [secret(url=f"admin:{password}@database:2")]
+    verdict = evaluator(first, second).evaluate(edit(second, [secret(url="admin:cccccccc@database:2")], after, after))
+    assert remaining(verdict) == expected
+
+
+def test_an_object_of_the_setup_that_only_one_run_has_written_is_compared() -> None:
+    assert after_fault([[kite()]], [kite(), config("1")], originals=[config("1")]) == []
+    assert after_fault([[kite()]], [kite(), config("2")], originals=[config("1")]) == [
+        'ConfigMap default/a: data.value: "2", expected "1"'
+    ]
+    assert after_fault([[kite()]], [kite()], originals=[config("1")], deleted=[config("1")]) == [
+        "ConfigMap default/a: is missing"
+    ]
+
+
+@pytest.mark.parametrize(("seconds", "count"), [([0, 0.1, 0.2], 0), ([0, 1, 2], 1)])
+def test_a_rejected_write_to_a_correct_object_counts_if_it_is_repeated(seconds: list[float], count: int) -> None:
+    requests = [request("update", config("1"), 422, second) for second in seconds]
+    assert len(after_fault([[config("1")]], [config("1")], requests=requests)) == count
+
+
+def test_an_unfinished_kopf_handler_is_no_change_marker() -> None:
+    retrying = make("Kite", metadata={"annotations": {"kopf/update": '{"success":false,"failure":false}'}})
+    assert remaining(edit_verdict([kite()], [kite()], [retrying])) == [
+        "Kite.example.com default/a: the kopf handler kopf/update has not finished"
+    ]
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "severity"),
+    [
+        (config("1"), config("2"), "bug"),
+        (conditions("Ready True"), conditions("Ready False"), "bug"),
+        (kite(observedGeneration=2), kite(observedGeneration=1), "bug"),
+        (kite(phase="Created"), kite(phase="Updated"), "warning"),
+        (conditions("Ready True"), conditions("Ready True", "Updated True"), "warning"),
+    ],
+)
+def test_severity_after_an_edit(before: JsonObject, after: JsonObject, severity: str) -> None:
+    assert edit_verdict([before], [before], [after]).failure.severity == severity
+
+
+@pytest.mark.parametrize(("obj", "severity"), [(claim("1Gi"), "bug"), (config("1"), "warning")])
+def test_an_object_that_is_created_again_is_a_bug_if_it_has_data(obj: JsonObject, severity: str) -> None:
+    assert evaluator([obj]).evaluate(fault([obj], deleted=[obj])).failure.severity == severity

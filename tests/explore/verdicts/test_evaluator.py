@@ -1,0 +1,123 @@
+"""How the attempts at histories become results and findings."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from crdkit.explore.traces.histories import ReferenceRun
+from crdkit.explore.traces.trace import Failure, Trace
+from crdkit.explore.verdicts.evaluator import Evaluator
+from tests.explore.verdicts.builders import (
+    config,
+    edit,
+    evaluator,
+    evaluator_of,
+    fault,
+    kite,
+    long_reference,
+    make,
+    request,
+    secret,
+    step,
+    trace,
+)
+
+BEFORE = [kite(), config("1")]
+FRESH = [kite(), config("2")]
+LONG = long_reference(BEFORE)
+WAITED = edit(BEFORE, FRESH, BEFORE, timed_out=True)
+HURRIED = edit(BEFORE, FRESH, BEFORE)
+PASSED = edit(BEFORE, FRESH, FRESH)
+CRASHED = edit(BEFORE, FRESH, BEFORE, failure=Failure("the operator exited with status 2", is_crash=True))
+
+
+def explored(*traces: Trace) -> Evaluator:
+    result = evaluator(BEFORE)
+    result.exploration.plan = list({own.history: None for own in traces if own is not LONG})
+    for own in traces:
+        result.add(own)
+    return result
+
+
+@pytest.mark.parametrize(
+    ("traces", "status", "reason"),
+    [
+        ([PASSED], "passed", ""),
+        ([WAITED, HURRIED, LONG], "failed", ""),
+        ([HURRIED, WAITED, LONG], "failed", ""),
+        ([CRASHED, CRASHED], "failed", ""),
+        ([HURRIED, PASSED], "passed", ""),
+        ([WAITED, PASSED, PASSED, LONG], "inconclusive", "the differences did not recur"),
+        ([CRASHED, PASSED, PASSED], "inconclusive", "the differences did not recur"),
+        ([WAITED, LONG], "inconclusive", "the history was not rerun"),
+        ([WAITED, HURRIED], "inconclusive", "there is no reference of equal length"),
+        ([HURRIED, HURRIED, LONG], "inconclusive", "the operator was not given the whole recovery timeout"),
+        ([replace(fault(BEFORE), has_fired=False)], "inconclusive", "the fault never fired"),
+        ([replace(PASSED, steps=PASSED.steps[:2])], "inconclusive", "the run ended early"),
+        ([Trace(PASSED.history, [], error="the setup failed")], "inconclusive", "the setup failed"),
+        (
+            [edit([kite()], FRESH, FRESH)],
+            "inconclusive",
+            "the run differs from the reference before anything has happened to it",
+        ),
+    ],
+)
+def test_outcome_of_the_attempts_at_one_history(traces: list[Trace], status: str, reason: str) -> None:
+    source = explored(*traces)
+    (result,) = source.results()
+    assert (result.status, result.reason) == (status, reason)
+    assert len(source.findings()) == (status == "failed")
+
+
+def test_a_history_without_a_trace_is_not_tried() -> None:
+    source = evaluator(BEFORE)
+    source.exploration.plan = [PASSED.history]
+    assert [result.status for result in source.results()] == ["not tried"]
+
+
+def test_a_failure_with_a_confirmed_cause_needs_no_wait_or_rerun() -> None:
+    (finding,) = explored(edit(BEFORE, FRESH, BEFORE, field="spec.other"), WAITED, HURRIED, LONG).findings()
+    assert len(finding.attempts) == 2
+    assert finding.first.trace is WAITED
+
+
+def test_ignored_edits_of_different_fields_have_different_causes() -> None:
+    before = [kite(), make("ConfigMap", data={"a": "1", "b": "1"})]
+    traces = [
+        edit(
+            before, [kite(), make("ConfigMap", data={"a": "1", "b": "1", key: "2"})], before, field=key, timed_out=True
+        )
+        for key in "ab"
+    ]
+    assert [suspect.failure.title[-6:] for suspect in explored(*traces).suspects()] == ["data.a", "data.b"]
+
+
+def test_a_further_difference_is_not_buried_in_a_known_cause() -> None:
+    further = edit(BEFORE, FRESH, [*BEFORE, make("Service")], field="spec.other")
+    assert len(explored(WAITED, further).suspects()) == 2
+
+
+def test_a_race_is_confirmed_by_another_fault() -> None:
+    first, second = (fault([kite()], name, timed_out=True) for name in ("kill", "lost"))
+    assert explored(first, LONG).findings() == []
+    assert len(explored(first, second, LONG).findings()) == 1
+
+
+@pytest.mark.parametrize(("is_copy", "status"), [(False, "passed"), (True, "failed")])
+def test_a_value_that_only_the_edit_creates_is_random_if_two_fresh_creates_differ(is_copy: bool, status: str) -> None:
+    first, second = (
+        edit(BEFORE, [*BEFORE, secret(key=key)], [*BEFORE, secret(key="z")], timed_out=True) for key in "xy"
+    )
+    (result,) = explored(replace(first, is_copy=is_copy), second, LONG).results()
+    assert result.status == status
+
+
+def test_a_hot_loop_of_the_references_is_a_finding() -> None:
+    writes = [request("update", config("1"), seconds=19 + number / 10) for number in range(10)]
+    looping = step(BEFORE, requests=writes, is_idle=False, timed_out=True)
+    traces = [trace(ReferenceRun(number), looping) for number in range(2)]
+    (finding,) = evaluator_of(traces).findings()
+    assert finding.failure.title == "The operator never stops writing ConfigMap default/a"
+    assert evaluator_of(traces, ["ConfigMap"]).findings() == []

@@ -1,0 +1,340 @@
+"""Each exemption applies to one trace, does not apply to a similar one, and can be turned off."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.explore.traces.histories import Deletion, InjectedFault, ReferenceRun, Upgrade
+from crdkit.explore.traces.keys import key_of
+from crdkit.explore.traces.requests import Target
+from crdkit.explore.traces.trace import Failure, Phase, Trace
+from crdkit.explore.verdicts.evaluator import Evaluator
+from crdkit.explore.verdicts.exemptions.table import NAMES, OBSTACLES
+from tests.explore import exemptions_page
+from tests.explore.verdicts.builders import (
+    claim,
+    conditions,
+    config,
+    edit,
+    evaluator,
+    evaluator_of,
+    fault,
+    kite,
+    long_reference,
+    make,
+    pod,
+    repeated,
+    request,
+    secret,
+    step,
+    trace,
+)
+
+Case = tuple[Evaluator, Trace]
+CERTIFICATE = "-----BEGIN CERTIFICATE-----"
+PANIC = 'admission webhook "a" denied the request: panic: runtime error'
+
+
+def faulty(expected: JsonObject, actual: JsonObject, *others: JsonObject, **options: Any) -> Case:
+    """Return a fault that ends with ``actual``. ``others`` are what further references have."""
+    return evaluator(*([obj] for obj in (expected, *others)), **options), fault([actual])
+
+
+def edited(before: Sequence[JsonObject], *arguments: Any, **details: Any) -> Case:
+    return evaluator(before), edit(before, *arguments, **details)
+
+
+def changed(before: JsonObject, fresh: JsonObject, after: JsonObject) -> Case:
+    return edited([before], [fresh], [after])
+
+
+def with_long(case: Case, objects: Sequence[JsonObject], **details: Any) -> Case:
+    case[0].add(long_reference(objects, **details))
+    return case
+
+
+def service(port: int) -> JsonObject:
+    return make("Service", spec={"ports": [{"name": "web", "nodePort": port}]})
+
+
+def job(image: str, *, is_complete: bool) -> JsonObject:
+    return make("Job", spec={"image": image}, status={"conditions": [{"type": "Complete", "status": str(is_complete)}]})
+
+
+def database(size: str) -> JsonObject:
+    return make("StatefulSet", spec={"volumeClaimTemplates": [{"spec": claim(size)["spec"]}]})
+
+
+def workload(image: str, strategy: str = "RollingUpdate") -> JsonObject:
+    spec = {"template": {"image": image}, "updateStrategy": {"type": strategy}, "replicas": 1}
+    return make("StatefulSet", spec=spec, status={"replicas": 1, "updateRevision": image})
+
+
+def annotated(**annotations: str) -> JsonObject:
+    return make("ConfigMap", metadata={"annotations": annotations})
+
+
+def replaced(obj: JsonObject) -> Case:
+    return edited([obj], [obj], [obj], deleted=[obj])
+
+
+def regenerated(prefix: str) -> Case:
+    first, second, fresh, after = ([secret(key=prefix + letter * 8)] for letter in "abcd")
+    return evaluator(first, second), edit(second, fresh, after, after)
+
+
+def deleted(target: JsonObject) -> Case:
+    first, second, after = ([secret(key=letter * 8), config("1")] for letter in "abc")
+    steps = step(second), step(after, Phase.DELETION, deleted=[target])
+    return evaluator(first, second), trace(Deletion(1, key_of(target)), *steps)
+
+
+def down(metadata: JsonObject) -> Case:
+    """Return a history in which the operator is down while a Kite is deleted, and never creates a Secret for it."""
+    leftover = make("Secret", metadata=metadata)
+    reference = trace(ReferenceRun(0), step([kite(), leftover]), step([leftover], index=2))
+    steps = step([kite()], Phase.DOWN), step([], Phase.FAULT, 2)
+    return evaluator_of([reference]), trace(InjectedFault("down", 1, Target("create")), *steps, has_fired=True)
+
+
+def upgraded(*requests: Any) -> Case:
+    result = evaluator([config("new")])
+    result.policy = result.policy._replace(installed=frozenset([key_of(config(""))._replace(namespace="")]))
+    steps = step([config("old")], Phase.PREVIOUS_RELEASE), step([config("old")], Phase.UPGRADE, requests=list(requests))
+    return result, trace(Upgrade(1), *steps)
+
+
+def leftover(**fresh_details: Any) -> Case:
+    """Return an edit after which a ConfigMap stays that the fresh create lacks."""
+    objects = [kite(), config("1")]
+    return with_long(edited(objects, step([kite()], **fresh_details), objects), objects, output=repeated("usual"))
+
+
+def ignored_edit(status: JsonObject, undone: JsonObject, fresh: JsonObject, **details: Any) -> Case:
+    before = [kite(), config("1")]
+    return edited(before, [fresh, config("2")], [status, config("1")], [undone, config("1")], **details)
+
+
+def unreachable(in_reference: str) -> Case:
+    case = ignored_edit(kite(), kite(), kite(), output=repeated("dial tcp 10.0.0.1:5432"))
+    return with_long(case, [kite(), config("1")], output=repeated(in_reference))
+
+
+def with_spec(**spec: Any) -> JsonObject:
+    return make("Kite", spec=spec)
+
+
+RUNNING = [workload("1"), pod("Running")]
+PENDING = [workload("2"), pod("Pending")]
+LOG = ("Starting True", "Error True", "Starting True")
+CASES: dict[str, tuple[Callable[[], Case], ...]] = {
+    # The first trace of each is exempted, and the others fail.
+    "ignored": (
+        lambda: faulty(config("1"), config("2"), ignore=["ConfigMap: data"]),
+        lambda: faulty(config("1"), config("2"), ignore=["ConfigMap: metadata"]),
+    ),
+    "timestamp": (
+        lambda: faulty(config("at 2027-01-15T08:00:00Z"), config("at 2027-01-15T08:00:09Z")),
+        lambda: faulty(config("2020-01-15T08:00:00Z"), config("2021-01-15T08:00:00Z")),
+        lambda: faulty(
+            config("2030-01-01T00:00:00Z"), config("2031-01-01T00:00:00Z"), given=['"2030-01-01T00:00:00Z"']
+        ),
+        lambda: faulty(config("1073741824"), config("2147483648")),
+    ),
+    "random-value": (
+        lambda: faulty(config("x"), config("z"), config("y")),
+        lambda: faulty(config("x"), make("ConfigMap"), config("y")),
+        lambda: (
+            evaluator([secret(key="x")], [secret(key="y")]),
+            edit([secret(key="y")], [secret(key="edited-value")], [secret(key="y")]),
+        ),
+    ),
+    "allocated-port": (
+        lambda: faulty(service(30001), service(30002)),
+        lambda: faulty(service(30001), service(30002), given=["30001"]),
+        lambda: faulty(kite(nodePort=30001), kite(nodePort=30002)),
+    ),
+    "also-in-reference": (
+        lambda: with_long(faulty(config("1"), config("2")), [config("3")]),
+        lambda: with_long(faulty(config("1"), config("2")), [config("1")]),
+        lambda: with_long(changed(config("1"), config("2"), config("1")), [config("3")]),
+    ),
+    "rejected-change": (
+        lambda: edited([kite()], [kite()], [kite()], failure=Failure('admission webhook "a" denied the request', 500)),
+        lambda: edited([kite()], [kite()], [kite()], failure=Failure(PANIC, 500)),
+        lambda: edited([kite()], [kite()], [kite()], failure=Failure('failed calling webhook "a": EOF', 500)),
+        lambda: (evaluator([kite()]), fault([kite()], failure=Failure("denied", 403))),
+    ),
+    "condition-log": (
+        lambda: faulty(conditions("Starting True"), conditions(*LOG)),
+        lambda: faulty(conditions("Starting True"), conditions(*LOG, "Error True")),
+        lambda: faulty(conditions("Ready True"), conditions("Degraded True", "Ready True")),
+    ),
+    "condition-detail": (
+        lambda: faulty(conditions("Ready True Created"), conditions("Ready True Updated")),
+        lambda: faulty(conditions("Ready True Created"), conditions("Ready False Created")),
+    ),
+    "false-condition": (
+        lambda: faulty(conditions("Ready True"), conditions("Ready True", "Updating False")),
+        lambda: faulty(conditions("Ready True"), conditions("Ready True", "Updating True")),
+        lambda: faulty(conditions("Ready True"), kite()),
+    ),
+    "counter": (
+        lambda: changed(kite(revision=1), kite(revision=1), kite(revision=2)),
+        lambda: changed(kite(replicas=2), kite(replicas=1), kite(replicas=2)),
+        lambda: changed(kite(failures=0), kite(failures=0), kite(failures=1)),
+        lambda: faulty(kite(orders=1), kite(orders=2)),
+    ),
+    "extra-status-field": (
+        lambda: changed(kite(), kite(), kite(lastScaled="yes")),
+        lambda: changed(kite(url="a"), kite(), kite(url="a")),
+        lambda: faulty(kite(), kite(error="injected fault")),
+    ),
+    "change-marker": (
+        lambda: changed(annotated(), annotated(), annotated(restarted="yes")),
+        lambda: changed(annotated(team="a"), annotated(), annotated(team="a")),
+        lambda: changed(annotated(), annotated(team="edited-value"), annotated(team="wrong")),
+        lambda: faulty(annotated(), annotated(restarted="yes")),
+    ),
+    "zero-value": (
+        lambda: changed(with_spec(), with_spec(), with_spec(paused=False)),
+        lambda: changed(*(make("Service", spec=spec) for spec in ({}, {}, {"paused": False}))),
+    ),
+    "revision-history": (
+        lambda: changed(*(make("ControllerRevision", name) for name in ("a-1", "b-1", "b-2"))),
+        lambda: edited([make("ControllerRevision")], [make("ControllerRevision")], []),
+    ),
+    "kept-data": (
+        lambda: edited([kite(), claim("1Gi")], [kite()], [kite(), claim("1Gi")]),
+        leftover,
+        lambda: (evaluator([kite()]), fault([kite(), secret()])),
+    ),
+    "finished-job": (
+        lambda: changed(*(job(image, is_complete=True) for image in "121")),
+        lambda: changed(*(job(image, is_complete=False) for image in "121")),
+    ),
+    "replaced-object": (
+        lambda: replaced(service(1)),
+        lambda: replaced(claim("1Gi")),
+        lambda: (evaluator([service(1)]), fault([service(1)], deleted=[service(1)])),
+    ),
+    "reissued-certificate": (lambda: regenerated(CERTIFICATE), lambda: regenerated("")),
+    "immutable-claim-template": (
+        lambda: edited(
+            [database("1Gi"), claim("1Gi")], [database("2Gi"), claim("2Gi")], [database("1Gi"), claim("2Gi")]
+        ),
+        lambda: edited(
+            [database("1Gi"), claim("1Gi")], [database("2Gi"), claim("2Gi")], [database("1Gi"), claim("1Gi")]
+        ),
+        lambda: changed(database("1Gi"), database("2Gi"), database("1Gi")),
+    ),
+    "claims-cannot-shrink": (
+        lambda: edited([claim("1Gi")], [claim("2Gi")], [claim("2Gi")], [claim("2Gi")]),
+        lambda: changed(claim("1Gi"), claim("2Gi"), claim("1Gi")),
+        lambda: changed(claim("1Gi"), claim("2Gi"), claim("3Gi")),
+    ),
+    "deleted-secret": (lambda: deleted(secret()), lambda: deleted(config("1"))),
+    "skipped-work": (lambda: down({}), lambda: down({"ownerReferences": [{"name": "other"}]})),
+    "installed-manifest": (upgraded, lambda: upgraded(request("update", config("old")))),
+    "fresh-create-fails": (
+        lambda: leftover(output=repeated("the size is invalid")),
+        lambda: leftover(output=repeated("cannot report metrics", 1)),
+        lambda: leftover(output=repeated("usual")),
+    ),
+    "blocked-rollout": (
+        lambda: edited([*RUNNING, config("1")], [*PENDING, config("2")], [*PENDING, config("1")]),
+        lambda: edited(RUNNING, PENDING, RUNNING),
+        lambda: edited(RUNNING, PENDING, PENDING, PENDING),
+    ),
+    "needs-application": (lambda: unreachable("usual"), lambda: unreachable("dial tcp 10.0.0.2:5432")),
+    "declined-in-status": (
+        lambda: ignored_edit(kite(note="cannot shrink"), kite(), kite()),
+        lambda: ignored_edit(kite(level="error"), kite(), kite(level="error")),
+        lambda: ignored_edit(kite(last="update"), kite(last="update"), kite()),
+        lambda: ignored_edit(kite(note="failed"), kite(), kite(), requests=[request("update", config("2"), 422)]),
+    ),
+    "rewritten-spec": (
+        lambda: changed(with_spec(size=1), with_spec(size=2, limit=4), with_spec(size=2, limit=2)),
+        lambda: changed(*(make("Kite", "child", spec={"size": size}) for size in (1, 2, 1))),
+    ),
+}
+
+
+def evaluate(case: Case, disabled: str = "") -> tuple[set[str], bool]:
+    """Return the exemptions that were used, and whether the history has failed."""
+    source, evaluated = case
+    source.policy = source.policy._replace(disabled=frozenset([disabled]))
+    source.learn_from(evaluated)
+    verdict = source.evaluate(evaluated)
+    names = {name for own in verdict.steps for name, _ in own.exempted} | {own.obstacle for own in verdict.steps}
+    assert bool(verdict.doubt) == any(obstacle.name in names for obstacle in OBSTACLES)
+    return names, verdict.failure is not None
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_applies(name: str) -> None:
+    names, has_failed = evaluate(CASES[name][0]())
+    assert name in names
+    assert not has_failed
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_can_be_turned_off(name: str) -> None:
+    names, _ = evaluate(CASES[name][0](), disabled=name)
+    assert name not in names
+
+
+@pytest.mark.parametrize(
+    ("name", "number"), [(name, number) for name in NAMES for number in range(1, len(CASES[name]))]
+)
+def test_does_not_apply(name: str, number: int) -> None:
+    _, has_failed = evaluate(CASES[name][number]())
+    assert has_failed
+
+
+def test_each_exemption_has_a_trace_to_which_it_does_not_apply() -> None:
+    assert [name for name in NAMES if len(CASES[name]) < 2] == []
+
+
+@pytest.mark.parametrize(
+    ("details", "evidence"),
+    [
+        ({"requests": [request("create", config("1"), 422)]}, 'the server rejects "create configmaps default/a": no'),
+        ({"requests": []}, "it creates nothing"),
+    ],
+)
+def test_other_evidence_that_a_fresh_create_fails(details: dict, evidence: str) -> None:
+    source, evaluated = leftover(**details)
+    assert source.evaluate(evaluated).doubt.inconclusive == f"fresh-create-fails: {evidence}"
+
+
+def test_a_repeated_error_is_no_evidence_without_a_reference_of_equal_length() -> None:
+    objects = [kite(), config("1")]
+    _, has_failed = evaluate(edited(objects, step([kite()], output=repeated("anything")), objects))
+    assert has_failed
+
+
+def test_an_operator_must_recover_from_an_edit_that_it_cannot_create() -> None:
+    source, evaluated = leftover(requests=[])
+    evaluated.steps[-1] = replace(evaluated.steps[-1], snapshot=step([kite()]).snapshot)
+    assert source.evaluate(evaluated).failure.title == "ConfigMap default/a is missing"
+
+
+@pytest.mark.parametrize(("strategy", "is_exempt"), [("RollingUpdate", True), ("OnDelete", False)])
+def test_only_a_rolling_update_may_be_stuck_on_an_old_pod(strategy: str, is_exempt: bool) -> None:
+    ready = workload("1", strategy)
+    ready["status"]["readyReplicas"] = 1
+    pending = [workload("2", strategy), pod("Pending")]
+    names, has_failed = evaluate(
+        edited([ready, pod("Running")], pending, pending, [workload("1", strategy), pod("Pending")])
+    )
+    assert ("blocked-rollout" in names, has_failed) == (is_exempt, not is_exempt)
+
+
+def test_the_reference_page_is_current() -> None:
+    assert exemptions_page.PATH.read_text() == exemptions_page.render(), "run python -m tests.explore.exemptions_page"

@@ -1,0 +1,75 @@
+"""When a run may stop waiting."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from crdkit.explore.scenario import ExploreError
+from crdkit.explore.traces.histories import ReferenceRun
+from crdkit.explore.traces.trace import Phase, Trace
+from crdkit.explore.verdicts.waiting import Waiting
+from tests.explore.verdicts.builders import config, evaluator, fault, kite, long_reference, request, step, trace
+
+RIGHT = [kite(), config("1")]
+WRONG = [kite()]
+
+
+@pytest.fixture
+def waiting() -> Waiting:
+    return Waiting(evaluator(RIGHT))
+
+
+def may_end(waiting: Waiting, unfinished: Trace) -> bool:
+    waiting.update(unfinished)
+    return waiting.may_end(unfinished.history.id)
+
+
+def time_out(waiting: Waiting) -> None:
+    """Let a run go on after it has waited in vain. Its next step need not wait."""
+    failed = fault(WRONG, timed_out=True)
+    assert may_end(waiting, replace(failed, steps=[*failed.steps, step(WRONG, Phase.FAULT)]))
+
+
+def test_a_step_ends_when_it_is_right(waiting: Waiting) -> None:
+    assert may_end(waiting, fault(RIGHT))
+    assert waiting.needed_references == set()
+
+
+def test_only_the_first_failure_for_a_cause_waits_for_the_whole_timeout(waiting: Waiting) -> None:
+    other = fault(WRONG, "error")
+    assert not may_end(waiting, other)
+    assert waiting.needed_references == {1}
+    time_out(waiting)
+    assert waiting.may_end(other.history.id)
+    assert not may_end(waiting, fault([config("1")], "error"))
+    assert not may_end(waiting, fault(WRONG, "error", last_change=19))
+
+
+def test_a_cause_from_which_the_operator_has_recovered_is_always_waited_for(waiting: Waiting) -> None:
+    assert not may_end(waiting, fault(WRONG, "error"))
+    assert may_end(waiting, fault(RIGHT, "error"))
+    time_out(waiting)
+    assert not may_end(waiting, fault(WRONG, "error"))
+
+
+def test_a_lost_create_is_waited_for_until_the_operator_writes_again(waiting: Waiting) -> None:
+    lost = request("create", config("1"))._replace(fault="response drop")
+    assert not may_end(waiting, fault(RIGHT, "lost", requests=[lost]))
+    assert may_end(waiting, fault(RIGHT, "lost", requests=[lost, request("update", kite())]))
+
+
+def test_a_long_reference_always_waits(waiting: Waiting) -> None:
+    assert not may_end(waiting, long_reference(RIGHT))
+
+
+def test_a_reference_waits_to_see_whether_a_rejection_is_repeated(waiting: Waiting) -> None:
+    def reference(rejections: int, ended: float) -> Trace:
+        requests = [request("create", config("1"), 403, second) for second in range(rejections)]
+        return trace(ReferenceRun(0), step(RIGHT, requests=requests, ended=ended))
+
+    assert not may_end(waiting, reference(1, 2))
+    assert may_end(waiting, reference(1, 20))
+    with pytest.raises(ExploreError, match="keeps rejecting"):
+        may_end(waiting, reference(3, 4))
