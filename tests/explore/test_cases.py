@@ -69,6 +69,6 @@ def test_differences_that_no_run_waited_for_are_neither_a_finding_nor_a_pass() -
     (result,) = report.results
     assert (result.status, result.reason) == (
         Status.INCONCLUSIVE,
-        "the operator was not given the whole recovery timeout",
+        "no run has waited for these differences to go away; run the history again",
     )
     assert list(map(str, result.differences)) == ["Secret default/a: should not exist"]

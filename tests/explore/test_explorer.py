@@ -122,7 +122,7 @@ def test_a_killed_operator_is_restarted_during_a_command(scenario: Path) -> None
 def test_the_reference_waits_for_a_slow_finalizer(scenario: Path) -> None:
     scenario.write_text(f"{SCENARIO}{WAIT}- delete: configmap/a\n")
     result = explore("finalizer 3", "--only=reference", "--recovery-timeout=20s")
-    assert "Step 2 (delete configmap/a): 1 write\n    deleted ConfigMap default/a" in result.stderr
+    assert "Step 2 (delete configmap/a): 1 write by the operator\n    deleted ConfigMap default/a" in result.stderr
 
 
 @pytest.mark.slow

@@ -14,6 +14,7 @@ from crdkit.cli.main import main
 from crdkit.explore.report.report import Report
 from crdkit.explore.report.text import render
 from crdkit.explore.report.timeline import decisive_write
+from crdkit.explore.traces import archive
 from tests.explore.kites import RECORDINGS
 from tests.explore.verdicts.builders import config, evaluator, fault, kite, long_reference, request, step, trace
 
@@ -38,6 +39,22 @@ def test_text() -> None:
     )
     assert "  Accept: --ignore 'Service default/a'\n" in result.stdout
     assert result.stderr == "edits: 1 failed\n1 bug, 0 warnings\n"
+
+
+def test_a_write_that_changes_nothing_is_not_called_missing() -> None:
+    assert (
+        'The operator sent "patch configmaps default/a", which changed nothing (status 200).' in load("merges").stdout
+    )
+
+
+def test_an_entry_that_ignores_nothing_is_reported(tmp_path: Path) -> None:
+    exploration = archive.load(RECORDINGS / "leftover.json.gz")
+    exploration.only = []
+    archive.save(exploration, tmp_path / "traces")
+    result = CliRunner().invoke(
+        main, ["explore", f"--load={tmp_path}/traces", "--ignore=service/a", "--ignore=Service"]
+    )
+    assert re.findall("nothing was ignored by .*", result.stderr) == ["nothing was ignored by 'service/a'"]
 
 
 def test_each_exemption_that_was_used_is_named() -> None:
@@ -117,7 +134,7 @@ def test_bugs_come_before_warnings_and_all_histories_of_a_finding_are_shown() ->
     [
         ("create delete create", "Decisive write: 0.0s 200 delete configmaps default/a"),
         ("", "Missing write: create configmaps default/a"),
-        ("create update", "Last write to it: 0.0s 200 update configmaps default/a"),
+        ("create update", "Last write to ConfigMap default/a: 0.0s 200 update configmaps default/a"),
     ],
 )
 def test_the_decisive_write_is_the_first_that_the_reference_lacks(verbs: str, explanation: str) -> None:

@@ -65,7 +65,6 @@ class Explorer:
         self._long_references: set[int] = set()
         self._failed_topics: set[object] = set()
         self._announced: set[Cause] = set()
-        self.internal_errors: list[str] = []
 
     def close(self) -> None:
         """Stop all runs, their processes and the clusters."""
@@ -166,9 +165,11 @@ class Explorer:
         assert job is not None
         process.job = None
         remaining = [history for history in job.histories if history.id in process.open]
+        error = ended.error
         if ended.is_internal_error:
             logger.error("crdkit: internal error in %s\n%s", job.histories[0].id, ended.error)
-            self.internal_errors.append(ended.error.splitlines()[-1])
+            error = ended.error.splitlines()[-1]
+            self._evaluator.internal_errors.append(error)
         for history in remaining:
             self._waiting.forget(history.id)
         if ended.batch_size:
@@ -176,7 +177,6 @@ class Explorer:
                 part = remaining[start : start + ended.batch_size]
                 self._urgent.append(Job(part, in_copies=len(part) > 1))
             return
-        error = self.internal_errors[-1] if ended.is_internal_error else ended.error
         for history in remaining:
             self._add(Trace(history, [], error=error))
 

@@ -109,6 +109,11 @@ def test_a_new_timestamp_or_an_ignored_field_is_no_change(server: Server, journa
     assert journal.update().has_changed
 
 
+def test_the_text_in_a_secret_is_decoded(server: Server, journal: Journal) -> None:
+    server.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}, "data": {"a": "aGk=", "b": "/w=="}})
+    assert [obj["data"] for obj in state(journal).snapshot.objects] == [{"a": "hi", "b": "base64:/w=="}]
+
+
 def test_pods_that_are_meant_to_fail_are_marked(server: Server, journal: Journal) -> None:
     pod(server, "failing", "fail")
     pod(server, "unready", "unready")

@@ -28,10 +28,10 @@ def test_an_exploration_is_loaded_as_it_was_saved(tmp_path: Path) -> None:
     [
         b"",
         b"not compressed",
-        gzip.compress(b"{}")[:-5],
-        gzip.compress(b"[]"),
-        gzip.compress(b'{"format": "other"}'),
-        gzip.compress(b'{"format": "crdkit explore traces, version 1", "exploration": {"file": "a"}}'),
+        gzip.compress(b"{}", mtime=0)[:-5],
+        gzip.compress(b"[]", mtime=0),
+        gzip.compress(b'{"format": "other"}', mtime=0),
+        gzip.compress(b'{"format": "crdkit explore traces, version 1", "exploration": {"file": "a"}}', mtime=0),
     ],
 )
 def test_another_file_is_rejected(tmp_path: Path, data: bytes) -> None:

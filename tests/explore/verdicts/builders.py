@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 from collections.abc import Sequence
 from typing import Any
 
@@ -43,7 +42,7 @@ def config(value: str) -> JsonObject:
 
 
 def secret(name: str = "a", **data: str) -> JsonObject:
-    return make("Secret", name, data={key: base64.b64encode(value.encode()).decode() for key, value in data.items()})
+    return make("Secret", name, data=data)
 
 
 def claim(size: str) -> JsonObject:
@@ -70,7 +69,7 @@ def step(objects: Objects = (), phase: Phase = Phase.SCENARIO, index: int = 1, *
     snapshot = Snapshot(
         objects=list(objects),
         compared=frozenset(key_of(obj) for obj in objects if not keys.is_derived(obj)),
-        deleted=[key_of(obj) for obj in details.pop("deleted", ())],
+        deleted=list(details.pop("deleted", ())),
         originals=details.pop("originals", []),
         scripted=frozenset(map(key_of, details.pop("scripted", ()))),
         identifiers={LIVE_UID: "<UID of a Kite>", OLD_UID: "<old UID of a Kite>"},

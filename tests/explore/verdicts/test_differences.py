@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import base64
 from typing import Any
 
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.explore.traces.histories import Deletion
+from crdkit.explore.traces.keys import key_of
+from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts.state import Masks, State
 from tests.explore.verdicts.builders import (
     LIVE_UID,
@@ -26,6 +30,7 @@ from tests.explore.verdicts.builders import (
     request,
     secret,
     step,
+    trace,
 )
 
 
@@ -120,7 +125,7 @@ def test_a_value_in_a_secret_may_change_if_it_keeps_its_random_part(password: st
     first, second = ([secret(url=f"admin:{letter * 8}@database:1")] for letter in "ab")
     after = [secret(url=f"admin:{password}@database:2")]
     verdict = evaluator(first, second).evaluate(edit(second, [secret(url="admin:cccccccc@database:2")], after, after))
-    assert remaining(verdict) == expected
+    assert list(map(str, verdict.steps[2].differences)) == expected
 
 
 def test_an_object_of_the_setup_that_only_one_run_has_written_is_compared() -> None:
@@ -163,3 +168,41 @@ def test_severity_after_an_edit(before: JsonObject, after: JsonObject, severity:
 @pytest.mark.parametrize(("obj", "severity"), [(claim("1Gi"), "bug"), (config("1"), "warning")])
 def test_an_object_that_is_created_again_is_a_bug_if_it_has_data(obj: JsonObject, severity: str) -> None:
     assert evaluator([obj]).evaluate(fault([obj], deleted=[obj])).failure.severity == severity
+
+
+def test_a_random_value_must_also_agree_where_it_is_part_of_a_text_or_encoded() -> None:
+    def run(password: str, in_url: str, encoded: str) -> Objects:
+        bundle = base64.b64encode(encoded.encode() * 8).decode()
+        return [secret(password=password * 8), secret("client", url=f"app:{in_url * 8}@db"), config(bundle)]
+
+    references = [run(*"xxx"), run(*"yyy")]
+    assert after_fault(references, run(*"zzz")) == []
+    assert after_fault(references, run(*"zww")) == [
+        "ConfigMap default/a: data.value: differs from Secret default/a: data.password",
+        "Secret default/client: data.url: differs from Secret default/a: data.password",
+    ]
+
+
+def test_a_new_time_in_a_secret_is_no_lost_value() -> None:
+    first, second, fresh, after = ([secret(file=f"# at 2027-01-15T08:00:0{second}.123456Z")] for second in range(4))
+    assert remaining(evaluator(first, second).evaluate(edit(second, fresh, after, after))) == []
+
+
+@pytest.mark.parametrize(("kept", "count"), [("ac", 1), ("a", 0)])
+def test_a_claim_with_a_random_name_must_not_be_replaced_by_another(kept: str, count: int) -> None:
+    def claims(letters: str) -> Objects:
+        return [make("PersistentVolumeClaim", f"data-{letter * 5}", {"generateName": "data-"}) for letter in letters]
+
+    source = evaluator(claims("vw"), claims("xy"))
+    unfinished = edit(claims("ab"), claims("mn"[: len(kept)]), claims(kept), deleted=claims("b"))
+    assert len(source.evaluate(unfinished).steps[2].differences) == count
+
+
+def test_what_the_garbage_collector_deletes_with_a_deleted_object_may_be_created_again() -> None:
+    owner = make("Service")
+    owned = make("PersistentVolumeClaim", metadata={"ownerReferences": [{"uid": owner["metadata"]["uid"]}]})
+    objects = [owner, owned, make("PersistentVolumeClaim", "other")]
+    deletion = trace(Deletion(1, key_of(owner)), step(objects), step(objects, Phase.DELETION, deleted=objects))
+    assert remaining(evaluator(objects).evaluate(deletion)) == [
+        "PersistentVolumeClaim default/other: was deleted and created again"
+    ]

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from crdkit.explore.traces.histories import ReferenceRun
-from crdkit.explore.traces.trace import Failure, Trace
+from crdkit.explore.traces.trace import Failure, Line, Trace
 from crdkit.explore.verdicts.evaluator import Evaluator
 from tests.explore.verdicts.builders import (
     config,
@@ -53,7 +53,11 @@ def explored(*traces: Trace) -> Evaluator:
         ([CRASHED, PASSED, PASSED], "inconclusive", "the differences did not recur"),
         ([WAITED, LONG], "inconclusive", "the history was not rerun"),
         ([WAITED, HURRIED], "inconclusive", "there is no reference of equal length"),
-        ([HURRIED, HURRIED, LONG], "inconclusive", "the operator was not given the whole recovery timeout"),
+        (
+            [HURRIED, HURRIED, LONG],
+            "inconclusive",
+            "no run has waited for these differences to go away; run the history again",
+        ),
         ([replace(fault(BEFORE), has_fired=False)], "inconclusive", "the fault never fired"),
         ([replace(PASSED, steps=PASSED.steps[:2])], "inconclusive", "the run ended early"),
         ([Trace(PASSED.history, [], error="the setup failed")], "inconclusive", "the setup failed"),
@@ -121,3 +125,26 @@ def test_a_hot_loop_of_the_references_is_a_finding() -> None:
     (finding,) = evaluator_of(traces).findings()
     assert finding.failure.title == "The operator never stops writing ConfigMap default/a"
     assert evaluator_of(traces, ["ConfigMap"]).findings() == []
+
+
+def test_a_panic_of_the_references_is_one_finding_and_fails_no_other_history() -> None:
+    output = [Line(1, "Observed a panic: nil map")]
+    traces = [trace(ReferenceRun(number), step(BEFORE, output=output)) for number in range(2)]
+    source = evaluator_of(traces)
+    assert [finding.failure.title for finding in source.findings()] == ["The operator crashes"]
+    assert source.evaluate(fault(BEFORE, output=output)).failure is None
+    assert source.evaluate(fault(BEFORE, output=[Line(1, "Observed a panic: other")])).failure is not None
+    assert evaluator_of(traces, ["Log: *nil map"]).findings() == []
+
+
+def test_a_long_reference_that_has_ended_early_confirms_nothing() -> None:
+    source = explored(WAITED, HURRIED)
+    source.add(Trace(LONG.history, [], error="the setup failed"))
+    assert source.findings() == []
+
+
+def test_an_error_in_one_evaluation_leaves_only_that_history_inconclusive() -> None:
+    broken = replace(fault(BEFORE), steps=[step(index=7)])
+    source = explored(broken, PASSED)
+    assert [result.status for result in source.results()] == ["inconclusive", "passed"]
+    assert source.internal_errors == ["IndexError: list index out of range"]

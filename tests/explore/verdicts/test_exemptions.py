@@ -17,6 +17,8 @@ from crdkit.explore.verdicts.evaluator import Evaluator
 from crdkit.explore.verdicts.exemptions.table import NAMES, OBSTACLES
 from tests.explore import exemptions_page
 from tests.explore.verdicts.builders import (
+    LIVE_UID,
+    OLD_UID,
     claim,
     conditions,
     config,
@@ -83,13 +85,35 @@ def replaced(obj: JsonObject) -> Case:
     return edited([obj], [obj], [obj], deleted=[obj])
 
 
-def regenerated(prefix: str) -> Case:
-    first, second, fresh, after = ([secret(key=prefix + letter * 8)] for letter in "abcd")
+def rotated(last: str) -> Case:
+    """Return an edit that changes a random value. ``last`` is "b" if undoing it brings the value back."""
+    first, second, fresh, after, undone = ([secret(key=letter * 8)] for letter in f"abcd{last}")
+    return evaluator(first, second), edit(second, fresh, after, undone)
+
+
+def rules(field: str, *keys: str) -> JsonObject:
+    return make("Service", spec={field: [{"key": key} for key in keys]})
+
+
+def exited(later_steps: int) -> Case:
+    result = fault([kite()])
+    result.steps += [step([kite()], Phase.FAULT) for _ in range(later_steps)]
+    result.steps[-1].exits = [1]
+    return evaluator([kite()]), result
+
+
+def regenerated(prefix: str, **others: str) -> Case:
+    first, second, fresh, after = ([secret(key=prefix + letter * 8, **others)] for letter in "abcd")
     return evaluator(first, second), edit(second, fresh, after, after)
 
 
-def deleted(target: JsonObject) -> Case:
-    first, second, after = ([secret(key=letter * 8), config("1")] for letter in "abc")
+def deleted(target: JsonObject, *, keeps_other: bool) -> Case:
+    first, second, after = (
+        [secret(key=letter * 8), secret("copy", url=f"db:{letter * 8}"), secret("other", key=letter.upper() * 8)]
+        for letter in "abc"
+    )
+    if keeps_other:
+        after[2] = second[2]
     steps = step(second), step(after, Phase.DELETION, deleted=[target])
     return evaluator(first, second), trace(Deletion(1, key_of(target)), *steps)
 
@@ -149,11 +173,21 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
     "random-value": (
         lambda: faulty(config("x"), config("z"), config("y")),
         lambda: faulty(config("x"), make("ConfigMap"), config("y")),
+        lambda: faulty(config("key=x\nsize=1"), config("key=z\nsize=2"), config("key=y\nsize=1")),
+        lambda: faulty(config("key=x\n"), config("key=z\nextra=1\n"), config("key=y\n")),
+        lambda: faulty(config(f"x {LIVE_UID}"), config(f"z {OLD_UID}"), config(f"y {LIVE_UID}")),
         lambda: (
             evaluator([secret(key="x")], [secret(key="y")]),
             edit([secret(key="y")], [secret(key="edited-value")], [secret(key="y")]),
         ),
     ),
+    "derived-value": (lambda: rotated("b"), lambda: rotated("e")),
+    "list-order": (
+        lambda: faulty(rules("tolerations", "a", "b"), rules("tolerations", "b", "a")),
+        lambda: faulty(rules("tolerations", "a", "b"), rules("tolerations", "b", "b")),
+        lambda: faulty(rules("initContainers", "a", "b"), rules("initContainers", "b", "a")),
+    ),
+    "exit-to-retry": (lambda: exited(0), lambda: exited(1)),
     "allocated-port": (
         lambda: faulty(service(30001), service(30002)),
         lambda: faulty(service(30001), service(30002), given=["30001"]),
@@ -163,6 +197,7 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: with_long(faulty(config("1"), config("2")), [config("3")]),
         lambda: with_long(faulty(config("1"), config("2")), [config("1")]),
         lambda: with_long(changed(config("1"), config("2"), config("1")), [config("3")]),
+        lambda: with_long(edited([kite()], [kite()], [kite(), config("1")]), [kite(), config("1")]),
     ),
     "rejected-change": (
         lambda: edited([kite()], [kite()], [kite()], failure=Failure('admission webhook "a" denied the request', 500)),
@@ -178,6 +213,9 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
     "condition-detail": (
         lambda: faulty(conditions("Ready True Created"), conditions("Ready True Updated")),
         lambda: faulty(conditions("Ready True Created"), conditions("Ready False Created")),
+        lambda: faulty(
+            *(kite(conditions=[{"type": "Ready", "status": "True", "observedGeneration": number}]) for number in (2, 1))
+        ),
     ),
     "false-condition": (
         lambda: faulty(conditions("Ready True"), conditions("Ready True", "Updating False")),
@@ -223,7 +261,11 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: replaced(claim("1Gi")),
         lambda: (evaluator([service(1)]), fault([service(1)], deleted=[service(1)])),
     ),
-    "reissued-certificate": (lambda: regenerated(CERTIFICATE), lambda: regenerated("")),
+    "reissued-certificate": (
+        lambda: regenerated(CERTIFICATE),
+        lambda: regenerated(""),
+        lambda: regenerated("", ca=CERTIFICATE),
+    ),
     "immutable-claim-template": (
         lambda: edited(
             [database("1Gi"), claim("1Gi")], [database("2Gi"), claim("2Gi")], [database("1Gi"), claim("2Gi")]
@@ -237,8 +279,9 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: edited([claim("1Gi")], [claim("2Gi")], [claim("2Gi")], [claim("2Gi")]),
         lambda: changed(claim("1Gi"), claim("2Gi"), claim("1Gi")),
         lambda: changed(claim("1Gi"), claim("2Gi"), claim("3Gi")),
+        lambda: changed(*(make("PersistentVolumeClaim", metadata={"labels": {"storage": name}}) for name in "aba")),
     ),
-    "deleted-secret": (lambda: deleted(secret()), lambda: deleted(config("1"))),
+    "deleted-secret": (lambda: deleted(secret(), keeps_other=True), lambda: deleted(secret(), keeps_other=False)),
     "skipped-work": (lambda: down({}), lambda: down({"ownerReferences": [{"name": "other"}]})),
     "installed-manifest": (upgraded, lambda: upgraded(request("update", config("old")))),
     "fresh-create-fails": (

@@ -73,3 +73,12 @@ def test_a_reference_waits_to_see_whether_a_rejection_is_repeated(waiting: Waiti
     assert may_end(waiting, reference(1, 20))
     with pytest.raises(ExploreError, match="keeps rejecting"):
         may_end(waiting, reference(3, 4))
+
+
+def test_a_reference_waits_for_an_operator_that_is_computing(waiting: Waiting) -> None:
+    assert not may_end(waiting, trace(ReferenceRun(0), step(RIGHT, is_idle=False)))
+    assert may_end(
+        waiting, trace(ReferenceRun(0), step(RIGHT, is_idle=False, timed_out=True), step(RIGHT, is_idle=False))
+    )
+    with pytest.raises(ExploreError, match="still using the CPU, and has changed nothing"):
+        may_end(waiting, trace(ReferenceRun(0), step(RIGHT, is_idle=False, timed_out=True, requests=[])))

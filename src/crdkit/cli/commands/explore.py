@@ -57,10 +57,9 @@ class _RunOptions:
 
 @dataclass
 class _Outcome:
-    """The evaluator with the traces, and why they are incomplete."""
+    """The evaluator with the traces, and whether the user has stopped the runs."""
 
     evaluator: Evaluator
-    internal_error: str = ""
     is_interrupted: bool = False
 
 
@@ -215,7 +214,6 @@ def _explore(run_options: _RunOptions, ignore: list[str], disabled: frozenset[st
                 explorer.explore(run_options.only, run_options.time_limit)
             except KeyboardInterrupt:
                 outcome.is_interrupted = True
-    outcome.internal_error = next(iter(explorer.internal_errors), "")
     return outcome
 
 
@@ -332,6 +330,9 @@ def _print(report: Report, output: str, html: Path | None, fail_on: options.Fail
         click.echo(structured.to_junit(report, Severity(fail_on.severity)))
     elif rendered := text.render(report):
         click.echo(f"\n{rendered}\n")
+    if not report.exploration.only:  # With fewer histories, entries for the others would match nothing.
+        for entry in report.ignore.unused():
+            reporting.warn(f"crdkit: warning: nothing was ignored by {entry!r}")
     reporting.warn(text.summary(report))
     if html:
         try:
@@ -347,8 +348,8 @@ def _exit_status(report: Report, outcome: _Outcome, fail_on: options.FailOn) -> 
 
     if outcome.is_interrupted:
         return _INTERRUPTED
-    if outcome.internal_error:
-        reporting.fail(f"the results are incomplete because of an internal error: {outcome.internal_error}")
+    if errors := outcome.evaluator.internal_errors:
+        reporting.fail(f"the results are incomplete because of an internal error: {errors[0]}")
     if not report.findings and (reason := report.why_unchecked()):
         reporting.fail(reason)
     unchecked = report.with_status(Status.INCONCLUSIVE, Status.NOT_TRIED)

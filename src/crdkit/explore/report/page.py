@@ -12,17 +12,21 @@ from typing import Final
 from crdkit.explore.report import text, timeline
 from crdkit.explore.report.report import Finding, Report
 from crdkit.explore.traces.requests import Request
-from crdkit.explore.traces.trace import Phase, StepTrace
+from crdkit.explore.traces.trace import StepTrace
 from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.exemptions.table import EXEMPTIONS
 
 _MAX_TIMELINE: Final = 200
 _MAX_OUTPUT_LINES: Final = 300
 _MAX_EXEMPTED: Final = 200
+_LEGEND: Final = (
+    '<p class="muted">Each line has the time in its run, the status of the response and the request. '
+    "Writes that only one of the runs has in the same step are marked.</p>"
+)
 
 
 def render(report: Report) -> str:
-    """Return a page with an index, and each finding's writes beside those of the run that it was compared with."""
+    """Return a page with an index, and each finding's writes beside those of the reference."""
     title = escape(f"crdkit explore: {report.exploration.file}")
     style = resources.files(__package__).joinpath("page.css").read_text(encoding="utf-8")
     parts = [
@@ -69,7 +73,9 @@ def _finding(finding: Finding, report: Report) -> str:
         parts.append(f"<h3>Same cause</h3>{''.join(map(_result, others))}")
     parts.append(f"<h3>Replay</h3>{_lines([finding.replay])}<h3>Accept</h3>{_lines([finding.accepting_options])}")
     rows = "".join(_timeline_rows(finding, report))
-    parts.append(_details("The operator's writes", f"<table><tr><th>Fresh install<th>This history{rows}</table>"))
+    parts.append(
+        _details("The operator's writes", f"{_LEGEND}<table><tr><th>The reference<th>This history{rows}</table>")
+    )
     output = [line.text for line in finding.step.output[-_MAX_OUTPUT_LINES:]]
     parts.append(_details("The operator's output", _lines(output or ["(none)"])))
     heading = f"{_badge(finding.severity, finding.label)} {escape(finding.title)}"
@@ -80,19 +86,18 @@ def _timeline_rows(finding: Finding, report: Report) -> Iterator[str]:
     """Yield the writes of both runs, with those that they share in the same row, and the others marked."""
     steps = [step for step in finding.trace.steps if step.began < finding.step.began]
     for step in (*steps, finding.step):
-        yield f'<tr><th colspan="2" class="step">{escape(step.title)}'
-        left = timeline.notable(_counterpart(step, finding, report))[:_MAX_TIMELINE]
+        left = timeline.notable(_counterpart(step, report))[:_MAX_TIMELINE]
         right = timeline.notable(step.requests)[:_MAX_TIMELINE]
+        if left or right:
+            yield f'<tr><th colspan="2" class="step">{escape(step.title)}'
         matcher = SequenceMatcher(None, _outcomes(left), _outcomes(right), autojunk=False)
         for tag, start, end, other_start, other_end in matcher.get_opcodes():
             for row in zip_longest(left[start:end], right[other_start:other_end]):
-                yield "<tr>" + "".join(_cell(request, is_marked=tag != "equal") for request in row)
+                yield "<tr>" + "".join(_cell(request, is_marked=bool(left) and tag != "equal") for request in row)
 
 
-def _counterpart(step: StepTrace, finding: Finding, report: Report) -> Sequence[Request]:
-    """Return the requests of the step that a step is compared with, if there is one."""
-    if step.phase is Phase.EDIT:
-        return finding.trace.fresh[-1].requests
+def _counterpart(step: StepTrace, report: Report) -> Sequence[Request]:
+    """Return the requests of the same step of the reference, if that has one."""
     expected = report.reference.traces[0].steps[step.index]
     return expected.requests if expected.title == step.title else []
 
@@ -121,7 +126,7 @@ def _exemptions(report: Report) -> str:
         if differences := uses.get(exemption.name):
             lines = [f"{history_id}: {difference}" for history_id, difference in differences.items()]
             content = f"<p>{escape(f'{exemption.description} {exemption.reason}')}</p>{_lines(lines)}"
-            parts.append(_details(f"<code>{exemption.name}</code> ({len(differences)})", content))
+            parts.append(_details(f"<code>{exemption.name}</code> in {len(differences)} of the histories", content))
     return _section("exemptions", "Exemptions that were used", "".join(parts) or "<p>None.</p>")
 
 

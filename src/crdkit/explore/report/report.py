@@ -46,7 +46,8 @@ class Finding:
     @property
     def accepting_entries(self) -> list[str]:
         """The values of ``--ignore`` that accept the finding: its fields if they are few, or else its histories."""
-        differences = [difference for result in self.results for difference in result.differences]
+        steps = [step for result in self.results if result.verdict for step in result.verdict.steps]
+        differences = [difference for step in steps if step.has_failed for difference in step.differences]
         entries = {entry_for(found.key, found.path): None for found in differences if found.key}
         if all(found.key for found in differences) and len(entries) <= _MAX_ACCEPTING_ENTRIES:
             return list(entries)
@@ -64,6 +65,7 @@ class Report:
     def __init__(self, evaluator: Evaluator, accepts: Accepts) -> None:
         self.exploration = evaluator.exploration
         self.reference = evaluator.reference
+        self.ignore = evaluator.policy.ignore
         self.results = self._with_baseline(evaluator.results(), accepts)
         failed = {result.history.id: result for result in self.results if result.status is Status.FAILED}
         self.findings: list[Finding] = []

@@ -20,6 +20,7 @@ from crdkit.explore.verdicts.reference import Reference
 
 _SHOWN: Final = 8
 _MAX_REASON_LENGTH: Final = 400
+_MAX_EXAMPLE_LENGTH: Final = 160
 _NOTHING_TO_TRY: Final = {
     "edits": "no step applies a custom resource that can be varied",
     "drift": "the operator creates no object with an owner",
@@ -33,8 +34,8 @@ def describe_reference(reference: Reference) -> str:
     before = {key_of(obj) for obj in trace.steps[-1].snapshot.originals}
     for step, state in zip(trace.steps, reference.states, strict=True):
         writes = counted(sum(request.changed for request in step.requests), "write")
-        lines.append(f"  {step.title.capitalize()[:1]}{step.title[1:]}: {writes}")
-        deleted = {key for key in before - state.keys if key in state.deletions or key.name.endswith("*")}
+        lines.append(f"  {step.title[0].upper()}{step.title[1:]}: {writes} by the operator")
+        deleted = {key for key in before - state.keys if key in state.deletions}
         changes = {
             "created": _described(state.keys - before),
             "deleted": _described(deleted),
@@ -59,7 +60,7 @@ def varying_fields(reference: Reference) -> dict[str, list[str]]:
     """Return the fields that vary between the references, apart from times, by object."""
     now = reference.traces[0].start_time
     fields: dict[str, list[str]] = {}
-    for key, path in sorted(reference.masks.values | reference.masks.subtrees):
+    for key, path in sorted(reference.masks.values.keys() | reference.masks.subtrees):
         values = [state.value(key, path) or "" for state in reference.states]
         if not any(without_times(value, now) == '"<time>"' for value in values):
             fields.setdefault(describe(key), []).append(format_path(path))
@@ -80,7 +81,7 @@ def render(report: Report) -> str:
     if uses := report.exemption_uses():
         lines = ["Exemptions that were used (--html and -o json have each difference):"]
         for name, differences in uses.items():
-            example = str(next(iter(differences.values())))[:_MAX_REASON_LENGTH]
+            example = str(next(iter(differences.values())))[:_MAX_EXAMPLE_LENGTH]
             lines.append(f"  {name}, in {_histories(len(differences))}. For example: {example}")
         parts.append(_joined(lines))
     return "\n\n".join(parts)
@@ -102,7 +103,9 @@ def describe_finding(finding: Finding) -> str:
         same_cause += [f"  {text}" for text in _shortened(new, 3)]
     sections = {
         "Same cause": same_cause,
-        "Last writes": list(map(str, timeline.last_writes(finding.trace, finding.step))),
+        "Last writes (time in the run, status, request)": list(
+            map(str, timeline.last_writes(finding.trace, finding.step))
+        ),
         "Last output": finding.last_output,
     }
     for title, content in sections.items():
@@ -142,7 +145,9 @@ def count_findings(report: Report) -> str:
 
 def _doubt(result: Result) -> list[str]:
     lines = [f"  {result.history.id}: {result.reason.splitlines()[0][:_MAX_REASON_LENGTH]}"]
-    return lines + _indented(_shortened(list(map(str, result.differences)), 3))
+    if result.step and result.differences:
+        lines.append(f"    After {result.step.step.title}:")
+    return lines + _indented(_indented(_shortened(list(map(str, result.differences)), 3)))
 
 
 def _histories(number: int) -> str:

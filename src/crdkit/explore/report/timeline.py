@@ -39,10 +39,7 @@ def decisive_write(trace: Trace, failure: StepVerdict, reference: Trace) -> str:
     if key is None:
         return ""
     if step.phase is not Phase.FAULT:
-        writes = _writes_to(key, [step])
-        if writes:
-            return f"Last write to it: {str(writes[-1]).strip()}"
-        return f"The operator did not write {describe(key)}."
+        return _last_write(key, [step])
     steps = [own for own in trace.steps if own.phase is not Phase.SCENARIO and own.began <= step.began]
     actual = _writes_to(key, steps)
     expected = _writes_to(key, reference.steps[steps[0].index : step.index + 1])
@@ -53,8 +50,15 @@ def decisive_write(trace: Trace, failure: StepVerdict, reference: Trace) -> str:
             return f"Decisive write: {str(request).strip()}"
     if missing := _surplus(expected, actual):
         return f"Missing write: {missing[0].target}"
-    if actual:
-        return f"Last write to it: {str(actual[-1]).strip()}"
+    return _last_write(key, steps)
+
+
+def _last_write(key: ObjectKey, steps: Sequence[StepTrace]) -> str:
+    if writes := _writes_to(key, steps):
+        return f"Last write to {describe(key)}: {str(writes[-1]).strip()}"
+    for request in (request for step in reversed(steps) for request in reversed(step.requests)):
+        if request.is_write and request.key == key:
+            return f'The operator sent "{request.target}", which changed nothing (status {request.code}).'
     return f"The operator did not write {describe(key)}."
 
 

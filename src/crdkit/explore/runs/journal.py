@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import time
 from collections.abc import Iterator
 from functools import cache
@@ -18,7 +19,7 @@ from crdkit.explore.traces.fields import IDENTIFIER, flatten, without_bookkeepin
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.requests import Request, Target
-from crdkit.explore.traces.trace import Line, Snapshot
+from crdkit.explore.traces.trace import BINARY, Line, Snapshot
 from crdkit.simulation.objects import digest, is_ready
 from crdkit.testing import Rejected, Server
 from crdkit.testing.monitor import Monitor
@@ -70,7 +71,7 @@ class Journal:
         self._seen: set[str] = set()
         self._written: set[ObjectKey] = set()
         self._with_status: set[ObjectKey] = set()
-        self._deleted: list[ObjectKey] = []
+        self._deleted: list[JsonObject] = []
         self._kinds_of_identifiers: dict[str, str] = {}
         self._partial_line = b""
 
@@ -115,7 +116,7 @@ class Journal:
         return Snapshot(
             objects=objects,
             compared=frozenset(key_of(obj) for obj in objects if self._is_compared(obj)),
-            deleted=[key for key in self._deleted if namespace in ("", key.namespace)],
+            deleted=[obj for obj in self._deleted if namespace in ("", key_of(obj).namespace)],
             originals=originals,
             with_status=frozenset(key for key in self._with_status if namespace in ("", key.namespace)),
             scripted=frozenset(map(key_of, self._monitor.scripted_to_fail(unready))),
@@ -186,7 +187,7 @@ class Journal:
         original_key = key._replace(namespace=self.aliases.get(key.namespace, key.namespace))
         if self._is_compared(obj):
             if not new:
-                self._deleted.append(key)
+                self._deleted.append(_names_of(obj))
             elif old and not self._differ(original_key, old, new):
                 return False
         if self._ignore.matches(original_key):
@@ -219,12 +220,26 @@ class Journal:
 
 
 def _reduced(obj: JsonObject) -> JsonObject:
-    """Return an object without managedFields, and a CRD with a hash in place of each schema."""
+    """Return an object without managedFields, a Secret decoded, and a CRD with a hash in place of each schema."""
     obj["metadata"].pop("managedFields", None)
     if key_of(obj).group_kind == keys.CRD:
         for version in obj["spec"]["versions"]:
             version["schema"] = digest(version.get("schema"))
+    elif key_of(obj).group_kind == keys.SECRET and "data" in obj:
+        obj["data"] = {name: _decoded(value or "") for name, value in obj["data"].items()}
     return obj
+
+
+def _decoded(value: str) -> str:
+    try:
+        return base64.b64decode(value).decode()
+    except UnicodeDecodeError:
+        return BINARY + value
+
+
+def _names_of(obj: JsonObject) -> JsonObject:
+    metadata = {name: value for name, value in obj["metadata"].items() if name in ("namespace", "name", "generateName")}
+    return {"apiVersion": obj["apiVersion"], "kind": obj["kind"], "metadata": metadata}
 
 
 def _identifiers(obj: JsonObject) -> Iterator[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import signal
 import time
 from collections.abc import Iterable
 from typing import Final
@@ -16,6 +17,7 @@ from crdkit.explore.traces.requests import Request, Target
 _START_SECONDS: Final = 120.0
 _LAUNCH_SECONDS: Final = 10.0
 _MAX_RESTARTS: Final = 8
+_KILLED: Final = 128 + signal.SIGKILL
 
 
 class Crashed(ExploreError):
@@ -35,6 +37,8 @@ class Operator:
         """The faults to inject before the next restart."""
         self.stays_down = False
         """Whether the operator is not restarted once the fault has fired."""
+        self.exits: list[tuple[float, int]] = []
+        """The time in the run and the status of each exit that has followed a fault, apart from kills."""
         self.has_work = False
         """Whether a step after the start has begun. The watches that only such work needs may never be made again."""
         self.is_starting = False
@@ -110,6 +114,8 @@ class Operator:
         self.is_starting = False
         if self.stays_down and self.has_met_fault:
             return
+        if status != _KILLED and not is_deliberate:
+            self.exits.append((self._cluster.journal.seconds, status))
         while self.faults_at_restart:
             self._cluster.monitor.inject(self.faults_at_restart.pop())
         self._restarts += 1

@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.runs.run import Run
 from crdkit.explore.scenario import Condition
@@ -65,6 +66,7 @@ class Recorder:
             requests=[self._moved_request(request) for request in _both_ends(requests)],
             output=[Line(line.seconds, self._moved(line.text)) for line in output[-_MAX_LINES:]],
             changes=list(Counter(self._moved_key(change.key) for change in changes).items()),
+            exits=[status for seconds, status in self.run.operator.exits if seconds > step.began],
             unmet=self.run.unmet(self._conditions),
             is_idle=self.run.is_idle,
             is_settled=self.run.is_settled,
@@ -95,14 +97,18 @@ class Recorder:
         target = request.target._replace(namespace=key.namespace, name=key.name)
         return request._replace(key=key, target=target, message=self._moved(request.message))
 
+    def _moved_objects(self, objects: list[JsonObject]) -> list[JsonObject]:
+        moved: list[JsonObject] = json.decode(self._moved(json.encode(objects).decode()).encode())
+        return moved
+
     def _moved_snapshot(self, snapshot: Snapshot) -> Snapshot:
         if not self.namespace:
             return snapshot
         return replace(
             snapshot,
-            objects=json.decode(self._moved(json.encode(snapshot.objects).decode()).encode()),
+            objects=self._moved_objects(snapshot.objects),
             compared=frozenset(map(self._moved_key, snapshot.compared)),
-            deleted=list(map(self._moved_key, snapshot.deleted)),
+            deleted=self._moved_objects(snapshot.deleted),
             with_status=frozenset(map(self._moved_key, snapshot.with_status)),
             scripted=frozenset(map(self._moved_key, snapshot.scripted)),
         )

@@ -19,7 +19,7 @@ IDENTIFIER: Final = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|\b\
 """A UID or an IPv4 address."""
 _BOOKKEEPING: Final = ("managedFields", "resourceVersion", "generation", "creationTimestamp", "uid")
 _COUNTERS: Final = (("metadata", "annotations", "deployment.kubernetes.io/revision"), ("status", "kopf", "dummy"))
-_ORDERED_LISTS: Final = ("args", "command", "initContainers")
+ORDERED_LISTS: Final = ("args", "command", "initContainers")
 _DATE: Final = re.compile(
     r"\b(\d{4})-?(\d\d)-?(\d\d)[T _-]?\d\d[:-]?\d\d(?:[:-]?\d\d)?(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)?(?!\d)"
 )
@@ -70,7 +70,7 @@ def _flatten(value: Any, path: Path) -> Iterator[tuple[Path, str]]:
     elif isinstance(value, list) and not all(isinstance(item, str) for item in value):
         for key, item in zip(_item_keys(path[-1], value), value, strict=True):
             yield from _flatten(item, (*path, f"[{key}]"))
-    elif isinstance(value, list) and path[-1] not in _ORDERED_LISTS:
+    elif isinstance(value, list) and path[-1] not in ORDERED_LISTS:
         yield path, json.encode(sorted(value)).decode()
     else:
         yield path, json.encode(value).decode()
@@ -83,7 +83,7 @@ def _is_counter(path: Path) -> bool:
 
 def _item_keys(field: str, items: list[Any]) -> Sequence[object]:
     """Return what identifies each item of a list whatever the order: its name or type, or failing that its index."""
-    if field not in _ORDERED_LISTS and all(isinstance(item, dict) for item in items):
+    if field not in ORDERED_LISTS and all(isinstance(item, dict) for item in items):
         for name in ("name", "type"):
             keys = [item.get(name) for item in items]
             if all(isinstance(key, str) for key in keys) and len(set(keys)) == len(keys):

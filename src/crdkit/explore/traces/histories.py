@@ -19,7 +19,7 @@ FAULT_TYPES: Final = {
     "kill": "The operator is killed and restarted just after {request}.",
     "error": "The server responds with 500 to {request}.",
     "lost": "The response to {request} is lost.",
-    "rewind": "The operator is restarted, and lists {resource} as they were at the start of step {number}.",
+    "rewind": "The operator is restarted, and lists {resource} as they were just after the action of step {number}.",
     "lag": "The operator's watch of {resource} lags by a second.",
     "down": "The operator is killed just after {request}, and stays down through the next step.",
     "stale": "The operator is killed just after {request}, and then lists {resource} as they were before the step.",

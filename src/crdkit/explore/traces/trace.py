@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import enum
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.histories import History, PlannedHistory
 from crdkit.explore.traces.requests import Request
+
+BINARY: Final = "base64:"
 
 
 class Phase(enum.Enum):
@@ -46,13 +48,16 @@ class Failure(NamedTuple):
 
 @dataclass
 class Snapshot:
-    """The objects that have been written since the setup, at one moment."""
+    """The objects that have been written since the setup, at one moment.
+
+    The values of a Secret are decoded if they are text. The others begin with `BINARY`.
+    """
 
     objects: list[JsonObject] = field(default_factory=list)
     compared: frozenset[ObjectKey] = frozenset()
     """The objects apart from those that only built-in controllers have derived from others."""
-    deleted: list[ObjectKey] = field(default_factory=list)
-    """Such an object for each time that it has been deleted."""
+    deleted: list[JsonObject] = field(default_factory=list)
+    """The kind and the names of such an object, for each time that it has been deleted."""
     originals: list[JsonObject] = field(default_factory=list)
     """The objects of the setup that have been written, as they were before."""
     with_status: frozenset[ObjectKey] = frozenset()
@@ -86,6 +91,8 @@ class StepTrace:
     """The conditions of the scenario's ``wait`` steps that do not hold."""
     unusable: list[tuple[ObjectKey, str]] = field(default_factory=list)
     """After an upgrade, the custom resources that a client cannot read or update, with the reason."""
+    exits: list[int] = field(default_factory=list)
+    """The status of each exit after a fault that crdkit has not caused. The operator was restarted."""
     failure: Failure | None = None
     is_idle: bool = True
     """Whether the operator had stopped writing and computing."""

@@ -6,7 +6,8 @@ from collections.abc import Collection
 from typing import Final
 
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces.output import is_panic, logged_errors, summarize
+from crdkit.explore.traces.ignore import Ignore
+from crdkit.explore.traces.output import is_panic, logged_errors, signature_of, summarize
 from crdkit.explore.traces.requests import REPEATS, Target
 from crdkit.explore.traces.trace import StepTrace
 from crdkit.explore.verdicts.differences import Difference, Rule
@@ -32,6 +33,12 @@ def hot_loop(step: StepTrace) -> list[Difference]:
     return []
 
 
+def is_computing(step: StepTrace) -> bool:
+    """Return whether the operator has not come to rest, although it has stopped writing."""
+    recent = [request for request in step.requests if request.seconds > step.ended - _HOT_LOOP_SECONDS]
+    return not step.is_idle and not any(request.is_write for request in recent)
+
+
 def persistent_errors(step: StepTrace, usual: Collection[str] = ()) -> list[str]:
     """Return the errors that the operator logs again and again, even at rest. ``usual`` ones are left out."""
     errors = []
@@ -42,9 +49,9 @@ def persistent_errors(step: StepTrace, usual: Collection[str] = ()) -> list[str]
     return errors
 
 
-def panics(step: StepTrace) -> list[Difference]:
-    """Report the first panic in the operator's output."""
+def panics(step: StepTrace, ignore: Ignore, usual: Collection[str] = ()) -> list[Difference]:
+    """Report the first panic in the operator's output that is not ignored, and has none of the ``usual`` signatures."""
     for line in step.output:
-        if is_panic(line.text):
+        if is_panic(line.text) and signature_of(line.text) not in usual and not ignore.matches_line(line.text):
             return [Difference(Rule.CRASH, None, f"the operator panics: {summarize(line.text)}")]
     return []

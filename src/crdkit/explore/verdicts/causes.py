@@ -17,13 +17,15 @@ from crdkit.explore.verdicts.exemptions.objects import WITH_DATA
 from crdkit.explore.verdicts.exemptions.status import condition_status_path
 
 _RULES: Final = list(Rule)
-_FAILURES: Final = (Rule.CRASH, Rule.WEBHOOK_FAILED, Rule.STEP_FAILED, Rule.STEP_REJECTED)
+_FAILURES: Final = (Rule.CRASH, Rule.EXITED, Rule.WEBHOOK_FAILED, Rule.STEP_FAILED, Rule.STEP_REJECTED)
 _IRREVERSIBLE: Final = (*_FAILURES, Rule.RECREATED, Rule.REGENERATED, Rule.RESTARTED)
 _CONSEQUENCES: Final = (Rule.NOT_READY, Rule.UNFINISHED, Rule.WAIT)
+_SUMMARY_CONDITIONS: Final = ("[Ready]", "[Available]")
 _MAPS: Final = ("labels", "annotations", "matchLabels", "nodeSelector", "resources")
 """The fields that an operator copies as a whole, whatever is in them."""
 _TITLES: Final = {
     Rule.CRASH: "The operator crashes",
+    Rule.EXITED: "The operator crashes after it has recovered from a fault",
     Rule.WEBHOOK_FAILED: "A webhook crashes or cannot be reached",
     Rule.STEP_FAILED: "A step fails",
     Rule.STEP_REJECTED: "The server rejects a step",
@@ -91,6 +93,8 @@ def severity_of(difference: Difference, comparison: Comparison) -> Severity:
         return Severity.WARNING
     if difference.rule is Rule.RECREATED and not difference.is_about(*WITH_DATA):
         return Severity.WARNING
+    if difference.rule is Rule.REGENERATED and comparison.step.phase is Phase.DELETION:
+        return Severity.WARNING  # It may have been derived from what was deleted.
     if difference.is_in_status and not _is_wrong_by_convention(difference, comparison):
         return Severity.WARNING
     return Severity.BUG
@@ -115,7 +119,9 @@ def _is_wrong_by_convention(difference: Difference, comparison: Comparison) -> b
         return not comparison.is_change
     if difference.expected is None:
         return False
-    return difference.path == condition_status_path(difference) or "<old " in difference.actual
+    if difference.path[-1] == "observedGeneration" and condition_status_path(difference):
+        return difference.path[-2] in _SUMMARY_CONDITIONS  # Others may be set once, on purpose.
+    return difference.path == condition_status_path(difference) or difference.is_outdated
 
 
 def _is_consequence(difference: Difference) -> bool:

@@ -94,6 +94,9 @@ class Comparison:
         found += self._rejected_writes(found)
         found += activity.hot_loop(step)
         found += self._panics()
+        found += [
+            Difference(Rule.EXITED, None, f"the operator exited with status {status}") for status in step.exits[:1]
+        ]
         found += [Difference(Rule.WAIT, None, f"the wait for {condition} has timed out") for condition in step.unmet]
         found += [Difference(Rule.UNUSABLE, key, problem) for key, problem in step.unusable]
         if step.phase is Phase.UPGRADE:
@@ -108,14 +111,30 @@ class Comparison:
         if any(difference.place == (Rule.MISSING, deleted, ()) for difference in found):
             return [Difference(Rule.NOT_RESTORED, deleted, "is not created again")]
         baseline = self.previous if self.is_change else self.expected
-        found += [
-            difference for difference in differences.recreated(self.actual, baseline) if difference.key != deleted
-        ]
-        found += differences.inconsistencies(self.expected, self.actual)
+        losses = [*differences.recreated(self.actual, baseline, self.previous), *self._regenerated()]
+        collected = self._with_dependents(deleted)
+        found += [loss for loss in losses if loss.key not in collected]
+        found += differences.inconsistencies(self.expected, self.actual, self.trace.start_time)
         found += differences.unready_workloads(self.expected, self.actual)
-        found += self._regenerated()
         found += self._unfinished_handlers()
         return found
+
+    def _with_dependents(self, deleted: ObjectKey | None) -> set[ObjectKey]:
+        """Return an object that the history has deleted, and those that the garbage collector has deleted with it."""
+        if deleted is None:
+            return set()
+        collected = {deleted}
+        owners = set(map(uid_of, self.previous.objects.get(deleted, ())))
+        while owners:
+            dependents = [
+                obj
+                for obj in self.previous.snapshot.objects
+                if any(owner["uid"] in owners for owner in obj["metadata"].get("ownerReferences", ()))
+                and self.previous.masks.stable_key(obj) not in collected
+            ]
+            collected.update(map(self.previous.masks.stable_key, dependents))
+            owners = set(map(uid_of, dependents))
+        return collected
 
     def _unfinished_handlers(self) -> Iterator[Difference]:
         """Yield the kopf handlers that have failed in this step. kopf keeps the record of one for an undone edit."""
@@ -131,8 +150,8 @@ class Comparison:
         intended = set()
         if not self.is_change and self.position:
             before = states[self.trace.steps[self.position - 1].index]
-            intended = {found.place for found in differences.regenerated(before, states[index], states[0])}
-        found = differences.regenerated(self.previous, self.actual, states[index])
+            intended = {found.place for found in differences.regenerated(before, states[index], self.trace.start_time)}
+        found = differences.regenerated(self.previous, self.actual, self.trace.start_time)
         return [difference for difference in found if difference.place not in intended]
 
     def _missing_before_edit(self) -> list[Difference]:
@@ -172,7 +191,10 @@ class Comparison:
         steps: list[StepTrace] = [self.step]
         if self.step.phase is Phase.EDIT:
             steps += self.trace.fresh
-        return [difference for step in steps for difference in activity.panics(step)][:1]
+        for step in steps:
+            if found := activity.panics(step, self.reference.ignore, self.reference.panics):
+                return found
+        return []
 
     def _restarted_workloads(self) -> Iterator[Difference]:
         """Yield the workloads and bare pods whose running pods have been replaced, with the fields that changed."""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import enum
-import re
 from collections.abc import Iterator
 from itertools import takewhile, zip_longest
 from typing import Final, NamedTuple
@@ -12,13 +11,13 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.gocompat import json
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import Fields, Path, format_path
-from crdkit.explore.verdicts.state import State
+from crdkit.explore.traces.fields import Fields, Path, format_path, without_times
+from crdkit.explore.verdicts.state import State, words
+from crdkit.simulation.objects import uid_of
 
 _MAX_VALUE_LENGTH: Final = 120
 _MIN_RANDOM_LENGTH: Final = 8
 """Shorter values may be equal by chance."""
-_WORD: Final = re.compile(rb"[0-9A-Za-z]{6,}")
 _DELETION_TIMESTAMP: Final = ("metadata", "deletionTimestamp")
 
 
@@ -26,6 +25,7 @@ class Rule(enum.Enum):
     """The ways in which a run can differ, from likely causes to likely consequences."""
 
     CRASH = "crash"
+    EXITED = "exited"
     WEBHOOK_FAILED = "webhook-failed"
     STEP_FAILED = "step-failed"
     STEP_REJECTED = "step-rejected"
@@ -72,6 +72,11 @@ class Difference(NamedTuple):
     def is_in_status(self) -> bool:
         """Whether it is about a field of a status."""
         return self.path[:1] == ("status",)
+
+    @property
+    def is_outdated(self) -> bool:
+        """Whether the field has an old generation, or the UID or address of an object that is gone."""
+        return "<old " in (self.actual or "") and "<old " not in (self.expected or "")
 
     def is_about(self, *kinds: object) -> bool:
         """Return whether it is about an object of one of some kinds."""
@@ -133,53 +138,62 @@ def _excerpt(value: str | None, start: int) -> str:
     return text
 
 
-def recreated(actual: State, baseline: State) -> Iterator[Difference]:
-    """Yield the objects that exist although they have been deleted more often than in a ``baseline`` that has them."""
+def recreated(actual: State, baseline: State, previous: State) -> Iterator[Difference]:
+    """Yield the objects that exist although they have been deleted more often than in a ``baseline`` that has them.
+
+    Of objects with random names, one from the ``previous`` state of the run must have given way to a new one.
+    """
     for key in sorted(actual.deletions - baseline.deletions):
-        if key in actual.objects and key in baseline.objects:
+        if key not in actual.objects or key not in baseline.objects:
+            continue
+        old = set(map(uid_of, previous.objects.get(key, ())))
+        new = set(map(uid_of, actual.objects[key]))
+        if not key.name.endswith("*") or (old - new and new - old):
             yield Difference(Rule.RECREATED, key, "was deleted and created again")
 
 
-def regenerated(before: State, after: State, template: State) -> Iterator[Difference]:
-    """Yield the random values in Secrets that have been lost. ``template`` is another run with such Secrets.
+def regenerated(before: State, after: State, now: float) -> Iterator[Difference]:
+    """Yield the random values in Secrets that have been lost. ``now`` is the Unix time of the runs.
 
-    A value such as a connection string may change, as long as it keeps the part that the other run does not have.
+    A value such as a connection string may change, as long as it keeps its random parts.
     """
-    for key, path in sorted(after.masks.values):
-        if key.group_kind != keys.SECRET or path[0] != "data":
-            continue
+    for (key, path), common in sorted(after.masks.values.items()):
         old = before.value(key, path)
         new = after.value(key, path)
-        if old is None or new is None or old == new:
+        if key.group_kind != keys.SECRET or path[0] != "data" or old is None or new is None:
             continue
-        random_words = _words(old) - _words(template.value(key, path) or '""')
-        if not random_words or not random_words <= _words(new):
-            yield Difference(Rule.REGENERATED, key, "was generated again", path)
+        random_words = words(without_times(old, now)) - common
+        if common:  # Short words are probably settings that an edit has changed.
+            random_words = frozenset(word for word in random_words if len(word) >= _MIN_RANDOM_LENGTH)
+        if not random_words <= words(without_times(new, now)):
+            yield Difference(Rule.REGENERATED, key, "was generated again", path, old, new)
 
 
-def _words(value: str) -> set[bytes]:
-    return set(_WORD.findall(secret_bytes(value)))
-
-
-def secret_bytes(value: str) -> bytes:
-    """Decode a field in the data of a Secret, which is given as JSON."""
-    try:
-        return base64.b64decode(json.decode(value.encode()))
-    except ValueError:  # A random name in it may have been replaced by a pattern.
-        return value.encode()
-
-
-def inconsistencies(expected: State, actual: State) -> Iterator[Difference]:
-    """Yield the copies of a random value that do not agree, although they do in the expected state."""
-    first_copies: dict[str, tuple[str, str]] = {}
+def inconsistencies(expected: State, actual: State, now: float) -> Iterator[Difference]:
+    """Yield the fields that lack the random value of another field, although they have it in the expected state."""
+    values = {}
     for key, path in sorted(expected.masks.values):
-        wanted = expected.value(key, path) or ""
+        wanted = expected.value(key, path)
         found = actual.value(key, path)
-        if found is None or len(actual.objects[key]) > 1 or len(wanted) < _MIN_RANDOM_LENGTH:
+        if wanted and found and len(actual.objects[key]) == 1:
+            values[key, path] = (wanted, found)
+    reported = set()
+    for source, (wanted, found) in values.items():
+        if len(wanted) < _MIN_RANDOM_LENGTH or without_times(wanted, now) != wanted:
             continue
-        value, place = first_copies.setdefault(wanted, (found, f"{keys.describe(key)}: {format_path(path)}"))
-        if found != value:
-            yield Difference(Rule.INCONSISTENT, key, f"differs from {place}", path, value, found)
+        reported.add(source)
+        for (key, path), (wanted_copy, found_copy) in values.items():
+            is_mutual = wanted_copy == wanted and (key, path) in reported
+            if not is_mutual and has_copy(wanted_copy, wanted) and not has_copy(found_copy, found):
+                reported.add((key, path))
+                detail = f"differs from {keys.describe(source[0])}: {format_path(source[1])}"
+                yield Difference(Rule.INCONSISTENT, key, detail, path)
+
+
+def has_copy(value: str, original: str) -> bool:
+    """Return whether the value of a field contains that of another, as it is or in base64."""
+    encoded = base64.b64encode(str(json.decode(original.encode())).encode()).decode()
+    return original.strip('"') in value or encoded in value
 
 
 def unready_workloads(expected: State, actual: State) -> Iterator[Difference]:

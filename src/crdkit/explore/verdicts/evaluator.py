@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import logging
 from dataclasses import dataclass, field
 from typing import Final
 
@@ -10,13 +11,14 @@ from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import Edit, History, InjectedFault, LongReference, ReferenceRun
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Exploration, Trace
-from crdkit.explore.verdicts import activity, causes, soundness
+from crdkit.explore.verdicts import soundness
 from crdkit.explore.verdicts.causes import Cause, Severity
-from crdkit.explore.verdicts.comparison import Comparison, TraceStates
 from crdkit.explore.verdicts.differences import Difference
 from crdkit.explore.verdicts.reference import Reference, learn_masks
 from crdkit.explore.verdicts.state import Masks
-from crdkit.explore.verdicts.verdict import Policy, StepVerdict, Verdict, evaluate
+from crdkit.explore.verdicts.verdict import Policy, StepVerdict, Verdict, evaluate, evaluate_reference
+
+logger = logging.getLogger(__name__)
 
 MAX_ATTEMPTS: Final = 3
 """How often one history is tried: once, and then in up to two reruns."""
@@ -110,6 +112,8 @@ class Evaluator:
         self._reference: Reference | None = None
         self._traces: dict[str, list[Trace]] = {}
         self._verdicts: dict[str, list[Verdict]] = {}
+        self.internal_errors: list[str] = []
+        """The errors in crdkit itself that have left histories inconclusive."""
         self.revision = 0
         """A number that changes whenever earlier verdicts may have."""
         for trace in exploration.traces:
@@ -161,7 +165,13 @@ class Evaluator:
 
     def evaluate(self, trace: Trace) -> Verdict:
         """Evaluate a trace, which may be unfinished, in the light of the other attempts at its history."""
-        return evaluate(trace, self.reference, self.policy, self._masks(trace))
+        reference = self.reference
+        try:
+            return evaluate(trace, reference, self.policy, self._masks(trace))
+        except Exception as error:
+            logger.exception("crdkit: internal error in %s", trace.history.id)
+            self.internal_errors.append(f"{type(error).__name__}: {error}")
+            return Verdict(trace, [], f"an internal error: {self.internal_errors[-1]}")
 
     def verdicts(self, history_id: str) -> list[Verdict]:
         """Return the verdict on each finished attempt at a history."""
@@ -188,13 +198,14 @@ class Evaluator:
 
     def findings(self) -> list[Suspect]:
         """Return the confirmed suspects, the bugs first."""
-        confirmed = [*self._hot_loop(), *(suspect for suspect in self.suspects() if suspect.is_confirmed)]
+        confirmed = [*self._reference_findings(), *(suspect for suspect in self.suspects() if suspect.is_confirmed)]
         return sorted(confirmed, key=lambda suspect: suspect.failure.severity is not Severity.BUG)
 
     def results(self) -> list[Result]:
         """Return the outcome of each planned history, after that of a reference with a finding."""
         results = [
-            Result(found.first.trace.history, Status.FAILED, found.first, found.failure) for found in self._hot_loop()
+            Result(found.first.trace.history, Status.FAILED, found.first, found.failure)
+            for found in self._reference_findings()
         ]
         suspects = {history_id: suspect for suspect in self.suspects() for history_id in suspect.attempts}
         for history in self.exploration.plan:
@@ -215,23 +226,19 @@ class Evaluator:
         runs = [other.fresh[-1:] for other in alike if other.fresh and not other.fresh[-1].failure]
         return learn_masks(self.reference.masks, runs) if len(runs) > 1 else self.reference.masks
 
-    def _hot_loop(self) -> list[Suspect]:
-        """Return a finding if the operator never stops writing even in the references."""
-        verdicts = []
+    def _reference_findings(self) -> list[Suspect]:
+        """Return the findings that the references have themselves: a panic, and writes that never stop."""
+        by_cause: dict[Cause, list[Verdict]] = {}
         for trace in self.reference.traces:
-            for position, step in enumerate(trace.steps):
-                found = [
-                    loop for loop in activity.hot_loop(step) if loop.key and not self.policy.ignore.matches(loop.key)
-                ]
-                if found and step.timed_out:
-                    comparison = Comparison(TraceStates(trace, self.reference.masks), position, self.reference)
-                    verdicts.append(
-                        Verdict(trace, [StepVerdict(step, found, title=causes.title_of(found[0], comparison))])
-                    )
-                    break
-        if len(verdicts) < 2 or verdicts[0].cause is None:
-            return []
-        return [Suspect(verdicts[0].cause, {verdicts[0].trace.history.id: verdicts}, has_long_reference=True)]
+            for verdict in evaluate_reference(trace, self.reference, self.policy):
+                assert verdict.cause is not None
+                by_cause.setdefault(verdict.cause, []).append(verdict)
+        suspects = []
+        for cause, verdicts in by_cause.items():
+            history_id = verdicts[0].trace.history.id
+            if len(verdicts) > 1 and not self.policy.ignore.matches_history(history_id):
+                suspects.append(Suspect(cause, {history_id: verdicts}, has_long_reference=True))
+        return suspects
 
 
 def _has_timed_out(verdict: Verdict) -> bool:
@@ -247,7 +254,7 @@ def _result_of_suspect(history: History, suspect: Suspect) -> Result:
     if suspect.is_confirmed:
         return Result(history, Status.FAILED, first, first.failure)
     if not suspect.is_lasting:
-        reason = "the operator was not given the whole recovery timeout"
+        reason = "no run has waited for these differences to go away; run the history again"
     elif suspect.has_recurred:
         reason = "there is no reference of equal length"
     elif any(len(attempts) > 1 for attempts in suspect.attempts.values()):

@@ -11,7 +11,7 @@ from crdkit.explore.traces.fields import Path
 from crdkit.explore.traces.histories import LongReference
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import describe, key_of
-from crdkit.explore.traces.output import logged_errors
+from crdkit.explore.traces.output import is_panic, logged_errors, signature_of
 from crdkit.explore.traces.requests import Target, rejections
 from crdkit.explore.traces.trace import StepTrace, Trace
 from crdkit.explore.verdicts import activity, soundness
@@ -24,14 +24,17 @@ class Reference:
 
     def __init__(self, traces: Sequence[Trace], ignore: Ignore) -> None:
         self.traces = traces
+        self.ignore = ignore
         self.masks = learn_masks(Masks(), [trace.steps for trace in traces])
-        self.states = [self._agreed_state(index, ignore) for index in range(len(traces[0].steps))]
+        self.states = [self._agreed_state(index) for index in range(len(traces[0].steps))]
         """The state after each step of the scenario."""
         if not any(request.changed for step in traces[0].steps[1:] for request in step.requests):
             message = "the operator changed nothing in response to the steps"
             raise ExploreError(soundness.explain(message, traces[0].steps))
         self.errors: set[str] = set()
         """The signatures of the errors that the operator logs."""
+        self.panics: set[str] = set()
+        """The signatures of the panics that it recovers from. Those make a finding of their own."""
         self.rejected: set[Target] = set()
         """The requests that the server rejects."""
         self.places: set[tuple[Rule, ObjectKey | None, Path]] = set()
@@ -42,15 +45,19 @@ class Reference:
         """The kinds whose conditions are a log, as shown by one type of condition that is listed twice."""
         for trace in traces:
             self._note_usual(trace)
+            self.panics.update(
+                signature_of(line.text) for step in trace.steps for line in step.output if is_panic(line.text)
+            )
 
     def add_long(self, trace: Trace, history: LongReference) -> None:
-        """Take in a reference with a long wait."""
+        """Take in a reference with a long wait, unless it has ended early."""
+        if not (trace.steps and trace.steps[-1].index == history.step and trace.steps[-1].timed_out):
+            return
         self.long_steps.add(history.step)
         self._note_usual(trace)
         for step in trace.steps:
-            if not step.failure:
-                found = object_differences(self.states[step.index], State(step.snapshot, self.masks))
-                self.places.update(difference.place for difference in found)
+            found = object_differences(self.states[step.index], State(step.snapshot, self.masks))
+            self.places.update(difference.place for difference in found)
 
     def note_condition_logs(self, trace: Trace) -> bool:
         """Look for conditions that are kept as a log in any trace. Return whether another kind has them."""
@@ -73,16 +80,20 @@ class Reference:
             self.rejected.update(request.target for request in rejections(step.requests))
             self.places.update(difference.place for difference in activity.hot_loop(step))
 
-    def _agreed_state(self, index: int, ignore: Ignore) -> State:
+    def _agreed_state(self, index: int) -> State:
         states = [State(trace.steps[index].snapshot, self.masks) for trace in self.traces]
         originals = {key_of(obj) for state in states for obj in state.snapshot.originals}
         disputed = []
         for key in sorted({key for state in states for key in state.keys} - originals):
-            if len({len(state.objects.get(key, ())) for state in states}) > 1 and not ignore.matches(key):
+            if len({len(state.objects.get(key, ())) for state in states}) > 1 and not self.ignore.matches(key):
                 disputed.append(describe(key))
         if disputed:
             title = self.traces[0].steps[index].title
-            message = f"after {title}, only some reference runs have {', '.join(disputed)}. Add a wait, or ignore them."
+            advice = (
+                "If the operator is slow, raise --recovery-timeout, or add a wait to a scenario. "
+                "If it creates them by chance, ignore them."
+            )
+            message = f"after {title}, only some reference runs have {', '.join(disputed)}.\n{advice}"
             raise ExploreError(soundness.explain(message, self.traces[0].steps))
         for state in states[1:]:
             states[0].deletions |= state.deletions
@@ -93,7 +104,7 @@ def learn_masks(masks: Masks, runs: Sequence[Sequence[StepTrace]]) -> Masks:
     """Add the names and fields that vary between some runs of the same steps."""
     names = []
     for steps in runs:
-        written = {key for step in steps for key in (*step.snapshot.compared, *step.snapshot.deleted)}
+        written = {key for step in steps for key in (*step.snapshot.compared, *map(key_of, step.snapshot.deleted))}
         names.append({key.name for key in written})
     masks = masks.with_names(names)
     for steps in zip(*runs, strict=False):

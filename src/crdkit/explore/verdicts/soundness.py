@@ -13,7 +13,7 @@ from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.output import logged_errors, summarize
 from crdkit.explore.traces.requests import REPEATS, rejections
 from crdkit.explore.traces.trace import StepTrace, Trace
-from crdkit.explore.verdicts.activity import persistent_errors
+from crdkit.explore.verdicts.activity import is_computing, persistent_errors
 from crdkit.explore.verdicts.state import Masks, State
 from crdkit.simulation.objects import condition_of, is_deleted
 
@@ -58,7 +58,10 @@ def problem_of(trace: Trace, step: StepTrace, ignore: Ignore) -> Problem | None:
         key, _ = max(step.changes, key=lambda change: change[1])
         advice = "Ignore the field that changes."
         problems.append(Problem(f"after {step.title}, {describe(key)} keeps changing. {advice}", is_final=True))
-    for description in _unfinished_work(step, state, ignore):
+    unfinished = list(_unfinished_work(step, state, ignore))
+    if is_computing(step) and trace.steps[0].is_idle and not any(request.changed for request in step.requests):
+        unfinished.append("the operator is still using the CPU, and has changed nothing")
+    for description in unfinished:
         problems.append(Problem(f"after {step.title}, {description}. Try a higher --recovery-timeout.", step.timed_out))
     return max(problems, key=lambda problem: problem.is_final, default=None)
 

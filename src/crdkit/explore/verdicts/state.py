@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
 from itertools import zip_longest
 from typing import Final
 
@@ -23,6 +23,7 @@ CURRENT_GENERATION: Final = "<current generation>"
 OLD_GENERATION: Final = "<old generation>"
 _WITH_CONTROLLER: Final = (GroupKind("", "Node"), keys.CRD, GroupKind("policy", "PodDisruptionBudget"))
 _TOKEN_VOLUME: Final = re.compile(r"kube-api-access-\w{5}")
+_SEPARATOR: Final = re.compile(r'\\[nt"]|[\s,;&@"]')
 _KOPF_PROGRESS: Final = '"success":false,"failure":false'
 _MAX_GENERATED_PREFIX: Final = 58
 _GENERATED_LENGTH: Final = 5
@@ -35,8 +36,8 @@ class Masks:
     fixed_names: frozenset[str] = frozenset()
     prefixes: frozenset[str] = frozenset()
     """The beginnings of random names. They do not apply to ``fixed_names``."""
-    values: frozenset[tuple[ObjectKey, Path]] = frozenset()
-    """The fields that always exist, with different values."""
+    values: Mapping[tuple[ObjectKey, Path], frozenset[str]] = field(default_factory=dict)
+    """The fields that always exist but have different values, each with the `words` that those have in common."""
     subtrees: frozenset[tuple[ObjectKey, Path]] = frozenset()
     """The fields that do not always exist, and the maps with random keys."""
 
@@ -67,7 +68,7 @@ class Masks:
     def with_fields(self, snapshots: Sequence[Snapshot]) -> Masks:
         """Add the fields that vary, given the snapshot of each of some runs after the same step."""
         states = [State(snapshot, self) for snapshot in snapshots]
-        values = set(self.values)
+        values = dict(self.values)
         subtrees = set(self.subtrees)
         for key in set.intersection(*(state.keys for state in states)):
             for versions in zip_longest(*(state.fields(key) for state in states), fillvalue=Fields()):
@@ -75,8 +76,9 @@ class Masks:
                     if count < len(versions):
                         subtrees.add((key, _varying_ancestor(path, versions)))
                     elif len({fields[path] for fields in versions}) > 1:
-                        values.add((key, path))
-        return Masks(self.fixed_names, self.prefixes, frozenset(values), frozenset(subtrees))
+                        common = frozenset.intersection(*(words(fields[path]) for fields in versions))
+                        values[key, path] = values.get((key, path), frozenset()) | common
+        return Masks(self.fixed_names, self.prefixes, values, frozenset(subtrees))
 
 
 class State:
@@ -92,7 +94,7 @@ class State:
         self.objects: dict[ObjectKey, list[JsonObject]] = {}
         self.keys: set[ObjectKey] = set()
         """The keys of the objects that are compared."""
-        self.deletions = Counter(snapshot.deleted)
+        self.deletions = Counter(map(masks.stable_key, snapshot.deleted))
         self._contents: dict[ObjectKey, list[JsonObject]] = {}
         self._fields: dict[ObjectKey, list[Fields]] = {}
         renames = {}
@@ -176,6 +178,11 @@ class State:
         if generation := obj["metadata"].get("generation"):
             _relate_generations(result, generation)
         return result
+
+
+def words(value: str) -> frozenset[str]:
+    """Split the value of a field, such as a configuration file or a URL, into its settings and other parts."""
+    return frozenset(_SEPARATOR.split(value)) - {""}
 
 
 def _relate_generations(obj: JsonObject, generation: int) -> None:

@@ -12,7 +12,7 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.histories import Edit, InjectedFault
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
-from crdkit.explore.verdicts import causes, soundness
+from crdkit.explore.verdicts import activity, causes, soundness
 from crdkit.explore.verdicts.causes import Cause, Severity
 from crdkit.explore.verdicts.comparison import Comparison, TraceStates, failure_difference
 from crdkit.explore.verdicts.differences import Difference, Rule
@@ -98,6 +98,20 @@ def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -
     states = TraceStates(trace, masks)
     steps = [_evaluate_step(Comparison(states, position, reference), policy) for position in range(len(trace.steps))]
     return Verdict(trace, steps, _why_incomplete(trace))
+
+
+def evaluate_reference(trace: Trace, reference: Reference, policy: Policy) -> list[Verdict]:
+    """Return a verdict for the first panic in a reference run, and one for its first write that never stops."""
+    verdicts: dict[Rule, Verdict] = {}
+    for position, step in enumerate(trace.steps):
+        found = activity.panics(step, policy.ignore)
+        if step.timed_out:
+            found += [loop for loop in activity.hot_loop(step) if loop.key and not policy.ignore.matches(loop.key)]
+        for difference in found:
+            comparison = Comparison(TraceStates(trace, reference.masks), position, reference)
+            failure = StepVerdict(step, [difference], title=causes.title_of(difference, comparison))
+            verdicts.setdefault(difference.rule, Verdict(trace, [failure]))
+    return list(verdicts.values())
 
 
 def scalars(value: Json) -> Iterator[str]:

@@ -68,6 +68,8 @@ class Waiting:
         if isinstance(trace.history, LongReference) and step.index == trace.history.step:
             return False
         verdict = self._verdict(trace)
+        if not verdict.steps:
+            return True  # It cannot be evaluated.
         current = verdict.steps[-1]
         if verdict.failure is not None and verdict.failure is not current:
             return True  # The history has already failed.
@@ -100,9 +102,12 @@ class Waiting:
             raise ExploreError(soundness.explain(problem.description, trace.steps))
         if problem:
             return problem.is_final
-        has_looped = any(earlier.timed_out and activity.hot_loop(earlier) for earlier in trace.steps[:-1])
+        if soundness.may_fail_again(step, ignore):
+            return False
+        if any(earlier.timed_out for earlier in trace.steps[:-1]):
+            return True  # This operator never rests.
         loops = [loop for loop in activity.hot_loop(step) if loop.key and not ignore.matches(loop.key)]
-        return not soundness.may_fail_again(step, ignore) and (has_looped or not loops)
+        return not loops and not activity.is_computing(step)
 
 
 def _is_stalled(step: StepTrace) -> bool:

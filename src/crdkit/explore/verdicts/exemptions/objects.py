@@ -10,7 +10,7 @@ from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import Deletion
 from crdkit.explore.traces.trace import Phase
-from crdkit.explore.verdicts.differences import Difference, Rule
+from crdkit.explore.verdicts.differences import Difference, Rule, has_copy
 from crdkit.explore.verdicts.exemptions.context import Context
 from crdkit.simulation.objects import is_true
 
@@ -25,6 +25,14 @@ _KEPT: Final = (
     GroupKind("cert-manager.io", "Issuer"),
 )
 _REQUESTED_SIZE: Final = ("spec", "resources", "requests", "storage")
+_CAPACITIES: Final = (("status", "capacity", "storage"), ("spec", "capacity", "storage"))
+
+
+def is_exit_to_retry(difference: Difference, context: Context) -> bool:
+    """Return whether the operator has exited, without a panic, in the step in which it has met the fault."""
+    comparison = context.comparison
+    earlier = comparison.trace.steps[: comparison.position]
+    return difference.rule is Rule.EXITED and not any(step.phase is Phase.FAULT for step in earlier)
 
 
 def is_rejected_change(difference: Difference, context: Context) -> bool:
@@ -88,7 +96,7 @@ def is_claim_that_cannot_shrink(difference: Difference, context: Context) -> boo
         sizes = [other for other in comparison.differences if other.key == difference.key]
         return any(other.path == _REQUESTED_SIZE and _is_larger(other) for other in sizes)
     is_kept = comparison.previous.value(difference.key, difference.path) == difference.actual
-    return difference.path[-1:] == ("storage",) and is_kept and _is_larger(difference)
+    return difference.path in (_REQUESTED_SIZE, *_CAPACITIES) and is_kept and _is_larger(difference)
 
 
 def _is_larger(difference: Difference) -> bool:
@@ -99,13 +107,16 @@ def _is_larger(difference: Difference) -> bool:
 
 
 def is_after_deleted_secret(difference: Difference, context: Context) -> bool:
-    """Return whether random values have changed after the deletion of a Secret with such values."""
+    """Return whether a random value of a deleted Secret, or a copy of it, is new or disagrees with its copies."""
     comparison = context.comparison
     history = comparison.trace.history
     if not isinstance(history, Deletion) or difference.rule not in (Rule.REGENERATED, Rule.INCONSISTENT):
         return False
-    is_random = any(key == history.key for key, _ in comparison.actual.masks.values)
-    return history.key.group_kind == keys.SECRET and is_random
+    if history.key.group_kind != keys.SECRET:
+        return False
+    value = comparison.previous.value(difference.key, difference.path) or ""
+    lost = [comparison.previous.value(key, path) for key, path in comparison.actual.masks.values if key == history.key]
+    return difference.key == history.key or any(has_copy(value, original) for original in lost if original)
 
 
 def is_skipped_work(difference: Difference, context: Context) -> bool:

@@ -24,7 +24,7 @@ def condition_status_path(difference: Difference) -> Path | None:
 def is_condition_detail(difference: Difference, context: Context) -> bool:
     """Return whether a condition has the expected status, and differs in another field."""
     path = condition_status_path(difference)
-    if path is None or difference.path[-1] == "type":
+    if path is None or difference.path[-1] == "type" or difference.is_outdated:
         return False
     expected = context.comparison.expected.value(difference.key, path)
     return expected is not None and expected == context.comparison.actual.value(difference.key, path)

@@ -45,8 +45,21 @@ EXEMPTIONS: Final = (
         "random-value",
         values.is_random,
         "The field also varies between the references, or between two fresh creates of an edited sample, and you have "
-        "set neither value. It must still exist or be absent as expected, unless it is a label or an annotation.",
+        "set neither value. The words that do not vary must be equal. Unless it is a label or an annotation, the field "
+        "must exist in both runs.",
         "Passwords, keys and hashes of them are random. Copies of one value must still agree.",
+    ),
+    Exemption(
+        "derived-value",
+        values.is_derived_value,
+        "An edit changes a random value in a Secret, and undoing the edit brings the old value back.",
+        "It is computed from the spec and another random value, so nothing is lost.",
+    ),
+    Exemption(
+        "list-order",
+        values.is_list_order,
+        "A list whose items have no name or type has the same items in another order.",
+        "The order of tolerations or RBAC rules has no meaning. If that of your lists has, turn this off.",
     ),
     Exemption(
         "allocated-port",
@@ -59,6 +72,12 @@ EXEMPTIONS: Final = (
         values.is_also_in_reference,
         "A reference that has waited for the whole recovery timeout differs in the same place.",
         "The operator does that by itself, for example on a timer.",
+    ),
+    Exemption(
+        "exit-to-retry",
+        objects.is_exit_to_retry,
+        "The operator exits without a panic in the step with the fault, and is restarted.",
+        "Exiting is one way to retry. The objects must still end up right.",
     ),
     Exemption(
         "rejected-change",
@@ -135,7 +154,7 @@ EXEMPTIONS: Final = (
     Exemption(
         "reissued-certificate",
         values.is_reissued_certificate,
-        "A random value was generated again, in a Secret that contains a certificate.",
+        "A PEM or binary value was generated again, in a Secret that contains a certificate.",
         "A certificate can be issued again at any time, unlike a password or an encryption key.",
     ),
     Exemption(
@@ -153,7 +172,7 @@ EXEMPTIONS: Final = (
     Exemption(
         "deleted-secret",
         objects.is_after_deleted_secret,
-        "Random values are new or disagree after the deletion of a Secret that had such values.",
+        "After the deletion of a Secret, copies of its random values are new or disagree.",
         "The operator cannot know the old ones.",
     ),
     Exemption(

@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import Final
 
-from crdkit.apimachinery.gocompat import json
+from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
-from crdkit.explore.verdicts.differences import Difference, Rule, secret_bytes
+from crdkit.explore.traces.fields import ORDERED_LISTS, Path
+from crdkit.explore.traces.trace import BINARY, Phase
+from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.context import Context
+from crdkit.explore.verdicts.state import State, words
 
 _NODE_PORTS: Final = ("nodePort", "healthCheckNodePort")
 _MIN_GIVEN_LENGTH: Final = 5
 """A shorter value, such as a count, may equal one of the user's by chance."""
-_PEM_CERTIFICATE: Final = b"-----BEGIN CERTIFICATE-----"
+_PEM: Final = "-----BEGIN "
+_PEM_CERTIFICATE: Final = "-----BEGIN CERTIFICATE-----"
 
 
 def is_ignored(difference: Difference, context: Context) -> bool:
@@ -36,11 +41,48 @@ def is_random(difference: Difference, context: Context) -> bool:
     path = difference.path
     if any((difference.key, path[:length]) in masks.subtrees for length in range(1, len(path) + 1)):
         return True
-    if (difference.key, path) not in masks.values:
+    common = masks.values.get((difference.key, path))
+    if common is None or difference.is_outdated:
         return False
-    if difference.expected is None and path[-2:-1] == ("annotations",):
-        return True  # It is the hash of a Secret that a change has left, for example.
-    return _has_two_values(difference) or path[0] == "metadata"
+    if difference.expected is None or difference.actual is None:
+        # An extra annotation is the hash of a Secret that a change has left, for example.
+        return path[0] == "metadata" or (difference.expected is None and path[-2:-1] == ("annotations",))
+    if words(difference.expected) & common != words(difference.actual) & common:
+        return False
+    return _PEM in difference.expected or difference.expected.count("\\n") == difference.actual.count("\\n")
+
+
+def is_derived_value(difference: Difference, context: Context) -> bool:
+    """Return whether a value in a Secret that an edit has changed is back when the edit has been undone."""
+    comparison = context.comparison
+    if difference.rule is not Rule.REGENERATED or comparison.trace.steps[-1].phase is not Phase.UNDO:
+        return False
+    original, _, restored = comparison.states.steps[-3:]
+    return original.value(difference.key, difference.path) == restored.value(difference.key, difference.path)
+
+
+def is_list_order(difference: Difference, context: Context) -> bool:
+    """Return whether a field is in a list whose items have no names, and are only in another order."""
+    if difference.rule is not Rule.DIFFERENT or difference.key is None:
+        return False
+    comparison = context.comparison
+    path = difference.path
+    for length in range(1, len(path)):
+        if path[length].strip("[]").isdecimal() and path[length - 1] not in (*ORDERED_LISTS, "conditions"):
+            expected = _items(comparison.expected, difference.key, path[:length])
+            if expected and expected == _items(comparison.actual, difference.key, path[:length]):
+                return True
+    return False
+
+
+def _items(state: State, key: ObjectKey, path: Path) -> Counter[frozenset[tuple[Path, str]]]:
+    """Return the items of a list, each as the set of its fields."""
+    items: dict[str, set[tuple[Path, str]]] = {}
+    for fields in state.fields(key)[:1]:
+        for other, value in fields.items():
+            if other[: len(path)] == path and len(other) > len(path):
+                items.setdefault(other[len(path)], set()).add((other[len(path) + 1 :], value))
+    return Counter(map(frozenset, items.values()))
 
 
 def is_allocated_port(difference: Difference, context: Context) -> bool:
@@ -54,28 +96,29 @@ def is_also_in_reference(difference: Difference, context: Context) -> bool:
     comparison = context.comparison
     if difference.place not in comparison.reference.places:
         return False
-    if difference.rule is Rule.DIFFERENT and comparison.counterpart is not None:
-        # If the field depends on the change, the reference says nothing about it.
+    if comparison.counterpart is None or difference.rule is Rule.ENDLESS_WRITES:
+        return True
+    # If an object or a field depends on the change, the reference says nothing about it.
+    if difference.rule is Rule.DIFFERENT:
         return comparison.counterpart.value(difference.key, difference.path) == difference.expected
-    return True
+    return comparison.step.phase is not Phase.EDIT  # The fresh create has waited as long itself.
 
 
 def is_reissued_certificate(difference: Difference, context: Context) -> bool:
-    """Return whether a value that was generated again is in a Secret with a certificate."""
+    """Return whether a certificate, its key or a key store was generated again, in a Secret with a certificate."""
     if difference.rule is not Rule.REGENERATED or difference.key is None:
         return False
-    fields = context.comparison.actual.fields(difference.key)[0]
-    return any(path[0] == "data" and _PEM_CERTIFICATE in secret_bytes(value) for path, value in fields.items())
+    values = context.comparison.actual.fields(difference.key)[0].values()
+    has_certificate = any(_PEM_CERTIFICATE in value for value in values)
+    new = difference.actual or ""
+    return has_certificate and (_PEM in new or new.startswith(f'"{BINARY}'))
 
 
 def _has_two_values(difference: Difference) -> bool:
-    is_field = difference.rule in (Rule.DIFFERENT, Rule.INCONSISTENT)
-    return is_field and difference.expected is not None and difference.actual is not None
+    return difference.rule is Rule.DIFFERENT and difference.expected is not None and difference.actual is not None
 
 
 def _is_given(difference: Difference, context: Context) -> bool:
     """Return whether one of the values of a field is one that the user has set."""
     values = [value for value in (difference.expected, difference.actual) if value]
-    if difference.is_about(keys.SECRET) and difference.path[:1] == ("data",):
-        values = [json.encode(secret_bytes(value).decode(errors="replace")).decode() for value in values]
     return any(len(value) >= _MIN_GIVEN_LENGTH and value in context.given for value in values)
