@@ -12,7 +12,6 @@ from typing import Final
 from crdkit.explore.report import text, timeline
 from crdkit.explore.report.report import Finding, Report
 from crdkit.explore.traces.requests import Request
-from crdkit.explore.traces.trace import StepTrace
 from crdkit.explore.verdicts.evaluator import Result, Status
 from crdkit.explore.verdicts.exemptions.table import EXEMPTIONS
 
@@ -86,20 +85,16 @@ def _timeline_rows(finding: Finding, report: Report) -> Iterator[str]:
     """Yield the writes of both runs, with those that they share in the same row, and the others marked."""
     steps = [step for step in finding.trace.steps if step.began < finding.step.began]
     for step in (*steps, finding.step):
-        left = timeline.notable(_counterpart(step, report))[:_MAX_TIMELINE]
+        expected = report.reference.traces[0].steps[step.index]
+        is_shared = expected.title == step.title  # The reference has no edit, deletion or upgrade.
+        left = timeline.notable(expected.requests)[:_MAX_TIMELINE] if is_shared else []
         right = timeline.notable(step.requests)[:_MAX_TIMELINE]
         if left or right:
             yield f'<tr><th colspan="2" class="step">{escape(step.title)}'
         matcher = SequenceMatcher(None, _outcomes(left), _outcomes(right), autojunk=False)
         for tag, start, end, other_start, other_end in matcher.get_opcodes():
             for row in zip_longest(left[start:end], right[other_start:other_end]):
-                yield "<tr>" + "".join(_cell(request, is_marked=bool(left) and tag != "equal") for request in row)
-
-
-def _counterpart(step: StepTrace, report: Report) -> Sequence[Request]:
-    """Return the requests of the same step of the reference, if that has one."""
-    expected = report.reference.traces[0].steps[step.index]
-    return expected.requests if expected.title == step.title else []
+                yield "<tr>" + "".join(_cell(request, is_marked=is_shared and tag != "equal") for request in row)
 
 
 def _outcomes(requests: Sequence[Request]) -> list[object]:
