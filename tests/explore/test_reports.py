@@ -12,11 +12,12 @@ from click.testing import CliRunner, Result
 
 from crdkit.cli.main import main
 from crdkit.explore.report.report import Report
-from crdkit.explore.report.text import render
+from crdkit.explore.report.text import render, summary
 from crdkit.explore.report.timeline import decisive_write
 from crdkit.explore.traces import archive
+from crdkit.explore.traces.trace import Failure
 from tests.explore.kites import RECORDINGS
-from tests.explore.verdicts.builders import config, evaluator, fault, kite, long_reference, request, step, trace
+from tests.explore.verdicts.builders import config, edit, evaluator, fault, kite, long_reference, request, step, trace
 
 
 def load(name: str, *options: str) -> Result:
@@ -112,6 +113,15 @@ def test_the_page_has_an_index_and_escapes_its_content(tmp_path: Path) -> None:
     assert targets == re.findall(r'<section class="card" id="([^"]+)"', page)
     assert targets[0] == "bug-1"
     assert "&lt;- the injected fault</mark>" in page
+
+
+def test_the_summary_says_how_many_changes_were_only_rejected() -> None:
+    source = evaluator([kite()])
+    rejected = edit([kite()], [kite()], [kite()], failure=Failure("denied", 403))
+    source.exploration.plan = [rejected.history]
+    source.add(rejected)
+    outcomes = summary(Report(source, lambda entries: [False] * len(entries)))
+    assert outcomes.startswith("edits: 1 passed (1 passed because the change was rejected)\n")
 
 
 def test_bugs_come_before_warnings_and_all_histories_of_a_finding_are_shown() -> None:

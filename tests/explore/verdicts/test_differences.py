@@ -206,3 +206,13 @@ def test_what_the_garbage_collector_deletes_with_a_deleted_object_may_be_created
     assert remaining(evaluator(objects).evaluate(deletion)) == [
         "PersistentVolumeClaim default/other: was deleted and created again"
     ]
+
+
+def test_a_certificate_is_random_even_in_the_lines_that_the_references_share() -> None:
+    def run(first_line: str, second_line: str, size: int = 1) -> Objects:
+        pem = f"-----BEGIN CERTIFICATE-----\n{first_line}\n{second_line}\n-----END CERTIFICATE-----\n"
+        return [secret(file=f"{pem}size={size}")]
+
+    references = [run("Hour05", "x"), run("Hour05", "y")]
+    assert after_fault(references, run("Hour06", "z\nlonger")) == []
+    assert len(after_fault(references, run("Hour05", "z", size=2))) == 1

@@ -55,7 +55,7 @@ class Finding:
 
     @property
     def accepting_options(self) -> str:
-        """The same as options for a shell."""
+        """The `accepting_entries` as options, quoted for a shell."""
         return shlex.join(word for entry in self.accepting_entries for word in ("--ignore", entry))
 
 

@@ -15,6 +15,7 @@ from crdkit.explore.traces.histories import CHECKS
 from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.output import logged_errors, summarize
 from crdkit.explore.verdicts.causes import Severity
+from crdkit.explore.verdicts.differences import Rule
 from crdkit.explore.verdicts.evaluator import Result, Status, Suspect
 from crdkit.explore.verdicts.reference import Reference
 
@@ -124,7 +125,7 @@ def summary(report: Report) -> str:
         counts = Counter(result.status for result in report.results if result.history.check == check)
         if counts:
             outcomes = ", ".join(f"{counts[status]} {status}" for status in Status if counts[status])
-            lines.append(f"{check}: {outcomes}")
+            lines.append(f"{check}: {outcomes}{_rejections(report, check)}")
         elif check in _NOTHING_TO_TRY and (check in only or not only):
             lines.append(f"{check}: none, since {_NOTHING_TO_TRY[check]}")
         if 2 * (counts[Status.NOT_TRIED] + counts[Status.INCONCLUSIVE]) > counts.total():
@@ -141,6 +142,16 @@ def count_findings(report: Report) -> str:
     """Return the number of findings of each severity, such as ``1 bug, 2 warnings``."""
     counts = Counter(finding.severity for finding in report.findings)
     return ", ".join(counted(counts[severity], severity) for severity in Severity)
+
+
+def _rejections(report: Report, check: str) -> str:
+    """Return a remark on the histories of a check that have passed without the operator seeing the change."""
+    count = 0
+    for result in report.with_status(Status.PASSED):
+        rules = {difference.rule for _, difference in result.exempted}
+        if result.history.check == check and Rule.STEP_REJECTED in rules:
+            count += 1
+    return f" ({count} passed because the change was rejected)" if count else ""
 
 
 def _doubt(result: Result) -> list[str]:

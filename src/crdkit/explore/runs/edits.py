@@ -81,13 +81,10 @@ class _EditAttempt(Attempt):
         return True
 
     def _is_sample(self, obj: JsonObject) -> bool:
-        sample = self.edit.sample
         metadata = obj["metadata"]
-        return (group_kind(obj), metadata.get("name"), metadata["namespace"]) == (
-            sample.group_kind,
-            sample.name,
-            self._home,
-        )
+        if group_kind(obj) != self.edit.sample.group_kind:
+            return False
+        return (metadata.get("name"), metadata["namespace"]) == (self.edit.sample.name, self._home)
 
     def _prerequisites(self, run: Run) -> list[JsonObject]:
         """Return the copy of the samples' namespace, and those of the setup's objects in it that samples refer to."""

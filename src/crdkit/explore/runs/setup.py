@@ -22,9 +22,9 @@ class Timing(NamedTuple):
     quiet: float = 0.5
     """How long the operator must be idle to count as at rest."""
     edit_quiet: float = 1
-    """The same after an edit, whose effects are not known in advance."""
+    """The quiet period after an edit, whose effects are not known in advance."""
     reference_quiet: float = 2
-    """The same for a reference, on which all comparisons depend."""
+    """The quiet period of a reference, on which all comparisons depend."""
     busy: float = 6
     """How long the objects must stay the same if the operator is never idle."""
     stagger: float = 0.6

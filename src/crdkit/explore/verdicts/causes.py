@@ -57,7 +57,7 @@ class Severity(enum.StrEnum):
 
 
 class Cause(NamedTuple):
-    """What failures must share to make one finding."""
+    """The properties that failures must share to make one finding."""
 
     check: str
     phase: Phase
@@ -72,7 +72,8 @@ class Cause(NamedTuple):
 
 def rank(difference: Difference) -> tuple[bool, int, bool]:
     """Return a sort key that puts the likely cause of a step's differences first."""
-    return _is_consequence(difference), _RULES.index(difference.rule), difference.is_about(keys.CLAIM, keys.POD)
+    is_secondary = difference.is_about(keys.CLAIM, keys.POD) or difference.path[-2:-1] == ("annotations",)
+    return _is_consequence(difference), _RULES.index(difference.rule), is_secondary
 
 
 def cause_of(history: History, step: StepTrace, differences: Sequence[Difference]) -> Cause:

@@ -46,9 +46,9 @@ class Comparison:
         self.previous = states.steps[position - 1] if position else State(Snapshot(), self.actual.masks)
         """The state of the same run before the step."""
         self.expected = reference.states[self.step.index]
-        """What a fresh install has."""
+        """The state of a fresh install."""
         self.counterpart: State | None = None
-        """If the step is a change by the user, what a fresh install of the input before that change has."""
+        """If the step is a change by the user, the state of a fresh install of the input before that change."""
         match self.step.phase:
             case Phase.EDIT:
                 self.expected = states.fresh
@@ -101,7 +101,7 @@ class Comparison:
         found += [Difference(Rule.UNUSABLE, key, problem) for key, problem in step.unusable]
         if step.phase is Phase.UPGRADE:
             found += self._restarted_workloads()
-        return found
+        return list(dict.fromkeys(found))  # Objects with random names often differ in the same way.
 
     def _object_differences(self) -> list[Difference]:
         history = self.trace.history

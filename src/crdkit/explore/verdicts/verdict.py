@@ -25,7 +25,7 @@ _PREPARATIONS: Final = (Phase.SCENARIO, Phase.PREVIOUS_RELEASE, Phase.DOWN)
 
 
 class Policy(NamedTuple):
-    """What the user accepts, and has set."""
+    """The user's choices that a verdict depends on."""
 
     ignore: Ignore = Ignore()
     disabled: frozenset[str] = frozenset()
@@ -72,7 +72,7 @@ class Verdict:
 
     @property
     def cause(self) -> Cause | None:
-        """What the first failure has in common with others of the same bug."""
+        """The cause of the first failure, if there is one."""
         failure = self.failure
         if failure is None:
             return None

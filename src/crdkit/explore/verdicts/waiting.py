@@ -120,9 +120,9 @@ def _may_repeat_write(trace: Trace, step: StepTrace) -> bool:
     Repeating such a write after a back-off can do harm, though all looks well until then.
     """
     history = trace.history
-    if not (
-        isinstance(history, InjectedFault) and history.type == "lost" and history.target.verb in ("create", "delete")
-    ):
+    if not isinstance(history, InjectedFault) or history.type != "lost":
+        return False
+    if history.target.verb not in ("create", "delete"):
         return False
     writes = [request for request in step.requests if request.is_write]
     return bool(writes) and bool(writes[-1].fault)

@@ -43,30 +43,23 @@ def failing_fresh_create(context: Context) -> str:
     if comparison.step.phase is not Phase.EDIT or _has(context, *_ALWAYS_COUNTED):
         return ""
     fresh = comparison.states.fresh
-    steps = comparison.trace.fresh[1:]
-    requests = [request for step in steps for request in step.requests]
-    lacks_objects = bool(comparison.previous.keys - fresh.keys)
+    requests = [request for step in comparison.trace.fresh[1:] for request in step.requests]
     for request in rejections(requests):
-        if (
-            request.is_write
-            and request.target not in comparison.reference.rejected
-            and request.key not in fresh.objects
-        ):
+        is_new = request.target not in comparison.reference.rejected
+        if request.is_write and is_new and request.key not in fresh.objects:
             return f'the server rejects "{request.target}": {request.message}'
     for _, handler in fresh.unfinished_handlers():
         return f"the kopf handler {handler} fails"
-    if lacks_objects and not any(request.code == 201 for request in requests):
+    if comparison.previous.keys <= fresh.keys:
+        return ""
+    # The fresh create lacks objects. That is right if the edit turns a feature off, so more evidence is needed.
+    if not any(request.code == 201 for request in requests):
         return "it creates nothing"
-    if lacks_objects and (
-        comparison.previous.value(comparison.sample, _READY),
-        fresh.value(comparison.sample, _READY),
-    ) == (
-        '"True"',
-        '"False"',
-    ):
+    was_ready = comparison.previous.value(comparison.sample, _READY) == '"True"'
+    if was_ready and fresh.value(comparison.sample, _READY) == '"False"':
         return "it lacks objects, and its condition Ready is False"
-    if lacks_objects and _has_long_reference(comparison):
-        for error in persistent_errors(steps[-1], comparison.reference.errors):
+    if _has_long_reference(comparison):
+        for error in persistent_errors(comparison.trace.fresh[-1], comparison.reference.errors):
             return f"it keeps logging {summarize(error)}"
     return ""
 

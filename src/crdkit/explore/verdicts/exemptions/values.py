@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from typing import Final
 
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import ORDERED_LISTS, Path
+from crdkit.explore.traces.fields import ORDERED_LISTS, Path, without_times
 from crdkit.explore.traces.trace import BINARY, Phase
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.context import Context
@@ -17,6 +18,7 @@ _NODE_PORTS: Final = ("nodePort", "healthCheckNodePort")
 _MIN_GIVEN_LENGTH: Final = 5
 """A shorter value, such as a count, may equal one of the user's by chance."""
 _PEM: Final = "-----BEGIN "
+_PEM_CONTENT: Final = re.compile(r"-----\\n[0-9A-Za-z+/=\\]++")
 _PEM_CERTIFICATE: Final = "-----BEGIN CERTIFICATE-----"
 
 
@@ -47,9 +49,17 @@ def is_random(difference: Difference, context: Context) -> bool:
     if difference.expected is None or difference.actual is None:
         # An extra annotation is the hash of a Secret that a change has left, for example.
         return path[0] == "metadata" or (difference.expected is None and path[-2:-1] == ("annotations",))
-    if words(difference.expected) & common != words(difference.actual) & common:
-        return False
-    return _PEM in difference.expected or difference.expected.count("\\n") == difference.actual.count("\\n")
+    expected = _fixed_parts(difference.expected, common, context.comparison.trace.start_time)
+    return expected == _fixed_parts(difference.actual, common, context.comparison.trace.start_time)
+
+
+def _fixed_parts(value: str, common: frozenset[str], now: float) -> tuple[frozenset[str], int]:
+    """Return the words of a value that do not vary between runs, and its number of lines.
+
+    The content of a PEM block is left out. Some of its lines are the same in runs that are close in time.
+    """
+    text = without_times(_PEM_CONTENT.sub("-----", value), now)
+    return words(text) & common, text.count("\\n")
 
 
 def is_derived_value(difference: Difference, context: Context) -> bool:
