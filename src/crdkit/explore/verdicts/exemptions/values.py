@@ -18,7 +18,7 @@ _NODE_PORTS: Final = ("nodePort", "healthCheckNodePort")
 _MIN_GIVEN_LENGTH: Final = 5
 """A shorter value, such as a count, may equal one of the user's by chance."""
 _PEM: Final = "-----BEGIN "
-_PEM_CONTENT: Final = re.compile(r"-----\\n[0-9A-Za-z+/=\\]++")
+_PEM_CONTENT: Final = re.compile(r"-----\\n[0-9A-Za-z+/=\\]++(?=-----END)")
 _PEM_CERTIFICATE: Final = "-----BEGIN CERTIFICATE-----"
 
 
