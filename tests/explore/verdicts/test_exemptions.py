@@ -362,6 +362,15 @@ def test_a_repeated_error_is_no_evidence_without_a_reference_of_equal_length() -
     assert has_failed
 
 
+@pytest.mark.parametrize("is_retrying", [True, False])
+def test_one_failure_to_connect_is_evidence_only_while_a_kopf_handler_is_unfinished(is_retrying: bool) -> None:
+    annotations = {"kopf/update": '{"success":false,"failure":false}'} if is_retrying else {}
+    after = make("Kite", metadata={"annotations": annotations})
+    case = ignored_edit(after, kite(), kite(), output=repeated("Cannot connect to host scheduler", 1))
+    names, has_failed = evaluate(with_long(case, [kite(), config("1")]))
+    assert ("needs-application" in names, has_failed) == (is_retrying, not is_retrying)
+
+
 def test_an_operator_must_recover_from_an_edit_that_it_cannot_create() -> None:
     source, evaluated = leftover(requests=[])
     evaluated.steps[-1] = replace(evaluated.steps[-1], snapshot=step([kite()]).snapshot)

@@ -126,7 +126,11 @@ def needed_application(context: Context) -> str:
     usual = set(comparison.reference.errors)
     for step in comparison.trace.fresh:
         usual.update(logged_errors(step.output))
-    for error in persistent_errors(comparison.step, usual):
+    errors = persistent_errors(comparison.step, usual)
+    if _has(context, Rule.UNFINISHED):  # kopf retries only once a minute, but its record shows that the error lasts.
+        logged = logged_errors(comparison.step.output)
+        errors = [lines[-1].text for signature, lines in logged.items() if signature not in usual]
+    for error in errors:
         if any(text in error for text in _NETWORK_ERRORS):
             return summarize(error)
     return ""
