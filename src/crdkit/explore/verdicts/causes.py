@@ -110,7 +110,8 @@ def title_of(difference: Difference, comparison: Comparison) -> str:
             if comparison.step.phase is Phase.UNDO:
                 title = "{subject} keeps the edit in {field} after it is undone"
     elif difference.rule is Rule.EXTRA and difference.key in comparison.expected.objects:
-        if len(comparison.actual.objects[difference.key]) > len(comparison.previous.objects.get(difference.key, ())):
+        count_before = len(comparison.previous.objects.get(difference.key, ()))
+        if len(comparison.actual.objects[difference.key]) > count_before:
             title = "{subject} is created twice"
     return title.format(subject=difference.subject, field=format_path(_general_path(difference.path, keep_items=True)))
 
