@@ -51,7 +51,7 @@ def measure(_seconds: float) -> Iterator[Row]:
         durations = []
         for jobs in (1, 2):
             times = _explore(
-                [str(scenario), "--only=faults:kill", "--only=faults:stale", f"-j{jobs}", "--", *_KOPF, "-A"]
+                [str(scenario), "--only=faults:kill", "--only=faults:error", f"-j{jobs}", "--", *_KOPF, "-A"]
             )
             durations.append(times.end - times.references)
     yield Row("a plan that is limited by CPU, with one job", durations[0], "s")
