@@ -70,7 +70,7 @@ class Snapshot:
 
 @dataclass
 class StepTrace:
-    """What happened in one step. Times are in seconds since the start of the run."""
+    """The record of one step. Times are in seconds since the start of the run."""
 
     title: str
     phase: Phase

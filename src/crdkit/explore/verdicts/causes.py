@@ -53,7 +53,7 @@ class Severity(enum.StrEnum):
     BUG = "bug"
     """The operator loses data, crashes, stays stuck, ignores an edit or leaves something wrong behind."""
     WARNING = "warning"
-    """What it does may be a design choice."""
+    """The behavior may be a design choice."""
 
 
 class Cause(NamedTuple):

@@ -121,7 +121,7 @@ class Evaluator:
 
     @property
     def reference(self) -> Reference:
-        """What the references have shown. They must have been added. Raises `ExploreError` if they are unsound."""
+        """The results of the reference runs, which must have been added. Raises `ExploreError` if they are unsound."""
         if self._reference is None:
             traces = [trace for trace in self.exploration.traces if isinstance(trace.history, ReferenceRun)]
             if not traces:
