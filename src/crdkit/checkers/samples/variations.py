@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator
-from itertools import islice
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.structural import ABSENT
@@ -26,7 +25,11 @@ _MAX_ITEMS: Final = 2
 _PER_NAME: Final = 2
 """After this many variations of fields with the same name, others come first."""
 _LAST_NUMBER: Final = re.compile(r"\d++(?=\D*+$)")
-_OPPOSITES: Final = {"true": "false", "false": "true", "Always": "IfNotPresent", "IfNotPresent": "Always"} | {
+_OPPOSITES: Final = {
+    "true": "false",
+    "false": "true",
+    "Always": "IfNotPresent",
+    "IfNotPresent": "Always",
     "ClusterIP": "NodePort",
     "NodePort": "ClusterIP",
     "LoadBalancer": "ClusterIP",
@@ -88,25 +91,45 @@ def variations(sample: JsonObject, sampler: Sampler) -> list[tuple[Variation, Js
     Each comes with the edited sample, which has the CRD's defaults, as the stored object does.
     """
     original = sampler.write(sample)
-    content = {key: value for key, value in (original.object or sample).items() if key not in _FIXED}
-    candidates = sorted(_vary(sampler, sampler.root, content, ()), key=lambda it: (it.rank, len(it.path)))
-    seen, ranked = Counter[object](), []
-    for each in candidates:
-        if each.path[0] not in _FIXED and each.path != ("spec",) and not _is_turned_off(content, each.path):
-            ranked.append((each.rank + seen[each.path[-1], each.rank] // _PER_NAME, each))
-            seen[each.path[-1], each.rank] += 1
+    content = _content_of(original.object or sample)
 
     def is_valid(edited: JsonObject) -> bool:
         created = sampler.write(edited)
         if not original.accepted:  # A mutating webhook may complete the sample.
             return len(created.errors) <= len(original.errors)
-        if created.object is None or any("unknown field" in it for it in created.warnings):
+        if created.object is None or any("unknown field" in warning for warning in created.warnings):
             return False
-        is_same = content == {key: value for key, value in created.object.items() if key not in _FIXED}
-        return not is_same and sampler.write(edited, original.object).accepted
+        return _content_of(created.object) != content and sampler.write(edited, original.object).accepted
 
-    pairs = ((each, each.apply(sample | content)) for _, each in sorted(ranked, key=lambda it: it[0]))
-    return list(islice((pair for pair in pairs if is_valid(pair[1])), MAX_VARIATIONS))
+    valid: list[tuple[Variation, JsonObject]] = []
+    for variation in _candidates(sampler, content):
+        edited = variation.apply(sample | content)
+        if is_valid(edited):
+            valid.append((variation, edited))
+        if len(valid) == MAX_VARIATIONS:
+            break
+    return valid
+
+
+def _content_of(obj: JsonObject) -> JsonObject:
+    """Return the top-level fields of a custom resource that may be varied."""
+    return {key: value for key, value in obj.items() if key not in _FIXED}
+
+
+def _candidates(sampler: Sampler, content: JsonObject) -> list[Variation]:
+    """Return the variations that could matter, the most promising first. They have not been validated."""
+    found = list(_vary(sampler, sampler.root, content, ()))
+    found.sort(key=lambda variation: (variation.rank, len(variation.path)))
+    counts: Counter[object] = Counter()
+    candidates = []
+    for variation in found:
+        path = variation.path
+        if path[0] in _FIXED or path == ("spec",) or _is_turned_off(content, path):
+            continue
+        penalty = counts[path[-1], variation.rank] // _PER_NAME
+        counts[path[-1], variation.rank] += 1
+        candidates.append(variation._replace(rank=variation.rank + penalty))
+    return sorted(candidates, key=lambda variation: variation.rank)
 
 
 def _is_turned_off(content: Json, path: tuple[str | int, ...]) -> bool:
@@ -122,24 +145,40 @@ def _is_turned_off(content: Json, path: tuple[str | int, ...]) -> bool:
 
 def _vary(sampler: Sampler, node: Node, value: Json, path: tuple[str | int, ...]) -> Iterator[Variation]:
     """Yield the variations of a value that the sample has."""
-    unknown = Node(ANY, node.kube)
-    if (usual := _usual(node, path)) and type(usual) is type(value) and type(value) in (dict, list):
-        more = value + usual if isinstance(usual, list) else usual | value
-        yield from [Variation(path, more, _USUAL)] if more != value else []
+    usual = _usual(node, path)
     if isinstance(value, dict):
-        for key, item in value.items():
-            if item is not None and not (key == "name" and path and isinstance(path[-1], int)):
-                # Removing a section turns a feature off, after which operators often leave its objects behind.
-                yield Variation((*path, key), ABSENT, _CHANGED if isinstance(item, dict) else _REMOVED)
-                yield from _vary(sampler, node.child(key) or unknown, item, (*path, key))
-        for key in (key for key in node.properties if key not in value):
-            yield from _add(sampler, node.properties[key], (*path, key), 0)
+        if isinstance(usual, dict) and usual | value != value:
+            yield Variation(path, usual | value, _USUAL)
+        yield from _vary_fields(sampler, node, value, path)
     elif isinstance(value, list):
-        yield from [Variation((*path, len(value) - 1), ABSENT, _REMOVED)] if len(value) > 1 else []
+        if isinstance(usual, list):
+            yield Variation(path, value + usual, _USUAL)
+        if len(value) > 1:
+            yield Variation((*path, len(value) - 1), ABSENT, _REMOVED)
         for index, item in enumerate(value[:_MAX_ITEMS]):
-            yield from _vary(sampler, node.items or unknown, item, (*path, index))
-    elif (changed := _changed(node, value, -1 if path[-2:] in _REQUESTS else 1)) is not None:
-        yield Variation(path, changed, _GUESSED if changed == f"{value}-edited" else _CHANGED)
+            yield from _vary(sampler, node.items or Node(ANY, node.kube), item, (*path, index))
+    else:
+        step = -1 if path[-2:] in _REQUESTS else 1
+        changed = _changed(node, value, step)
+        if changed == f"{value}-edited":
+            yield Variation(path, changed, _GUESSED)
+        elif changed is not None:
+            yield Variation(path, changed, _CHANGED)
+
+
+def _vary_fields(sampler: Sampler, node: Node, value: JsonObject, path: tuple[str | int, ...]) -> Iterator[Variation]:
+    """Yield the variations that remove, change or add a field of an object in the sample."""
+    is_list_item = bool(path) and isinstance(path[-1], int)
+    for key, item in value.items():
+        if item is None or (key == "name" and is_list_item):
+            continue
+        # Removing a section turns a feature off, after which operators often leave its objects behind.
+        rank = _CHANGED if isinstance(item, dict) else _REMOVED
+        yield Variation((*path, key), ABSENT, rank)
+        yield from _vary(sampler, node.child(key) or Node(ANY, node.kube), item, (*path, key))
+    for key, child in node.properties.items():
+        if key not in value:
+            yield from _add(sampler, child, (*path, key), 0)
 
 
 def _add(sampler: Sampler, node: Node, path: tuple[str | int, ...], parents: int) -> Iterator[Variation]:
@@ -148,20 +187,28 @@ def _add(sampler: Sampler, node: Node, path: tuple[str | int, ...], parents: int
     if (usual := _usual(node, path)) is not None:
         yield Variation(path, usual, _USUAL + min(parents, _NEAR))
     elif node.properties:
-        is_opaque = (
-            parents == _MAX_NEW_PARENTS or str(path[-1]).lower().endswith(_OPAQUE) or "httpGet" in node.properties
-        )
-        for key, child in () if is_opaque else node.properties.items():
+        is_opaque = str(path[-1]).lower().endswith(_OPAQUE) or "httpGet" in node.properties
+        if is_opaque or parents == _MAX_NEW_PARENTS:
+            return
+        for key, child in node.properties.items():
             if set(node.required) <= {key}:
                 yield from _add(sampler, child, (*path, key), parents + 1)
     elif parents > _NEAR:
         return
     elif schema.type in ("boolean", "integer") or schema.enum or (schema.type == "string" and schema.has_default):
-        implied = False if schema.type == "boolean" else sampler.generator.minimal(node)
-        if (value := _changed(node, schema.default if schema.has_default else implied)) is not None:
+        if (value := _changed(node, _implied(sampler, node))) is not None:
             yield Variation(path, value, _ADDED)
     elif schema.type == "string" and (schema.pattern or schema.format):
         yield Variation(path, sampler.generator.minimal(node), _GUESSED)
+
+
+def _implied(sampler: Sampler, node: Node) -> Json:
+    """Return the value that an absent scalar probably stands for."""
+    if node.schema.has_default:
+        return node.schema.default
+    if node.schema.type == "boolean":
+        return False
+    return sampler.generator.minimal(node)
 
 
 def _usual(node: Node, path: tuple[str | int, ...]) -> Json:
@@ -185,7 +232,7 @@ def _changed(node: Node, value: Json, step: int = 1) -> Json:
         options.append(_LAST_NUMBER.sub(lambda number: _next_number(number[0], step), value))
     elif isinstance(value, str) and not value[:1].isupper():  # Others are probably from a set that the CRD omits.
         options.append(f"{value}-edited")
-    return next((each for each in options if each != value and node.accepts(each)), None)
+    return next((option for option in options if option != value and node.accepts(option)), None)
 
 
 def _next_number(digits: str, step: int) -> str:
