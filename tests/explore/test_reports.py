@@ -78,6 +78,8 @@ def test_each_exemption_that_was_used_is_named() -> None:
         ("refuses", [], 2),
         ("correct", ["--no-exemption=unknown"], 2),
         ("correct", ["scenario.yaml"], 2),
+        ("correct", ["--recovery-timeout=5s"], 2),
+        ("correct", ["--only=edits"], 2),
         ("absent", [], 2),
     ],
 )

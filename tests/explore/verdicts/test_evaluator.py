@@ -137,6 +137,12 @@ def test_a_panic_of_the_references_is_one_finding_and_fails_no_other_history() -
     assert evaluator_of(traces, ["Log: *nil map"]).findings() == []
 
 
+def test_a_panic_in_only_one_reference_is_a_finding() -> None:
+    output = [Line(1, "Observed a panic: nil map")]
+    source = evaluator_of([trace(ReferenceRun(0), step(BEFORE)), trace(ReferenceRun(1), step(BEFORE, output=output))])
+    assert [finding.failure.title for finding in source.findings()] == ["The operator crashes"]
+
+
 def test_a_long_reference_that_has_ended_early_confirms_nothing() -> None:
     source = explored(WAITED, HURRIED)
     source.add(Trace(LONG.history, [], error="the setup failed"))

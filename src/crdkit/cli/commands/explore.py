@@ -32,7 +32,9 @@ if TYPE_CHECKING:
 # ruff: noqa: PLC0415 (the package is imported late, to keep --help fast)
 
 _CHECKS: Final = ("reference", "edits", "drift", "faults", "upgrade")
-_NOT_REPLAYED: Final = ("only", "time_limit", "fail_on", "html", "save", "output", "baseline", "write_baseline")
+_REPORTING: Final = ("fail_on", "html", "save", "output", "baseline", "write_baseline")
+_NOT_REPLAYED: Final = (*_REPORTING, "only", "time_limit")
+_WITH_LOAD: Final = (*_REPORTING, "load", "ignore", "no_exemption")
 _INTERRUPTED: Final = 128 + signal.SIGINT
 
 
@@ -156,7 +158,7 @@ def explore(  # noqa: PLR0913 (one parameter per option)
     run_options = _RunOptions(**values)
     try:
         if load:
-            outcome = _Outcome(Evaluator(_load(load, run_options), list(ignore), frozenset(no_exemption)))
+            outcome = _Outcome(Evaluator(_load(load), list(ignore), frozenset(no_exemption)))
         else:
             outcome = _explore(run_options, list(ignore), frozenset(no_exemption))
         if save:
@@ -170,11 +172,16 @@ def explore(  # noqa: PLR0913 (one parameter per option)
     sys.exit(_exit_status(report, outcome, fail_on))
 
 
-def _load(path: Path, run_options: _RunOptions) -> Exploration:
+def _load(path: Path) -> Exploration:
     from crdkit.explore.traces import archive
 
-    if run_options.paths or run_options.command or run_options.commands or run_options.only:
-        raise click.UsageError("--load runs nothing, so it takes no PATH, COMMAND, --exec or --only")
+    context = click.get_current_context()
+    if context.params["paths"] or context.params["command"]:
+        raise click.UsageError("--load runs nothing, so it takes no PATH or COMMAND")
+    for option in context.command.params:
+        is_given = context.get_parameter_source(str(option.name)) is click.core.ParameterSource.COMMANDLINE
+        if is_given and isinstance(option, click.Option) and option.name not in _WITH_LOAD:
+            raise click.UsageError(f"--load runs nothing, so {option.opts[-1]} has no effect with it")
     try:
         return archive.load(path)
     except OSError as error:

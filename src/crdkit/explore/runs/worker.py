@@ -1,4 +1,4 @@
-"""The main function of a worker process, and the messages that it exchanges with the scheduler."""
+"""The main function of a worker process, and the messages that it exchanges with the `Explorer`."""
 
 from __future__ import annotations
 
@@ -91,7 +91,7 @@ class Worker:
         self._connection.send(trace)
 
     def perform(self, job: Job) -> JobEnded:
-        """Perform a job, and deliver its traces. Raises `EOFError` or `ConnectionError` if the scheduler has gone."""
+        """Perform a job, and deliver its traces. Raises `EOFError` or `ConnectionError` if the explorer has gone."""
         try:
             edits = [history for history in job.histories if isinstance(history, Edit)]
             if edits:

@@ -236,7 +236,9 @@ class Evaluator:
         suspects = []
         for cause, verdicts in by_cause.items():
             history_id = verdicts[0].trace.history.id
-            if len(verdicts) > 1 and not self.policy.ignore.matches_history(history_id):
+            # One panic is proof enough, and the histories with the same one are not reported.
+            is_certain = len(verdicts) > 1 or not cause.can_recover
+            if is_certain and not self.policy.ignore.matches_history(history_id):
                 suspects.append(Suspect(cause, {history_id: verdicts}, has_long_reference=True))
         return suspects
 

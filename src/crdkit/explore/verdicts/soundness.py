@@ -53,7 +53,8 @@ def problem_of(trace: Trace, step: StepTrace, ignore: Ignore) -> Problem | None:
                 "If it connects to pods that are ready, add the rule {behavior: unready, container: NAME}. "
                 "If it is harmless, pass --ignore 'Log: *TEXT*'."
             )
-            problems.append(Problem(f"in {step.title}, the operator keeps failing: {summarize(error)}\n{remedy}", True))
+            description = f"in {step.title}, the operator keeps failing: {summarize(error)}"
+            problems.append(Problem(f"{description}\n{remedy}", is_final=True))
     if not step.is_settled:
         key, _ = max(step.changes, key=lambda change: change[1])
         advice = "Ignore the field that changes."
