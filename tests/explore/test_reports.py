@@ -11,13 +11,27 @@ import pytest
 from click.testing import CliRunner, Result
 
 from crdkit.cli.main import main
+from crdkit.explore.report import text
 from crdkit.explore.report.report import Report
 from crdkit.explore.report.text import render, summary
 from crdkit.explore.report.timeline import decisive_write
 from crdkit.explore.traces import archive
+from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.trace import Failure
 from tests.explore.kites import RECORDINGS
-from tests.explore.verdicts.builders import config, edit, evaluator, fault, kite, long_reference, request, step, trace
+from tests.explore.verdicts.builders import (
+    config,
+    edit,
+    evaluator,
+    evaluator_of,
+    fault,
+    kite,
+    long_reference,
+    make,
+    request,
+    step,
+    trace,
+)
 
 
 def load(name: str, *options: str) -> Result:
@@ -86,6 +100,15 @@ def test_each_exemption_that_was_used_is_named() -> None:
 def test_exit_status(name: str, options: list[str], status: int) -> None:
     result = load(name, *options)
     assert result.exit_code == status, result.output
+
+
+def test_the_reference_names_the_objects_that_are_gone_before_they_can_be_compared() -> None:
+    lasting = [kite(), config("1")]
+    deleted = [make("Job", "load"), config("0")]
+    source = evaluator_of([trace(ReferenceRun(0), step(lasting, deleted=deleted))])
+    description = text.describe_reference(source.reference)
+    assert "since they are gone when their step ends: Job default/load\n    To keep Jobs running" in description
+    assert "are gone" not in text.describe_reference(evaluator(lasting).reference)
 
 
 def test_the_json_report_serves_as_a_baseline(tmp_path: Path) -> None:

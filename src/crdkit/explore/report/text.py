@@ -12,7 +12,7 @@ from crdkit.explore.report import timeline
 from crdkit.explore.report.report import Finding, Report
 from crdkit.explore.traces.fields import format_path, without_times
 from crdkit.explore.traces.histories import CHECKS
-from crdkit.explore.traces.keys import describe, key_of
+from crdkit.explore.traces.keys import JOB, describe, key_of
 from crdkit.explore.traces.output import logged_errors, summarize
 from crdkit.explore.verdicts.causes import Severity
 from crdkit.explore.verdicts.differences import Rule
@@ -49,6 +49,10 @@ def describe_reference(reference: Reference) -> str:
     for key, fields in varying_fields(reference).items():
         lines.append(f"  Varies between runs: {key}: {abbreviate(fields, 4)}")
     lines.append(f"  Not compared: {', '.join(['Events', 'the order of most lists', *_described(trace.locks)])}")
+    if transient := reference.transient_keys():
+        lines.append(f"  Not compared, since they are gone when their step ends: {abbreviate(_described(transient))}")
+        if any(key.group_kind == JOB for key in transient):
+            lines.append("    To keep Jobs running, so that edits reach them, set pods: running in a scenario.")
     errors = logged_errors(line for step in trace.steps for line in step.output).values()
     if errors:
         total = counted(sum(map(len, errors)), "error")

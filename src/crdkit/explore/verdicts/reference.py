@@ -73,6 +73,13 @@ class Reference:
         """Return the first step after which the most objects exist."""
         return max(range(len(self.states)), key=lambda index: len(self.states[index].keys))
 
+    def transient_keys(self) -> set[ObjectKey]:
+        """Return the objects that the operator creates but that no step ends with, such as a Job with a short TTL."""
+        last = self.states[-1]
+        lasting = {key for state in self.states for key in state.objects}
+        installed = set(map(self.masks.stable_key, last.snapshot.originals))
+        return last.deletions.keys() - lasting - installed
+
     def _note_usual(self, trace: Trace) -> None:
         self.note_condition_logs(trace)
         for step in trace.steps:
