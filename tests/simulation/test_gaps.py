@@ -12,12 +12,12 @@ from crdkit.simulation.gaps import GAPS
 from crdkit.testing import Server
 from tests.simulation.conftest import conditions, messages, start
 
-GUIDE = Path(__file__).parents[2] / "docs/guides/simulation.md"
+REFERENCE = Path(__file__).parents[2] / "docs/reference/simulation.md"
 SPREAD = {"maxSkew": 1, "topologyKey": "zone", "whenUnsatisfiable": "DoNotSchedule"}
 
 
-def test_guide_lists_exactly_the_gaps() -> None:
-    section = GUIDE.read_text().partition("## What is not simulated")[2].partition("\n## ")[0]
+def test_reference_lists_exactly_the_gaps() -> None:
+    section = REFERENCE.read_text().partition("## What is not simulated")[2].partition("\n## ")[0]
     rows = re.findall(r"^\| (.+?) \| (.+?) \|$", section, re.MULTILINE)[1:]
     assert [(feature, consequence.lower()) for feature, consequence in rows] == [
         (gap.feature, gap.consequence.lower()) for gap in GAPS
