@@ -84,6 +84,17 @@ def test_playground_follows_edits(page, visit) -> None:
     expect(editor(page, "Object")).to_contain_text("retentionDays")
 
 
+def test_playground_starts_from_the_crd_that_objects_showed(page, visit) -> None:
+    visit("objects")
+    expect(page.get_by_role("heading", name="Database")).to_be_visible()
+    link = page.get_by_role("link", name="Playground")
+    expect(link).to_have_attribute("href", f"#/{PLAYGROUND}")
+    page.get_by_role("link", name="ConfigMap").click()  # A built-in kind has no CRD to start from.
+    expect(page.get_by_role("heading", name="ConfigMap")).to_be_visible()
+    link.click()
+    expect(editor(page, "CRD")).to_contain_text("databases.demo.example.com")
+
+
 def test_objects_follow_an_operator(page, visit, ui) -> None:
     visit(ORDERS)
     expect(page.get_by_role("columnheader")).to_have_text(["Name", "Namespace", "Engine", "Replicas", "Phase", "Age"])

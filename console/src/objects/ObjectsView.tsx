@@ -1,5 +1,6 @@
 /** The Objects view: a list of resources, the live table of one, and the details of an object. */
 
+import { useLayoutEffect } from "preact/hooks";
 import { CRDS_PATH } from "../api/crds";
 import { hasCode } from "../api/http";
 import { collectionPath, discover, listMetadata, type Resource } from "../api/kubernetes";
@@ -17,6 +18,8 @@ const CATALOG_REFRESH_SECONDS = 5;
 interface Catalog {
   /** Custom resources come first. */
   resources: Resource[];
+  /** The names of the CRDs. Empty if the user may not list them. */
+  crds: string[];
   /** Empty if the user may not list namespaces. */
   namespaces: string[];
 }
@@ -30,7 +33,7 @@ async function loadCatalog(): Promise<Catalog> {
   const { custom = [], builtIn = [] } = Object.groupBy(resources, ({ id }) =>
     crds.includes(id) ? "custom" : "builtIn",
   );
-  return { resources: [...custom, ...builtIn], namespaces };
+  return { resources: [...custom, ...builtIn], crds, namespaces };
 }
 
 /** Returns the names in a collection, or none if the user may not list it. */
@@ -43,12 +46,22 @@ async function visibleNames(path: string): Promise<string[]> {
   }
 }
 
+interface Props {
+  params: Params;
+  /** Receives the name of the CRD whenever a table of custom resources is shown. */
+  onShowCrd: (name: string) => void;
+}
+
 /** URL parameters: `resource`, `namespace`, and either `object` (NAMESPACE/NAME) with `tab`, or `changes`. */
-export function ObjectsView({ params }: { params: Params }) {
+export function ObjectsView({ params, onShowCrd }: Props) {
   const state = usePolled(loadCatalog, CATALOG_REFRESH_SECONDS);
   const selected = params.resource ?? state.value?.resources[0]?.id;
   const resource = state.value?.resources.find(({ id }) => id === selected);
+  const crd = state.value?.crds.find((name) => name === selected);
   useDefaultParam("resource", selected);
+  useLayoutEffect(() => {
+    if (crd) onShowCrd(crd);
+  }, [crd]);
   return (
     <Await state={state}>
       {(catalog) => (

@@ -1,6 +1,6 @@
 /** The root component: the sign-in form, or the header and the current view. */
 
-import { useEffect, useErrorBoundary } from "preact/hooks";
+import { useEffect, useErrorBoundary, useState } from "preact/hooks";
 import { SESSION_EXPIRED, SESSION_KEY } from "../api/http";
 import { loadSession, signInCode, type Session } from "../api/session";
 import { Await, ErrorState } from "../components/states";
@@ -34,6 +34,7 @@ export function App() {
 function Console({ initial }: { initial: Session }) {
   const session = usePolled(loadSession, RELOAD_POLL_SECONDS).value ?? initial;
   const { view, params } = useRoute();
+  const [objectsCrd, setObjectsCrd] = useState<string>();
   const [error, clearError] = useErrorBoundary((error) => reportError(error));
   useEffect(() => {
     document.title = [params.name, TITLES[view], "crdkit"].filter(Boolean).join(" · ");
@@ -44,9 +45,13 @@ function Console({ initial }: { initial: Session }) {
   const key = view === "objects" ? view : session.filesRevision;
   return (
     <>
-      <Header session={session} current={view} crd={params.name} />
+      <Header session={session} current={view} crd={params.name ?? objectsCrd} />
       <main>
-        {error ? <ErrorState error={error} retry={clearError} /> : <View key={key} session={session} params={params} />}
+        {error ? (
+          <ErrorState error={error} retry={clearError} />
+        ) : (
+          <View key={key} session={session} params={params} onShowCrd={setObjectsCrd} />
+        )}
       </main>
     </>
   );

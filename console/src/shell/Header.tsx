@@ -14,7 +14,7 @@ const MAIN_VIEWS = [
   ["objects", "table"],
 ] as const;
 
-/** The link to a view leads back to where the user left it, or at first to the `crd` that is being shown. */
+/** The link to a view leads back to where the user left it, or at first to the `crd` that was shown last. */
 export function Header({ session, current, crd }: { session: Session; current: View; crd?: string }) {
   const lastVisited = useRef(new Map<View, string>()).current.set(current, linkWith({}));
   const problems = session.fileProblems.flatMap(({ findings }) => findings).length;
