@@ -68,6 +68,19 @@ def test_help_names_every_option_and_refers_only_to_commands_that_describe_it(na
         assert {name.partition("/")[0] for name in names.replace(",", " ").split()} <= options_of(other)
 
 
+@pytest.mark.parametrize("name", LEAVES)
+def test_help_has_no_generic_placeholders(name: str) -> None:
+    output = CliRunner().invoke(main, [*name.split(), "--help"]).output
+    assert not re.findall(r"\bTEXT\b|\bINTEGER\b|x[<>]=", output)
+
+
+@pytest.mark.parametrize("arguments", ["lint --jobs=0", "serve --port=65536", "test --min-coverage=101"])
+def test_number_must_be_in_range(arguments: str) -> None:
+    result = CliRunner().invoke(main, arguments.split())
+    assert result.exit_code == 2
+    assert "is not in the range" in result.output
+
+
 @pytest.mark.parametrize("value", ["600", "0", "-1s", "soon"])
 def test_duration_needs_a_unit_and_a_positive_value(value: str) -> None:
     result = CliRunner().invoke(main, ["explore", "a.yaml", f"--time-limit={value}", "--", "true"])

@@ -18,11 +18,11 @@ _OPTIONS: Final = (
         metavar="URL,URL",
         help="Use etcd for storage: comma-separated URLs such as https://host:2379.",
     ),
-    click.option("--etcd-prefix", default=ROOT, show_default=True, help="Prefix of all etcd keys."),
+    click.option("--etcd-prefix", metavar="PREFIX", default=ROOT, show_default=True, help="Prefix of all etcd keys."),
     click.option("--etcd-cafile", type=options.INPUT_FILE, help="CA bundle used to verify etcd's server certificate."),
     click.option("--etcd-certfile", type=options.INPUT_FILE, help="Client certificate for etcd."),
     click.option("--etcd-keyfile", type=options.INPUT_FILE, help="Private key for --etcd-certfile."),
-    click.option("--etcd-username", default="", help="User name for etcd authentication."),
+    click.option("--etcd-username", metavar="NAME", default="", help="User name for etcd authentication."),
     click.option(
         "--etcd-password-file", type=options.INPUT_FILE, help="File containing the password for --etcd-username."
     ),

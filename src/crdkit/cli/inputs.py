@@ -31,23 +31,32 @@ def _repeatable(name: str, metavar: str, description: str, **attributes: Any) ->
 
 
 _OPTIONS: Final = (
-    _repeatable("--exclude", "PATTERN", "Do not read the files and directories that match a .gitignore pattern."),
+    _repeatable("--exclude", "PATTERN", "Skip the files and directories that match PATTERN, written as in .gitignore."),
     click.option(
         "--render/--no-render", default=True, show_default=True, help="Render kustomizations and Helm charts."
     ),
     click.option(
-        "--allow-remote/--no-allow-remote", help="Fetch the charts, bases and test files that are named by URL."
+        "--allow-remote/--no-allow-remote",
+        help="Download the Helm charts, kustomize bases and test inputs that files refer to by URL.",
     ),
     _repeatable("--kustomize-option", "FLAG", "Pass a flag to kustomize build."),
     _repeatable("--helm-option", "FLAG", "Pass a flag to helm template."),
     _repeatable(
-        "--helm-values", "PATTERN", "Render each chart once with each matching value file; A,B combines two files."
+        "--helm-values",
+        "PATTERN",
+        "Render each Helm chart once for each values file that matches PATTERN. To use two files together, "
+        "separate them with a comma.",
     ),
-    _repeatable("--substitute", "NAME=VALUE", "Replace ${NAME} as Flux does.", callback=_check_variables),
+    _repeatable(
+        "--substitute",
+        "NAME=VALUE",
+        "Replace the variable ${NAME} in manifests with VALUE, as Flux does.",
+        callback=_check_variables,
+    ),
     config.option,
 )
 _JOBS: Final = click.option(
-    "-j", "--jobs", type=click.IntRange(1), metavar="N", help="Processes to use.  [default: one per CPU]"
+    "-j", "--jobs", type=options.COUNT, metavar="N", help="Number of processes to use.  [default: one per CPU]"
 )
 
 

@@ -144,6 +144,22 @@ class Duration(click.ParamType):  # type: ignore[type-arg]  # generic only since
         raise click.BadParameter(f"expected a duration such as 90s, 30m or 1h, got {value!r}", ctx, param)
 
 
+class _BoundedInteger(click.ParamType):  # type: ignore[type-arg]  # generic only since click 8.4
+    """The type of an integer in a range. Unlike `click.IntRange`, it adds no formula to the help."""
+
+    def __init__(self, name: str, minimum: int, maximum: int | None = None) -> None:
+        self.name = name
+        self._range = click.IntRange(minimum, maximum)
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
+        return int(self._range.convert(value, param, ctx))
+
+
+COUNT: Final = _BoundedInteger("n", 1)
+PERCENT: Final = _BoundedInteger("percent", 0, 100)
+PORT: Final = _BoundedInteger("port", 0, 65535)
+
+
 class _Version(click.ParamType):  # type: ignore[type-arg]  # generic only since click 8.4
     name = "version"
 
@@ -185,7 +201,7 @@ simulation_rules: Final = click.option(
     "--simulation-rules",
     type=INPUT_FILE,
     callback=_check_rules,
-    help="Simulate pods with the behaviors, logs and exec output in this YAML file.",
+    help="YAML file that sets how simulated pods behave, and what their logs and kubectl exec return.",
 )
 
 
@@ -196,7 +212,8 @@ def programs(command: Callable[..., Any]) -> Callable[..., Any]:
         "routes",
         multiple=True,
         metavar="[NAME:PORT=]HOST:PORT",
-        help="Let those programs connect to an address outside the cluster, optionally under another name.",
+        help="Let the programs of --exec connect to HOST:PORT outside the cluster. With NAME:PORT=, they reach it "
+        "under that name. Repeatable.",
     )(command)
     return click.option(
         "--exec",
@@ -329,7 +346,7 @@ def fail_on(*severities: str, default: str, unchecked: str = "") -> Callable[[_C
         description = f"With {default}, exit with 1 on any finding."
     if unchecked:
         choices.append(UNCHECKED)
-        description += f" With {UNCHECKED}, also {unchecked}. Repeatable."
+        description += f" With {UNCHECKED}, also exit with 1 {unchecked}. Repeatable."
     description += f"  [default: {default}]"
     return click.option("--fail-on", type=click.Choice(choices), multiple=True, callback=combine, help=description)
 

@@ -143,8 +143,10 @@ class BaselineFiles:
 def baseline_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add ``--baseline`` and ``--write-baseline`` to a command, which receives them as ``baseline``."""
 
-    @click.option("--baseline", type=options.FILE, help="Do not report the findings that this file accepts.")
-    @click.option("--write-baseline", type=options.FILE, help="Accept all current findings, by writing this file.")
+    @click.option("--baseline", type=options.FILE, help="Hide the known findings that are listed in this file.")
+    @click.option(
+        "--write-baseline", type=options.FILE, help="Write all current findings to this file, for --baseline."
+    )
     @wraps(command)
     def wrapper(*, baseline: Path | None, write_baseline: Path | None, **values: Any) -> Any:
         return command(baseline=BaselineFiles(baseline, write_baseline), **values)

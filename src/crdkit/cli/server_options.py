@@ -75,7 +75,7 @@ _SECTIONS: Final = (
         options.kube_version,
         options.gates,
         click.option(
-            "--simulate", is_flag=True, help="Give workloads pods and make them ready, without running containers."
+            "--simulate", is_flag=True, help="Create pods for workloads and mark them ready. No containers run."
         ),
         options.simulation_rules,
         click.option(
@@ -129,7 +129,7 @@ _SECTIONS: Final = (
         click.option(
             "--skip-unresolved-webhooks",
             is_flag=True,
-            help="Skip, with a warning to the client, the admission webhooks whose Service has no --service-resolver.",
+            help="Skip each admission webhook whose Service has no --service-resolver, and send the client a warning.",
         ),
     ),
     options.section(
@@ -190,12 +190,12 @@ _SECTIONS: Final = (
     ),
 )
 _PORT: Final = click.option(
-    "--port", type=click.IntRange(0, 65535), help="Port; 0 picks a free one.  [default: 6443 for serve, otherwise 0]"
+    "--port", type=options.PORT, help="Port to listen on; 0 picks a free one.  [default: 6443 for serve, otherwise 0]"
 )
 _NETWORK_AND_STORAGE: Final = (
     options.section(
         NETWORK,
-        click.option("--host", default=_LOOPBACK, show_default=True, help="Address to listen on."),
+        click.option("--host", metavar="ADDRESS", default=_LOOPBACK, show_default=True, help="Address to listen on."),
         _PORT,
         click.option(
             "--http", is_flag=True, help="Serve without TLS. kubectl and client-go send no token over plain HTTP."

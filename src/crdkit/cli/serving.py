@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final
 import click
 
 from crdkit.apiserver.directories import ADMIN_TOKEN, default_data_directory
-from crdkit.cli import server_options
+from crdkit.cli import options, server_options
 
 if TYPE_CHECKING:
     from crdkit.apiserver.run import Address
@@ -24,9 +24,7 @@ if TYPE_CHECKING:
     from crdkit.simulation.programs.options import Programs
 
 DEFAULT_PORT: Final = 6443
-ui_port: Final = click.option(
-    "--ui-port", type=click.IntRange(0, 65535), help="Port of the web console.  [default: a free one]"
-)
+ui_port: Final = click.option("--ui-port", type=options.PORT, help="Port of the web console.  [default: a free one]")
 
 
 @contextlib.contextmanager

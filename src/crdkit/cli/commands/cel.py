@@ -54,11 +54,19 @@ class _Inputs(TypedDict):
 @click.argument("expression", metavar="EXPR")
 @click.option("--self", "new", type=options.SOURCE, metavar="VALUE", help="Value of self.")
 @click.option("--old-self", "old", type=options.SOURCE, metavar="VALUE", help="Value of oldSelf.")
-@click.option("--optional-old-self", is_flag=True, help="Make oldSelf an optional, as optionalOldSelf does.")
-@click.option("--var", "assignments", metavar="NAME=VALUE", multiple=True, help="Another variable, such as object.")
+@click.option(
+    "--optional-old-self", is_flag=True, help="Give oldSelf an optional type, as a rule's optionalOldSelf does."
+)
+@click.option(
+    "--var",
+    "assignments",
+    metavar="NAME=VALUE",
+    multiple=True,
+    help="Set another variable, such as object. Repeatable.",
+)
 @click.option("--schema", type=options.SOURCE, metavar="FILE", help="CRD file that defines the type of self.")
 @click.option("--field", "path", metavar="PATH", help="Field of the CRD, such as spec.jobs[0].  [default: the root]")
-@click.option("--version", help="CRD version to use.  [default: the storage version]")
+@click.option("--version", metavar="VERSION", help="CRD version to use.  [default: the storage version]")
 @options.kube_version
 @options.output("json")
 def cel(*, expression: str, kube_version: KubeVersion, output: str, **inputs: Unpack[_Inputs]) -> None:

@@ -67,15 +67,17 @@ def diff(
 ) -> None:
     """Classify each change from the CRDs in OLD to those in NEW as breaking, review or compatible.
 
-    A breaking schema change comes with an example that OLD accepts and NEW rejects or prunes. A change that is
-    neither proven breaking nor shown to be safe is undecided, which counts as review.
+    For a breaking schema change, the report shows an object that OLD accepts and NEW rejects or prunes. If crdkit
+    finds no such object but cannot prove that the change is safe, it reports it as undecided, which counts as review.
 
-    OLD and NEW are each a file, a directory, a URL, cluster:[CONTEXT] or a git REVISION:PATH. A REVISION alone stands
-    for the other argument's path in that revision, or for an old branch in its merge base with HEAD.
-    Kustomizations and Helm charts are rendered.
+    OLD and NEW are each a file, a directory, a URL, cluster:[CONTEXT] or a git REVISION:PATH. Kustomizations and Helm
+    charts are rendered.
 
-    Exits with 1 if a change is breaking or harms an object in --against, with 2 if the input could not be read or has
-    an invalid CRD, and otherwise with 0.
+    One argument can be just a git revision. For example, "v1.0.0 config/crd" compares config/crd in v1.0.0 with your
+    files. If OLD is a branch, crdkit uses the commit at which your work branched off from it.
+
+    Exits with 1 if a change is breaking or affects an object in --against, with 2 if the input could not be read or
+    has an invalid CRD, and otherwise with 0.
     """
     revisions = Revision(old, new, reading, is_old=True), Revision(new, old, reading)
     changes = _compare(*revisions, checks_objects=old in objects)

@@ -45,7 +45,7 @@ _SERVER_OPTIONS: Final = [
         default=str(DEFAULT),
         show_default=True,
         metavar="VERSION",
-        help=f"Kubernetes version that the suite pins, such as 1.34 or v1.34.3. Older ones are served as {_OLDEST}.",
+        help=f"Kubernetes version to emulate, such as 1.34 or v1.34.3. Versions before {_OLDEST} run as {_OLDEST}.",
     ),
     click.option(
         "--controllers/--no-controllers",

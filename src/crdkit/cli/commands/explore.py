@@ -79,16 +79,22 @@ class _Outcome:
     "--only",
     multiple=True,
     metavar="CHECK",
-    help=f"Run only this check ({', '.join(_CHECKS)}), or one history that a report names. Repeatable.",
+    help=f"Run only this check ({', '.join(_CHECKS)}). To repeat a single history (one edit, fault or upgrade), give "
+    "its name from a report. Repeatable.",
 )
 @click.option(
     "--ignore",
     multiple=True,
     metavar="PATTERN",
-    help="Accept differences in OBJECT or 'OBJECT: FIELD', or leave out a history that a report names. Repeatable.",
+    help="Ignore differences in an object (OBJECT) or in one of its fields ('OBJECT: FIELD'). To skip a history, give "
+    "its name from a report. Repeatable.",
 )
 @click.option(
-    "--no-exemption", multiple=True, metavar="NAME", help="Turn off an exemption that a report names. Repeatable."
+    "--no-exemption",
+    multiple=True,
+    metavar="NAME",
+    help="Turn off an exemption, which is a built-in rule that treats some differences as harmless. Reports name the "
+    "exemptions that were used. Repeatable.",
 )
 @options.programs
 @click.option(
@@ -105,7 +111,7 @@ class _Outcome:
     help="The program of the release to upgrade from: IMAGE=COMMAND with --exec, and otherwise a command.",
 )
 @click.option(
-    "--time-limit", type=options.Duration(), default="10m", show_default=True, help="How long to start new runs."
+    "--time-limit", type=options.Duration(), default="10m", show_default=True, help="Start no new runs after this time."
 )
 @click.option(
     "--recovery-timeout",
@@ -116,7 +122,7 @@ class _Outcome:
 )
 @options.fail_on("bug", "warning", default="warning", unchecked="on a history that was not tried or is inconclusive")
 @click.option(
-    "-j", "--jobs", "runs", type=click.IntRange(1), metavar="N", help="Runs at a time.  [default: 2 to 4 per CPU]"
+    "-j", "--jobs", "runs", type=options.COUNT, metavar="N", help="Number of runs at a time.  [default: 2 to 4 per CPU]"
 )
 @click.option("--html", type=options.FILE, help="Also write the report, with timelines, to this file.")
 @click.option("--save", type=options.FILE, help="Also write the traces of all runs to this file.")
@@ -139,8 +145,11 @@ def explore(  # noqa: PLR0913 (one parameter per option)
 ) -> None:
     """Find the edits, deletions, faults and upgrades after which an operator's objects differ from a fresh install.
 
-    The operator runs many times on a temporary, simulated cluster: in its own pods with --exec, or else as COMMAND.
-    PATH is a scenario file, or the manifests, kustomizations or charts with the operator and sample custom resources.
+    The operator runs many times, each time on a temporary, simulated cluster. Give the command that starts it as
+    COMMAND, or use --exec to run it in place of the container in its own manifests.
+
+    Each PATH is a manifest, kustomization or chart that has the operator's CRDs and sample custom resources. PATH can
+    also be a scenario file.
 
     Exits with 0 if nothing was found, 1 on findings, and 2 if the operator could not be explored.
     """

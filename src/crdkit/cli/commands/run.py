@@ -48,10 +48,14 @@ if TYPE_CHECKING:
 @click.option(
     "--in-cluster/--no-in-cluster",
     default=None,
-    help="Give COMMAND a pod's variables and ServiceAccount files. Needs Linux user namespaces.  "
-    "[default: only Python's load_incluster_config() works]",
+    help="Give COMMAND the environment variables and ServiceAccount files that it would have in a pod. Needs Linux "
+    "user namespaces. By default, in-cluster configuration works only through Python's load_incluster_config().",
 )
-@click.option("--fake-kind", is_flag=True, help="Simulate a cluster, and put a stand-in for kind on COMMAND's PATH.")
+@click.option(
+    "--fake-kind",
+    is_flag=True,
+    help="Give COMMAND a replacement for the kind program, which uses a simulated cluster on this server.",
+)
 @temporary_server_options
 @inputs.read_options
 @reporting.input_errors()

@@ -34,7 +34,7 @@ _EXAMPLES: Final = options.examples(
 @click.option("--ready-file", type=options.FILE, help="Write the JSON output to this file when the server is ready.")
 @server_options
 def serve(*, flags: ServerFlags, ui: bool, ui_port: int | None, output: str, ready_file: Path | None) -> None:
-    """Run a Kubernetes API server for CRDs, custom resources and the built-in kinds.
+    """Run a Kubernetes API server for kubectl and operators, with CRDs and the built-in kinds.
 
     With -o json, it prints its URL, token and kubeconfig path as one line when it is ready.
     """

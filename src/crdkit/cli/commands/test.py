@@ -23,10 +23,10 @@ from crdkit.cli import inputs, options, reporting
 @click.argument("paths", nargs=-1, type=options.SOURCE, metavar="[PATH]...")
 @click.option(
     "--min-coverage",
-    type=click.IntRange(0, 100),
+    type=options.PERCENT,
     default=0,
     metavar="PERCENT",
-    help="Fail unless this share of the CEL rules is seen both to pass and to fail.",
+    help="Fail if fewer CEL rules are covered. A rule is covered if it passes in one case and fails in another.",
 )
 @options.kube_version
 @options.gates

@@ -49,16 +49,16 @@ class _Options:
     multiple=True,
     type=options.SOURCE,
     metavar="SOURCE",
-    help="Where to look up CRDs: a PATH, cluster:[CONTEXT], or a path or URL with {group}, {kind} and {version} for"
-    " CRDs or JSON Schemas. Repeatable.",
+    help="Where to look up CRDs: a PATH, cluster:[CONTEXT] or a catalog. A catalog is a path or URL with the"
+    " placeholders {group}, {kind} and {version}, and can hold CRDs or JSON Schemas. Repeatable.",
 )
 @click.option(
     "--against",
     multiple=True,
     type=options.SOURCE,
     metavar="SOURCE",
-    help="Existing objects: a PATH, a git revision or cluster:[CONTEXT]. Matching inputs are validated as updates."
-    " Repeatable.",
+    help="Validate each object as an update if it already exists in SOURCE: a PATH, a git revision or"
+    " cluster:[CONTEXT]. Repeatable.",
 )
 @click.option("--ignore-kind", multiple=True, metavar="KIND[.GROUP]", help="Do not check this kind. Repeatable.")
 @click.option(
@@ -66,19 +66,23 @@ class _Options:
     type=click.Choice([method.value for method in Method]),
     default=DEFAULT_DEPLOYER.method.value,
     show_default=True,
-    help="How to apply the objects that neither Flux nor Argo CD deploys: kubectl create, client-side apply or"
-    " server-side apply.",
+    help="How you apply the manifests: with kubectl create, client-side apply or server-side apply. Objects that Flux"
+    " or Argo CD deploys always use that tool's method.",
 )
 @click.option(
-    "--field-manager", default=DEFAULT_DEPLOYER.field_manager, show_default=True, help="Name of the field manager."
+    "--field-manager",
+    metavar="NAME",
+    default=DEFAULT_DEPLOYER.field_manager,
+    show_default=True,
+    help="Name of the field manager.",
 )
 @click.option("--force-conflicts/--no-force-conflicts", help="Let server-side apply take fields from other managers.")
 @click.option(
     "--field-validation",
     type=click.Choice([mode.lower() for mode in FieldValidation]),
-    help="How to handle unknown fields.  [default: as the object's Flux or Argo CD does, or else strict]",
+    help="How to handle unknown fields.  [default: strict, or what Flux or Argo CD does for its objects]",
 )
-@options.fail_on("error", "warning", default="error", unchecked="on what is skipped or checked only in part")
+@options.fail_on("error", "warning", default="error", unchecked="if anything is skipped or checked only in part")
 @options.kube_versions
 @options.gates
 @reporting.report_options

@@ -38,8 +38,8 @@ from crdkit.cli import inputs, options, reporting
 @click.option(
     "--round-trip",
     is_flag=True,
-    help="Convert to --to, or to every other version, and back, and list the lost fields. Without objects in the"
-    " input, objects that set every field are generated.",
+    help="Convert each object to another version and back, and list the fields that are lost. Without --to, every"
+    " version is tried. If the input has no objects, crdkit generates some that set every field.",
 )
 @options.services
 @options.kube_version

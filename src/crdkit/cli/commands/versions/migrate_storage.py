@@ -20,9 +20,9 @@ from crdkit.cli import options, reporting
 @click.option(
     "--kubeconfig",
     type=options.FILE,
-    help="Path to the kubeconfig [default: $KUBECONFIG or ~/.kube/config].",
+    help="Path to the kubeconfig.  [default: $KUBECONFIG or ~/.kube/config]",
 )
-@click.option("--context", help="The kubeconfig context to use.")
+@click.option("--context", metavar="NAME", help="The kubeconfig context to use.")
 @click.option("--dry-run", is_flag=True, help="Only report which CRDs have objects to migrate, and what would be lost.")
 @click.option("--force", is_flag=True, help="Migrate even if fields would be lost.")
 def migrate_storage(
@@ -30,10 +30,11 @@ def migrate_storage(
 ) -> None:
     """Rewrite custom resources so that all are stored in their CRD's storage version.
 
-    Name each CRD in full (crontabs.stable.example.com). By default, every CRD with an old version in
-    status.storedVersions is migrated, and every CRD with an unserved or removed version that managedFields still
-    name. These entries are converted, since they break server-side apply once the version is removed. To find them,
-    the objects of all CRDs are listed. Works with any Kubernetes cluster.
+    This works with any Kubernetes cluster. It also converts the entries in managedFields that name an unserved or
+    removed version, because they break server-side apply once that version is removed.
+
+    Name each CRD in full, such as crontabs.stable.example.com. Without names, the command lists the objects of all
+    CRDs, and migrates each CRD that has such entries or an old version in status.storedVersions.
 
     If objects could lose fields that the storage version lacks, nothing is written unless you pass --force. CRDs
     with a conversion webhook are not checked for this.
