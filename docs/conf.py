@@ -1,5 +1,6 @@
 """Sphinx configuration. The source directory is the repository's root, so that links work on and off the site."""
 
+import re
 from importlib import metadata
 
 from sphinx.application import Sphinx
@@ -43,6 +44,18 @@ def _escape_asterisks(_app: Sphinx, _context: object, lines: list[str]) -> None:
     lines[:] = [line.replace("*", r"\*") for line in lines]
 
 
+def _format_option_names(_app: Sphinx, _context: object, lines: list[str]) -> None:
+    """Show the options that a help text mentions as code, which is not broken across lines."""
+    for index, line in enumerate(lines):
+        if not line.startswith(".. option::"):
+            lines[index] = re.sub(r"`[^`]+`+|(?<![\w-])(--[a-z][a-z0-9-]*)", _as_code, line)
+
+
+def _as_code(match: re.Match[str]) -> str:
+    """Return the markup for a matched option name. Text that is already in backquotes is left as it is."""
+    return f"``{match[1]}``" if match[1] else match[0]
+
+
 def _drop_tuple_placeholder(*arguments: list[str]) -> None:
     """Remove the docstring that Python generates for a field of a named tuple."""
     lines = arguments[-1]
@@ -64,6 +77,8 @@ def setup(app: Sphinx) -> None:
     """Register the hooks of this file."""
     app.connect("sphinx-click-process-epilog", _format_examples)
     app.connect("sphinx-click-process-description", _escape_asterisks)
+    app.connect("sphinx-click-process-description", _format_option_names)
+    app.connect("sphinx-click-process-options", _format_option_names)
     app.connect("autodoc-process-docstring", _drop_tuple_placeholder)
     app.connect("autodoc-process-signature", _hide_crd_constructor)
     app.connect("source-read", _hide_readme)

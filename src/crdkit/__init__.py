@@ -1,8 +1,7 @@
-"""A Kubernetes API server for CRDs, usable as a server, a library and a command-line tool.
+"""A Kubernetes API server for testing operators and checking CRDs and manifests.
 
-Start with `load`, which returns a `CRD` that validates objects. Each public name is imported on first use.
-
-Only this module and `crdkit.testing` are public. All other modules are internal, and can change in any release.
+To validate objects against a CRD, start with `load`, which returns a `CRD`. To test an operator against a running
+server, use `crdkit.testing`.
 """
 
 from __future__ import annotations
@@ -27,6 +26,7 @@ __all__ = [
     "load",
 ]
 
+# Each public name is imported on first use.
 _MODULES: Final = {
     "ConversionFailed": "crdkit.apimachinery.meta.errors",
     "CRD": "crdkit.checkers.dry_run.crd",

@@ -6,6 +6,7 @@ import re
 
 import crdkit.testing
 from crdkit.checkers.lint.linter import RULES
+from crdkit.cli.main import COMMANDS, SUBCOMMANDS
 from tests.docs.pages import PAGES, ROOT, code_blocks
 
 
@@ -22,8 +23,19 @@ def test_quick_start_shows_the_test_of_the_shirt_operator() -> None:
 
 
 def test_every_lint_rule_is_documented() -> None:
-    page = (ROOT / "docs/guides/lint.md").read_text()
+    page = (ROOT / "docs/reference/lint.md").read_text()
     assert set(re.findall(r"`([a-z-]+)`(?=[^\n|]* \|)", page)) >= {rule.id for rule in RULES}
+
+
+def test_every_command_has_a_page_that_its_index_lists() -> None:
+    reference = ROOT / "docs/reference"
+    for name, summary in COMMANDS.items():
+        assert f"crdkit {name}\n" in (reference / f"commands/{name}.rst").read_text()
+        assert f":doc:`commands/{name}`\n     - {summary}\n" in (reference / "cli.rst").read_text()
+    for group, commands in SUBCOMMANDS.items():
+        for name, summary in commands.items():
+            assert f"crdkit {group} {name}\n" in (reference / f"commands/{group}-{name}.rst").read_text()
+            assert f":doc:`{group}-{name}`\n     - {summary}\n" in (reference / f"commands/{group}.rst").read_text()
 
 
 def test_readers_are_told_the_name_of_each_file() -> None:
