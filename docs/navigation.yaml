@@ -3,12 +3,14 @@ subtrees:
 - caption: Getting started
   entries:
   - file: docs/installation
+  - file: docs/concepts
   - file: docs/quick-starts/go
   - file: docs/quick-starts/python
   - file: docs/quick-starts/operator
   - file: docs/quick-starts/explore
   - file: docs/quick-starts/ci
   - file: docs/quick-starts/crd
+  - file: docs/tutorial
   - file: docs/comparison
   - file: docs/troubleshooting
 - caption: Testing operators
@@ -45,10 +47,50 @@ subtrees:
 - caption: Reference
   entries:
   - file: docs/reference/cli
+    entries:
+    - file: docs/reference/commands/serve
+    - file: docs/reference/commands/ui
+    - file: docs/reference/commands/run
+    - file: docs/reference/commands/envtest
+    - file: docs/reference/commands/explore
+    - file: docs/reference/commands/validate
+    - file: docs/reference/commands/lint
+    - file: docs/reference/commands/diff
+    - file: docs/reference/commands/test
+    - file: docs/reference/commands/cel
+    - file: docs/reference/commands/cost
+    - file: docs/reference/commands/generate
+      entries:
+      - file: docs/reference/commands/generate-sample
+      - file: docs/reference/commands/generate-schema
+    - file: docs/reference/commands/versions
+      entries:
+      - file: docs/reference/commands/versions-convert
+      - file: docs/reference/commands/versions-migrate-storage
+      - file: docs/reference/commands/versions-clients
+      - file: docs/reference/commands/versions-upgrade-v1beta1
+    - file: docs/reference/commands/storage
+      entries:
+      - file: docs/reference/commands/storage-backup
+      - file: docs/reference/commands/storage-restore
+      - file: docs/reference/commands/storage-repair
+  - file: docs/reference/configuration
   - file: docs/reference/python
   - file: docs/reference/pytest
+  - file: docs/reference/envtest
+  - file: docs/reference/run
+  - file: docs/reference/fault-injection
+  - file: docs/reference/reports
+  - file: docs/reference/lint
+  - file: docs/reference/cel
+  - file: docs/reference/crd-tests
+  - file: docs/reference/diff
+  - file: docs/reference/console
   - file: docs/reference/compatibility
+  - file: docs/reference/validate
+  - file: docs/reference/inputs
   - file: docs/reference/gitops
+  - file: docs/reference/versions
   - file: docs/reference/explore
   - file: docs/reference/exemptions
   - file: docs/reference/platforms
@@ -56,6 +98,9 @@ subtrees:
   - file: docs/reference/controllers
   - file: docs/reference/simulation
   - file: docs/reference/programs
+  - file: docs/reference/server
+  - file: docs/reference/storage
+  - file: docs/reference/admission
   - file: docs/reference/admission-plugins
   - file: docs/reference/pods
   - file: docs/reference/services-and-volumes
