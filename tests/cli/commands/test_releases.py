@@ -353,6 +353,12 @@ def test_errors_in_assertions_and_templates_come_with_an_exclusion() -> None:
     assert "exclude: [a.yaml, tests]" in run(".")[1]
 
 
+@pytest.mark.parametrize(("status", "is_assertion"), [("{}", False), ("{replicas: 1}", True)])
+def test_an_empty_status_does_not_make_a_manifest_look_like_an_assertion(status: str, is_assertion: bool) -> None:
+    write({"a.yaml": f"apiVersion: v1\nkind: Namespace\nmetadata: {{name: A_}}\nstatus: {status}\n"})
+    assert ("exclude: [a.yaml]" in run(".")[1]) == is_assertion
+
+
 def test_examples_do_not_conflict_and_repeated_warnings_are_counted() -> None:
     write({"examples/a.yaml": SETTINGS, "examples/b.yaml": SETTINGS, "other/a.yaml": SETTINGS})
     assert " 0 warnings" in run(".")[1]

@@ -18,8 +18,8 @@ from crdkit.checkers.report.unchecked import Level, Reason
 
 _MAX_PATTERNS: Final = 5
 _NEEDS_NETWORK: Final = (Reason.REMOTE_CHART, Reason.REMOTE_BASE, Reason.REMOTE_SCHEMA, Reason.MISSING_DEPENDENCY)
-_NOT_FOR_A_CLUSTER: Final = re.compile(rb"\{\{|\{%|^status:|[{,] ?status:", re.MULTILINE)
-"""Marks a template or an assertion."""
+_NOT_FOR_A_CLUSTER: Final = re.compile(rb"\{\{|\{%|(?:^|[{,] ?)status:(?! \{\})", re.MULTILINE)
+"""Marks a template or an assertion. An empty status does not count, since kubectl writes one into new manifests."""
 
 
 def add_unrendered(report: Report, entries: Sequence[Unrendered], *, allow_remote: bool) -> None:
