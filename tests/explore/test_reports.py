@@ -52,8 +52,12 @@ def test_text() -> None:
         "  Replay: crdkit explore scenario.yaml --only edits:Kite/a:remove:spec.color -- kite-operator leftover\n"
         in result.stdout
     )
-    assert "  Accept: --ignore 'Service default/a'\n" in result.stdout
+    assert "  Accept: --ignore edits:Kite/a:remove:spec.color\n" in result.stdout
     assert result.stderr == "edits: 1 failed\n1 bug, 0 warnings\n"
+
+
+def test_a_wrong_field_is_accepted_by_its_path() -> None:
+    assert "  Accept: --ignore 'ConfigMap default/a: metadata.annotations." in load("merges").stdout
 
 
 def test_a_write_that_changes_nothing_is_not_called_missing() -> None:

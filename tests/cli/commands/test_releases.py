@@ -390,3 +390,15 @@ def test_projects_apply_although_applications_are_ignored() -> None:
     write(chart() | {"a.yaml": stream(application(), obj("AppProject", "default", "argoproj.io/v1alpha1", spec={}))})
     status, output = run(".", "--ignore-kind", "Application")
     assert (status, "is not permitted in the project default" in output) == (1, True)
+
+
+@pytest.mark.parametrize(
+    ("ref", "is_other"), [({"branch": "main"}, False), ({"branch": "team"}, True), ({"tag": "v1"}, True)]
+)
+def test_a_flux_path_of_another_revision_is_checked_only_in_part(ref: dict[str, str], is_other: bool) -> None:
+    source = flux_source("GitRepository", "https://example.com/team/shop", ref=ref)
+    kustomization = flux("apps", sourceRef={"kind": "GitRepository", "name": "source"}, targetNamespace="shop")
+    write({"flux.yaml": kustomization, "source.yaml": source, "apps/a.yaml": deployment(-1)})
+    status, output = run(".")
+    assert (status, "spec.replicas" in output) == (1, True)
+    assert ("from another revision: 1" in output) == is_other

@@ -45,11 +45,14 @@ class Finding:
 
     @property
     def accepting_entries(self) -> list[str]:
-        """The values of ``--ignore`` that accept the finding: its fields if they are few, or else its histories."""
+        """The values of ``--ignore`` that accept the finding: its fields if they are few, or else its histories.
+
+        An entry for a whole object is never suggested, since it would hide every other bug in that object.
+        """
         steps = [step for result in self.results if result.verdict for step in result.verdict.steps]
         differences = [difference for step in steps if step.has_failed for difference in step.differences]
         entries = {entry_for(found.key, found.path): None for found in differences if found.key}
-        if all(found.key for found in differences) and len(entries) <= _MAX_ACCEPTING_ENTRIES:
+        if all(found.path for found in differences) and len(entries) <= _MAX_ACCEPTING_ENTRIES:
             return list(entries)
         return [result.history.id for result in self.results]
 

@@ -28,7 +28,7 @@ class Repository:
     def __init__(self, tree: Tree, file: Path, url: str, revision: str, *, is_git: bool = True) -> None:
         self.url = url
         self.revision = revision
-        self._is_git = is_git
+        self.is_git = is_git
         self._tree = tree
         self._file = file
         is_copy = tree.working_directory != files.real(".")
@@ -73,7 +73,7 @@ class Repository:
                 return root, files.real(root / path)
         if "${" in path:
             raise NotChecked(Reason.VARIABLE, path)
-        if self.other_revision or not self._is_git:
+        if self.other_revision or not self.is_git:
             raise NotChecked(Reason.PATH_NOT_IN_CHECKOUT, path)
         for root in candidates:
             if similar := _similar(root, Path(path)):

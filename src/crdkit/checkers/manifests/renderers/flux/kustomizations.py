@@ -120,6 +120,9 @@ class Kustomizations(Renderer):
         if not directories:
             yield from self._report_unbuilt(document, source.repository)
             return
+        if source.repository.is_git and source.repository.other_revision:
+            # The checkout is still built, since it may become that revision. But it is not what Flux deploys now.
+            tree.ledger.mark(document, source.repository.other_revision)
         # If a variable in the path has no value, the Kustomization is in one of the directories or may deploy any.
         own = [path for path in directories if _is_in_own_path(tree, document, path)]
         if set(directories).isdisjoint(document.origin.ancestors):
