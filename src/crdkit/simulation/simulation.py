@@ -217,6 +217,11 @@ class Simulation:
         hint = f"; pods have the images {', '.join(images[:8])}" if images else ""
         return [line + hint * ("--exec" in line) for line in dict.fromkeys(lines)]
 
+    def has_matched_program(self) -> bool:
+        """Return whether any container so far has matched a rule that runs a program."""
+        self.script.note_matches(self.cluster().kubelet.objects.all())
+        return any(rule.has_matched for rule in self.script.programs.items)
+
     def checkpoint(self) -> Checkpoint:
         """Return the state that `roll_back` restores."""
         if self.running and self.programs:  # A reset restores these Events, so they are not reported again.

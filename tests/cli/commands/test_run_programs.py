@@ -88,6 +88,12 @@ def test_summary_shows_crashes_and_unused_programs() -> None:
     ]
 
 
+def test_run_fails_if_no_container_has_matched_any_program() -> None:
+    result = run("--exec=typo=sh", write("in.yaml", pod(shell("exit 0"))), script="echo ran")
+    assert (result.returncode, result.stdout) == (1, "ran\n")
+    assert "none of the programs was run" in result.stderr
+
+
 def test_command_does_not_run_if_a_program_cannot_start() -> None:
     result = run(f"--exec=webhook:*={WEBHOOK}", write("in.yaml", *operator()[2:]), script="echo ran")
     assert (result.returncode, result.stdout) == (2, "")

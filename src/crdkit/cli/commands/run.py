@@ -72,8 +72,10 @@ def run(  # noqa: PLR0913 (one parameter per option)
 ) -> None:
     """Start a temporary API server, apply the manifests in each PATH, and run COMMAND with KUBECONFIG set.
 
-    The exit status is that of COMMAND, or 2 if a manifest cannot be applied or a program cannot become ready. When
-    COMMAND ends, the server and every process that COMMAND started are stopped.
+    When COMMAND ends, the server and every process that COMMAND started are stopped.
+
+    The exit status is that of COMMAND. It is 2 if a manifest cannot be applied or a program cannot become ready, and 1
+    if COMMAND succeeds although no container has matched any --exec.
     """
     if os.name != "posix":
         raise click.ClickException("crdkit run needs Linux or macOS; on Windows, use WSL")
@@ -125,6 +127,9 @@ async def _summarize(simulation: Simulation | None, status: int) -> int:
         for output in simulation.last_output(running=status not in (0, 126, 127)):
             reporting.warn(f"crdkit run: {output}")
         await _report_gaps(simulation)
+        if status == 0 and simulation.programs and not simulation.has_matched_program():
+            reporting.warn("crdkit run: no container had an image that --exec names, so none of the programs was run")
+            return 1
     return status
 
 
