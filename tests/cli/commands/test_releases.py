@@ -402,3 +402,10 @@ def test_a_flux_path_of_another_revision_is_checked_only_in_part(ref: dict[str, 
     status, output = run(".")
     assert (status, "spec.replicas" in output) == (1, True)
     assert ("from another revision: 1" in output) == is_other
+
+
+def test_a_remote_base_that_both_revisions_lack_gets_one_warning() -> None:
+    write({"k/kustomization.yaml": {"resources": ["a.yaml", "https://example.com/a"]}, "k/a.yaml": SETTINGS})
+    commit()
+    git("branch trunk")
+    assert run(".", "--against", "trunk")[1].count("warning: ") == 1

@@ -39,7 +39,11 @@ def _plain_name(name: str) -> str:
 def base_warnings(base: Manifests, current: Manifests) -> list[Finding]:
     """Return a warning for each part of the base that was not rendered, unless it is not rendered now either."""
     names = {entry.name for entry in current.unrendered}
-    notes = [(file, f"{name}: {cause}") for file, name, cause, _ in base.unrendered if name not in names]
+    notes = []
+    for file, name, cause, _ in base.unrendered:
+        current_name = name.rpartition(":./")[2]  # A directory of the base is named REVISION:./PATH.
+        if current_name not in names:
+            notes.append((file, f"{name}: {cause}"))
     return Manifests(notes=[*base.notes, *notes]).warnings
 
 
