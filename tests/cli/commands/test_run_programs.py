@@ -184,7 +184,7 @@ def test_nothing_of_a_pod_runs_without_exec(tmp_path: Path) -> None:
     file = write("in.yaml", pod(shell("", **action["exec"], **fields), restartPolicy="Always"))
     script = f"kubectl wait pod app --for condition=Ready && ! kubectl exec app -- touch {tmp_path}/ran"
     assert run("--simulate", file, script=script).returncode == 0
-    assert run("--exec=other:*=sh", file, script=script).returncode == 0
+    assert run("--exec=other:*=sh", file, script=f"{script} && echo passed").stdout.endswith("passed\n")
     assert subprocess.run([*CRDKIT, "validate", file], capture_output=True, check=False).returncode == 0
     assert not Path("ran").exists()
 
