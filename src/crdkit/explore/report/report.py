@@ -51,9 +51,10 @@ class Finding:
         """
         steps = [step for result in self.results if result.verdict for step in result.verdict.steps]
         differences = [difference for step in steps if step.has_failed for difference in step.differences]
-        entries = {entry_for(found.key, found.path): None for found in differences if found.key}
-        if all(found.path for found in differences) and len(entries) <= _MAX_ACCEPTING_ENTRIES:
-            return list(entries)
+        if all(found.path for found in differences):
+            entries = dict.fromkeys(entry_for(found.key, found.path) for found in differences if found.key)
+            if len(entries) <= _MAX_ACCEPTING_ENTRIES:
+                return list(entries)
         return [result.history.id for result in self.results]
 
     @property

@@ -58,7 +58,5 @@ class Ignore:
 
 
 def entry_for(key: ObjectKey, path: Path) -> str:
-    """Return the entry that ignores a field, or with an empty ``path`` the whole object."""
-    if path:
-        return f"{describe(key)}: {format_path(path)}"
-    return describe(key)
+    """Return the entry that ignores one field of an object."""
+    return f"{describe(key)}: {format_path(path)}"
