@@ -58,6 +58,7 @@ class _Node:
         signal.signal(signal.SIGCHLD, signal.SIG_IGN)
         socket.sethostname("crdkit")
         _set_up_loopback()
+        _give_pods_own_tcp_tables()
         self._network = os.open(_OWN_NETWORK, os.O_RDONLY)
         self._link_indexes = count(netlink.POD_INDEX + 1)
 
@@ -111,6 +112,16 @@ def _set_up_loopback() -> None:
     netlink.set_up(netlink.LOOPBACK_INDEX)
     with contextlib.suppress(OSError):  # Without it, only ports below 1024 are unavailable.
         Path("/proc/sys/net/ipv4/ip_unprivileged_port_start").write_text("0", encoding="ascii")
+
+
+def _give_pods_own_tcp_tables() -> None:
+    """Give each network that is created from this one a hash table of its own for TCP connections.
+
+    crdkit polls the listening ports of a starting pod, and each read of ``/proc/net/tcp`` scans the whole table. That
+    of the machine takes milliseconds. See ``tcp_child_ehash_entries`` in the kernel's "IP Sysctl" documentation.
+    """
+    with contextlib.suppress(OSError):  # It needs Linux 6.1, and only saves time.
+        Path("/proc/sys/net/ipv4/tcp_child_ehash_entries").write_text("1024", encoding="ascii")
 
 
 def _start_container(control: socket.socket, spec_file: int, network: int, output: int) -> None:
