@@ -3,6 +3,10 @@
 from __future__ import annotations
 
 import base64
+import json
+import textwrap
+from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 import pytest
@@ -208,11 +212,25 @@ def test_what_the_garbage_collector_deletes_with_a_deleted_object_may_be_created
     ]
 
 
-def test_a_certificate_is_random_even_in_the_lines_that_the_references_share() -> None:
-    def run(first_line: str, second_line: str, size: int = 1) -> Objects:
-        pem = f"-----BEGIN CERTIFICATE-----\n{first_line}\n{second_line}\n-----END CERTIFICATE-----\n"
-        return [secret(file=f"{pem}size={size}")]
+def pem(*lines: str) -> str:
+    return "\n".join(["-----BEGIN CERTIFICATE-----", *lines, "-----END CERTIFICATE-----", ""])
+
+
+@pytest.mark.parametrize("embed", [str, json.dumps, partial(textwrap.indent, prefix="  ")])
+def test_a_certificate_is_random_as_a_whole(embed: Callable[[str], str]) -> None:
+    def run(*lines: str, size: int = 1) -> Objects:
+        return [secret(file=f"{embed(pem(*lines))} size={size}")]
 
     references = [run("Hour05", "x"), run("Hour05", "y")]
-    assert after_fault(references, run("Hour06", "z\nlonger")) == []
+    assert after_fault(references, run("Hour06", "z", "longer")) == []
     assert len(after_fault(references, run("Hour05", "z", size=2))) == 1
+
+
+def test_a_fixed_certificate_beside_a_random_one_is_compared() -> None:
+    def run(leaf: str, authority: str) -> Objects:
+        return [config(pem(leaf) + pem("Authority", authority))]
+
+    source = evaluator(run("a", "old"), run("b", "old"))
+    assert remaining(source.evaluate(edit(run("c", "old"), run("d", "new"), run("c", "new")))) == []
+    ignored = source.evaluate(edit(run("c", "old"), run("d", "new"), run("c", "old")))
+    assert ignored.failure.title == "ConfigMap default/a does not follow the edit in data.value"

@@ -24,6 +24,7 @@ OLD_GENERATION: Final = "<old generation>"
 _WITH_CONTROLLER: Final = (GroupKind("", "Node"), keys.CRD, GroupKind("policy", "PodDisruptionBudget"))
 _TOKEN_VOLUME: Final = re.compile(r"kube-api-access-\w{5}")
 _SEPARATOR: Final = re.compile(r'\\[nt"]|[\s,;&@"]')
+_PEM_CONTENT: Final = re.compile(r"(-----BEGIN [A-Z0-9 ]{1,40}+-----)((?:[^-]|-(?!----))++)(?=-----END)")
 _KOPF_PROGRESS: Final = '"success":false,"failure":false'
 _MAX_GENERATED_PREFIX: Final = 58
 _GENERATED_LENGTH: Final = 5
@@ -182,7 +183,20 @@ class State:
 
 def words(value: str) -> frozenset[str]:
     """Split the value of a field, such as a configuration file or a URL, into its settings and other parts."""
-    return frozenset(_SEPARATOR.split(value)) - {""}
+    return frozenset(_SEPARATOR.split(_with_joined_pem(value))) - {""}
+
+
+def line_count(value: str) -> int:
+    """Return the number of line breaks in the value of a field, apart from those within a PEM block."""
+    return _with_joined_pem(value).count("\\n")
+
+
+def _with_joined_pem(value: str) -> str:
+    """Turn the content of each PEM block (RFC 7468) into one word.
+
+    A block is random or fixed as a whole, although two generated ones can share some lines, or differ in length.
+    """
+    return _PEM_CONTENT.sub(lambda block: f"{block[1]} {_SEPARATOR.sub('', block[2])} ", value)
 
 
 def _relate_generations(obj: JsonObject, generation: int) -> None:

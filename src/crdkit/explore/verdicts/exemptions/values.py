@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from typing import Final
 
@@ -12,13 +11,12 @@ from crdkit.explore.traces.fields import ORDERED_LISTS, Path, without_times
 from crdkit.explore.traces.trace import BINARY, Phase
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.context import Context
-from crdkit.explore.verdicts.state import State, words
+from crdkit.explore.verdicts.state import State, line_count, words
 
 _NODE_PORTS: Final = ("nodePort", "healthCheckNodePort")
 _MIN_GIVEN_LENGTH: Final = 5
 """A shorter value, such as a count, may equal one of the user's by chance."""
 _PEM: Final = "-----BEGIN "
-_PEM_CONTENT: Final = re.compile(r"-----\\n[0-9A-Za-z+/=\\]++(?=-----END)")
 _PEM_CERTIFICATE: Final = "-----BEGIN CERTIFICATE-----"
 
 
@@ -54,12 +52,8 @@ def is_random(difference: Difference, context: Context) -> bool:
 
 
 def _fixed_parts(value: str, common: frozenset[str], now: float) -> tuple[frozenset[str], int]:
-    """Return the words of a value that do not vary between runs, and its number of lines.
-
-    The content of a PEM block is left out. Some of its lines are the same in runs that are close in time.
-    """
-    text = without_times(_PEM_CONTENT.sub("-----", value), now)
-    return words(text) & common, text.count("\\n")
+    """Return the words of a value that do not vary between runs, and its number of lines."""
+    return words(without_times(value, now)) & common, line_count(value)
 
 
 def is_derived_value(difference: Difference, context: Context) -> bool:
