@@ -17,7 +17,7 @@ from crdkit.explore.report.text import render, summary
 from crdkit.explore.report.timeline import decisive_write
 from crdkit.explore.traces import archive
 from crdkit.explore.traces.histories import ReferenceRun
-from crdkit.explore.traces.trace import Failure
+from crdkit.explore.traces.trace import Failure, Line, StepTrace
 from tests.explore.kites import RECORDINGS
 from tests.explore.verdicts.builders import (
     config,
@@ -113,6 +113,34 @@ def test_the_reference_names_the_objects_that_are_gone_before_they_can_be_compar
     description = text.describe_reference(source.reference)
     assert "since they are gone when their step ends: Job default/load\n    To keep Jobs running" in description
     assert "are gone" not in text.describe_reference(evaluator(lasting).reference)
+
+
+@pytest.mark.parametrize("is_in_same_step", [True, False])
+def test_a_baseline_with_one_panic_of_the_reference_hides_no_other(is_in_same_step: bool, tmp_path: Path) -> None:
+    def explore(first: StepTrace, second: StepTrace, option: str) -> Result:
+        archive.save(evaluator_of([trace(ReferenceRun(0), first, second)]).exploration, tmp_path / "traces")
+        return CliRunner().invoke(main, ["explore", f"--load={tmp_path}/traces", f"{option}={tmp_path}/known.json"])
+
+    known = [Line(1, "12:00:01 Observed a panic: nil map")]
+    explore(step(output=known), step(index=2), "--write-baseline")
+    again = [Line(2, "13:30:02 Observed a panic: nil map")]
+    assert explore(step(output=again), step(index=2, output=again), "--baseline").exit_code == 0
+    new = [Line(3, "13:30:03 Observed a panic: index out of range")]
+    if is_in_same_step:
+        result = explore(step(output=again + new), step(index=2), "--baseline")
+    else:
+        result = explore(step(output=again), step(index=2, output=new), "--baseline")
+    assert result.exit_code == 1
+    assert "the operator panics: 13:30:03 Observed a panic: index out of range" in result.stdout
+
+
+def test_each_finding_of_one_reference_run_has_its_own_differences() -> None:
+    steps = [step(index=index, output=[Line(1, f"panic: {text}")]) for index, text in enumerate(["one", "two"], 1)]
+    report = Report(evaluator_of([trace(ReferenceRun(0), *steps)]), lambda entries: [False] * len(entries))
+    assert [str(found) for finding in report.findings for found in finding.results[0].differences] == [
+        "the operator panics: panic: one",
+        "the operator panics: panic: two",
+    ]
 
 
 def test_the_json_report_serves_as_a_baseline(tmp_path: Path) -> None:

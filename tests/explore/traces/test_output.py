@@ -23,3 +23,14 @@ def test_the_error_at_the_end_of_a_long_json_line_is_kept() -> None:
 def test_a_line_that_only_looks_like_json_is_shown() -> None:
     assert summarize('{"msg": "\\q"') == '"\\q"'
     assert summarize("{not json") == "{not json"
+
+
+def test_the_error_at_the_end_of_a_long_console_line_is_part_of_its_signature() -> None:
+    lines = [f'12:00\tERROR\tReconciler error\t{{"name": "{"n" * 500}", "error": "{error}"}}' for error in ("x", "y")]
+    assert summarize(lines[0]) == "12:00\tERROR\tReconciler error: x"
+    assert signature_of(lines[0]) != signature_of(lines[1])
+
+
+def test_a_klog_line_has_the_same_signature_on_another_day() -> None:
+    today = "E0131 23:59:59.000001       9 panic.go:262] Observed a panic"
+    assert signature_of(today) == signature_of("E0201 00:00:01.000002      10 panic.go:262] Observed a panic")

@@ -12,7 +12,7 @@ from crdkit.checkers.report import findings
 from crdkit.explore.report import timeline
 from crdkit.explore.traces.fields import format_path
 from crdkit.explore.traces.ignore import entry_for
-from crdkit.explore.traces.output import logged_errors, summarize
+from crdkit.explore.traces.output import is_panic, logged_errors, signature_of, summarize
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
 from crdkit.explore.verdicts.causes import Severity
 from crdkit.explore.verdicts.differences import Difference
@@ -71,12 +71,18 @@ class Report:
         self.reference = evaluator.reference
         self.ignore = evaluator.policy.ignore
         self.results = self._with_baseline(evaluator.results(), accepts)
-        failed = {result.history.id: result for result in self.results if result.status is Status.FAILED}
+        # The ID is not enough, since a reference run can have several findings.
+        failed = {
+            (result.history.id, result.verdict.cause): result
+            for result in self.with_status(Status.FAILED)
+            if result.verdict
+        }
         self.findings: list[Finding] = []
         numbers: Counter[Severity] = Counter()
         for suspect in evaluator.findings():
             history_ids = dict.fromkeys([suspect.first.trace.history.id, *suspect.attempts])
-            if results := [failed[history_id] for history_id in history_ids if history_id in failed]:
+            members = [(history_id, suspect.cause) for history_id in history_ids]
+            if results := [failed[member] for member in members if member in failed]:
                 severity = suspect.failure.severity
                 numbers[severity] += 1
                 self.findings.append(self._finding(f"{severity.capitalize()} {numbers[severity]}", suspect, results))
@@ -119,7 +125,10 @@ class Report:
             for difference in result.differences:
                 subject = findings.Subject(self.exploration.file, 0, difference.subject or "the operator")
                 field = format_path(difference.path)
-                entries[findings.Finding(subject, outline.line, severity, field, message, difference.rule.value)] = None
+                text = message
+                if is_panic(difference.detail):  # An entry for one panic must not accept another.
+                    text = f"{message}: {signature_of(difference.detail)}"
+                entries[findings.Finding(subject, outline.line, severity, field, text, difference.rule.value)] = None
         return list(entries)
 
     def _with_baseline(self, results: list[Result], accepts: Accepts) -> list[Result]:

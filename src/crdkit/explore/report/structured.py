@@ -26,11 +26,11 @@ def to_json(report: Report) -> str:
 def to_junit(report: Report, failing: Severity) -> str:
     """Return a test case for each history. It fails if its finding is at least ``failing``."""
     cases = findings.Report()
-    by_history = {result.history.id: finding for finding in report.findings for result in finding.results}
+    by_result = {result: finding for finding in report.findings for result in finding.results}
     for result in report.results:
         subject = findings.Subject(report.exploration.file, 0, result.history.id)
         cases.checked.append(subject)
-        if finding := by_history.get(result.history.id):
+        if finding := by_result.get(result):
             is_failure = finding.severity is Severity.BUG or failing is Severity.WARNING
             severity = findings.Severity.ERROR if is_failure else findings.Severity.WARNING
             line = report.exploration.steps[finding.step.index].line

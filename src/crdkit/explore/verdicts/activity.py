@@ -7,7 +7,7 @@ from typing import Final
 
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.output import is_panic, logged_errors, signature_of, summarize
+from crdkit.explore.traces.output import logged_errors, logged_panics, summarize
 from crdkit.explore.traces.requests import REPEATS, Target
 from crdkit.explore.traces.trace import StepTrace
 from crdkit.explore.verdicts.differences import Difference, Rule
@@ -50,8 +50,10 @@ def persistent_errors(step: StepTrace, usual: Collection[str] = ()) -> list[str]
 
 
 def panics(step: StepTrace, ignore: Ignore, usual: Collection[str] = ()) -> list[Difference]:
-    """Report the first panic in the operator's output that is not ignored, and has none of the ``usual`` signatures."""
-    for line in step.output:
-        if is_panic(line.text) and signature_of(line.text) not in usual and not ignore.matches_line(line.text):
-            return [Difference(Rule.CRASH, None, f"the operator panics: {summarize(line.text)}")]
-    return []
+    """Report each distinct panic in the operator's output that is not ignored and has no ``usual`` signature."""
+    found = []
+    for signature, lines in logged_panics(step.output).items():
+        counted = [line for line in lines if not ignore.matches_line(line.text)]
+        if counted and signature not in usual:
+            found.append(Difference(Rule.CRASH, None, f"the operator panics: {summarize(counted[0].text)}"))
+    return found

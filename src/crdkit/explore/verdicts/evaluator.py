@@ -35,7 +35,7 @@ class Status(enum.StrEnum):
     """The user ignores the history, or a baseline has its differences."""
 
 
-@dataclass
+@dataclass(eq=False)
 class Result:
     """The outcome of all attempts at a history. ``verdict`` is that of the attempt which decides it."""
 
@@ -227,7 +227,7 @@ class Evaluator:
         return learn_masks(self.reference.masks, runs) if len(runs) > 1 else self.reference.masks
 
     def _reference_findings(self) -> list[Suspect]:
-        """Return the findings that the references have themselves: a panic, and writes that never stop."""
+        """Return the findings that the references have themselves: panics, and writes that never stop."""
         by_cause: dict[Cause, list[Verdict]] = {}
         for trace in self.reference.traces:
             for verdict in evaluate_reference(trace, self.reference, self.policy):

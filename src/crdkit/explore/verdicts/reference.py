@@ -11,7 +11,7 @@ from crdkit.explore.traces.fields import Path
 from crdkit.explore.traces.histories import LongReference
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import describe, key_of
-from crdkit.explore.traces.output import is_panic, logged_errors, signature_of
+from crdkit.explore.traces.output import logged_errors, logged_panics
 from crdkit.explore.traces.requests import Target, rejections
 from crdkit.explore.traces.trace import StepTrace, Trace
 from crdkit.explore.verdicts import activity, soundness
@@ -45,9 +45,7 @@ class Reference:
         """The kinds whose conditions are a log, as shown by one type of condition that is listed twice."""
         for trace in traces:
             self._note_usual(trace)
-            self.panics.update(
-                signature_of(line.text) for step in trace.steps for line in step.output if is_panic(line.text)
-            )
+            self.panics.update(logged_panics(line for step in trace.steps for line in step.output))
 
     def add_long(self, trace: Trace, history: LongReference) -> None:
         """Take in a reference with a long wait, unless it has ended early."""

@@ -11,6 +11,7 @@ from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.histories import Edit, InjectedFault
 from crdkit.explore.traces.ignore import Ignore
+from crdkit.explore.traces.output import logged_panics
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
 from crdkit.explore.verdicts import activity, causes, soundness
 from crdkit.explore.verdicts.causes import Cause, Severity
@@ -101,17 +102,24 @@ def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -
 
 
 def evaluate_reference(trace: Trace, reference: Reference, policy: Policy) -> list[Verdict]:
-    """Return a verdict for the first panic in a reference run, and one for its first write that never stops."""
-    verdicts: dict[Rule, Verdict] = {}
+    """Return a verdict for each step of a reference run with new panics, and one for its first endless write."""
+    failures: list[tuple[int, list[Difference]]] = []
+    earlier_panics: set[str] = set()
+    has_loop = False
     for position, step in enumerate(trace.steps):
-        found = activity.panics(step, policy.ignore)
-        if step.timed_out:
-            found += [loop for loop in activity.hot_loop(step) if loop.key and not policy.ignore.matches(loop.key)]
-        for difference in found:
-            comparison = Comparison(TraceStates(trace, reference.masks), position, reference)
-            failure = StepVerdict(step, [difference], title=causes.title_of(difference, comparison))
-            verdicts.setdefault(difference.rule, Verdict(trace, [failure]))
-    return list(verdicts.values())
+        if panics := activity.panics(step, policy.ignore, earlier_panics):
+            failures.append((position, panics))
+        earlier_panics.update(logged_panics(step.output))
+        loops = [loop for loop in activity.hot_loop(step) if loop.key and not policy.ignore.matches(loop.key)]
+        if loops and step.timed_out and not has_loop:
+            failures.append((position, loops))
+            has_loop = True
+    verdicts = []
+    for position, found in failures:
+        comparison = Comparison(TraceStates(trace, reference.masks), position, reference)
+        failure = StepVerdict(comparison.step, found, title=causes.title_of(found[0], comparison))
+        verdicts.append(Verdict(trace, [failure]))
+    return verdicts
 
 
 def scalars(value: Json) -> Iterator[str]:
