@@ -24,7 +24,12 @@ else:
     URL, TOKEN = CONFIG["clusters"][0]["cluster"]["server"], CONFIG["users"][0]["user"]["token"]
     CA = base64.b64decode(CONFIG["clusters"][0]["cluster"]["certificate-authority-data"]).decode()
 TLS = ssl.create_default_context(cadata=CA)
-ROOTS = {"kites": "apis/example.com/v1", "statefulsets": "apis/apps/v1", "leases": "apis/coordination.k8s.io/v1"}
+ROOTS = {
+    "kites": "apis/example.com/v1",
+    "statefulsets": "apis/apps/v1",
+    "jobs": "apis/batch/v1",
+    "leases": "apis/coordination.k8s.io/v1",
+}
 DONE = set()
 WORK, CACHE = queue.Queue(), {"kites": {}, "configmaps": {}, "statefulsets": {}}
 
@@ -91,6 +96,10 @@ def write_extras(kite, status):
     if "token" in BUGS and spec["lines"] == 2:
         token = {"apiVersion": "v1", "kind": "Secret", "stringData": {"token": kite["metadata"]["uid"]}}
         apply("secrets", namespace, name, token)
+    if "job" in BUGS and once((kite["metadata"]["uid"], spec["lines"])):
+        pod = {"restartPolicy": "Never", "containers": [{"name": "main", "image": f"kite:{spec['lines']}"}]}
+        job = {"ttlSecondsAfterFinished": 0, "template": {"spec": pod}}
+        apply("jobs", namespace, name, {"apiVersion": "batch/v1", "kind": "Job", "spec": job})
     if "polls" in BUGS and is_new:
         threading.Thread(target=poll, args=[namespace], daemon=True).start()
     if "echoes" in BUGS:

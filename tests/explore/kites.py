@@ -49,6 +49,7 @@ spec:
             properties:
               lines: {type: integer}
               color: {type: string}
+              tail: {type: string}
               annotations: {type: object, additionalProperties: {type: string}}
               nodeSelector: {type: object, additionalProperties: {type: string}}
 """
@@ -131,6 +132,14 @@ CASES = {
     "token": Case("token", LINES, [], "edits: 1 passed"),
     "selector": Case(
         "selector", LINES, ["bug: The server rejects the operator's write to StatefulSet default/a"], "edits: 1 failed"
+    ),
+    # Its Job is deleted as soon as it has finished, so the edit meets it only if it is kept running.
+    "job": Case(
+        "job",
+        LINES,
+        ["bug: The server rejects the operator's write to Job default/a"],
+        "edits: 1 failed",
+        ["crd.yaml", "kite.yaml"],
     ),
     "crashes": Case(
         "crashes", f"{LINES} edits:Kite/a:set:spec.color", ["bug: The operator crashes"], "edits: 1 failed, 1 passed"

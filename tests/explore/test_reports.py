@@ -143,6 +143,19 @@ def test_each_finding_of_one_reference_run_has_its_own_differences() -> None:
     ]
 
 
+def test_the_reference_names_the_jobs_that_are_kept_running(tmp_path: Path) -> None:
+    load("job", "--html", str(tmp_path / "report.html"))
+    page = (tmp_path / "report.html").read_text()
+    assert "Kept running, since they are deleted when they finish: Job default/a" in page
+
+
+def test_the_fields_without_an_edit_are_listed(tmp_path: Path) -> None:
+    result = load("correct", "--html", str(tmp_path / "report.html"))
+    assert "not edited (--html and -o json have all):\n  Kite.example.com: spec.tail\n" in result.stdout
+    assert "<pre>spec.tail</pre>" in (tmp_path / "report.html").read_text()
+    assert json.loads(load("correct", "-o", "json").stdout)["unedited"] == {"Kite.example.com": ["spec.tail"]}
+
+
 def test_the_json_report_serves_as_a_baseline(tmp_path: Path) -> None:
     report = load("ignores", "-o", "json").stdout
     assert [group["severity"] for group in json.loads(report)["groups"]] == ["bug"] * 3

@@ -71,7 +71,23 @@ class Explorer:
         self._pool.close()
 
     def make_references(self) -> None:
-        """Make the reference runs. Raises `ExploreError` if they cannot be trusted."""
+        """Make the reference runs. Raises `ExploreError` if they cannot be trusted.
+
+        A simulated Job finishes at once, so with a short TTL no history would reach it. The runs are then repeated with
+        such Jobs kept running, unless the user has said how pods behave.
+        """
+        self._run_references()
+        jobs = self._evaluator.reference.unobserved_jobs()
+        if not jobs or not self._setup.scenario.is_default or self._setup.rules:
+            return
+        self._pool.close()
+        self._setup = self._setup.with_running_jobs(jobs)
+        self._pool = Pool(self._setup)
+        self._evaluator.discard_traces()
+        self._evaluator.exploration.running_jobs = jobs
+        self._run_references()
+
+    def _run_references(self) -> None:
         self._progress.begin("Reference runs", REFERENCE_RUNS)
         self._urgent.extend(Job([ReferenceRun(number)]) for number in range(REFERENCE_RUNS))
         self._work()
@@ -80,9 +96,11 @@ class Explorer:
         """Plan and try the histories. No new one is started after ``time_limit`` seconds. Raises `ExploreError`."""
         self._deadline = time.monotonic() + time_limit
         reference = self._evaluator.reference
-        self._evaluator.exploration.plan = plan.plan(self._setup, reference, only)
+        planned = plan.plan(self._setup, reference, only)
+        self._evaluator.exploration.plan = planned.histories
+        self._evaluator.exploration.unedited = planned.unedited
         ignore = self._evaluator.policy.ignore
-        wanted = [history for history in self._evaluator.exploration.plan if not ignore.matches_history(history.id)]
+        wanted = [history for history in planned.histories if not ignore.matches_history(history.id)]
         self._backlog = Backlog(wanted, edits.batch_size(self._setup.scenario, reference, self._setup.kube))
         self._progress.begin("Exploring", len(wanted))
         self._follow_up()

@@ -19,7 +19,7 @@ def fields(**properties: Any) -> dict[str, Any]:
     return {"type": "object", "properties": properties}
 
 
-def vary(schema: dict[str, Any], spec: dict[str, Any], scope: str = "Namespaced") -> list[str]:
+def sampler_for(schema: dict[str, Any], scope: str = "Namespaced") -> Sampler:
     version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": fields(spec=schema)}}
     names = {"plural": "kites", "kind": "Kite"}
     manifest = {
@@ -28,13 +28,24 @@ def vary(schema: dict[str, Any], spec: dict[str, Any], scope: str = "Namespaced"
         "metadata": {"name": "kites.example.com"},
         "spec": {"group": "example.com", "scope": scope, "names": names, "versions": [version]},
     }
-    sample = {
-        "apiVersion": "example.com/v1",
-        "kind": "Kite",
-        "metadata": {"name": "a", "namespace": "default"},
-        "spec": spec,
-    }
-    return [str(each) for each, _ in variations.variations(sample, Sampler(CRD.from_manifest(manifest, DEFAULT), "v1"))]
+    return Sampler(CRD.from_manifest(manifest, DEFAULT), "v1")
+
+
+def kite(spec: dict[str, Any]) -> dict[str, Any]:
+    metadata = {"name": "a", "namespace": "default"}
+    return {"apiVersion": "example.com/v1", "kind": "Kite", "metadata": metadata, "spec": spec}
+
+
+def vary(schema: dict[str, Any], spec: dict[str, Any], scope: str = "Namespaced") -> list[str]:
+    return [str(variation) for variation, _ in variations.variations(kite(spec), sampler_for(schema, scope))]
+
+
+def test_the_fields_without_a_variation_are_listed() -> None:
+    pools = {"type": "array", "items": fields(size=INTEGER, zone=STRING)}
+    sampler = sampler_for(fields(pools=pools, backup=fields(bucket=STRING, path=STRING), paused=BOOLEAN, url=STRING))
+    varied = [variation for variation, _ in variations.variations(kite({"pools": [{"size": 1}]}), sampler)]
+    assert variations.unvaried_fields(sampler.root, varied) == ["spec.backup", "spec.pools[*].zone", "spec.url"]
+    assert variations.unvaried_fields(sampler.root, []) == ["spec"]
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from crdkit.explore.traces.output import logged_errors, summarize
+from crdkit.explore.traces.output import logged_errors, signature_of, summarize
 from crdkit.explore.traces.trace import Line
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any
@@ -147,6 +148,19 @@ def ignored_edit(status: JsonObject, undone: JsonObject, fresh: JsonObject, **de
 def unreachable(in_reference: str) -> Case:
     case = ignored_edit(kite(), kite(), kite(), output=repeated("dial tcp 10.0.0.1:5432"))
     return with_long(case, [kite(), config("1")], output=repeated(in_reference))
+
+
+def with_job(*requests: Any, is_complete: bool = False) -> Case:
+    """Return an edit that does not reach a ConfigMap. The operator has a Job too."""
+    before, fresh = ([job("1", is_complete=is_complete), config(value)] for value in "12")
+    return edited(before, fresh, before, requests=list(requests))
+
+
+def retrying(retries: int, delayed: str | None) -> Case:
+    """Return a fault after which a kopf handler has not succeeded. The step ends at 08:00:20."""
+    record = {"delayed": delayed, "retries": retries, "success": False, "failure": False}
+    annotations = {"kopf/create": json.dumps(record, separators=(",", ":"))}
+    return evaluator([kite(), secret()]), fault([make("Kite", metadata={"annotations": annotations})], timed_out=True)
 
 
 def with_spec(**spec: Any) -> JsonObject:
@@ -295,6 +309,18 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: edited(RUNNING, PENDING, PENDING, PENDING),
     ),
     "needs-application": (lambda: unreachable("usual"), lambda: unreachable("dial tcp 10.0.0.2:5432")),
+    "awaits-job": (
+        lambda: with_job(request("get", make("Job"))),
+        lambda: with_job(request("get", make("Job")), is_complete=True),
+        lambda: with_job(request("get", make("Job")), request("patch", make("Job"))),
+        lambda: with_job(request("get", config("1"))),
+    ),
+    "pending-retry": (
+        lambda: retrying(1, "2027-01-15T08:01:00+00:00"),
+        lambda: retrying(2, "2027-01-15T08:01:00+00:00"),
+        lambda: retrying(1, "2027-01-15T08:00:10"),
+        lambda: retrying(1, None),
+    ),
     "declined-in-status": (
         lambda: ignored_edit(kite(note="cannot shrink"), kite(), kite()),
         lambda: ignored_edit(kite(level="error"), kite(), kite(level="error")),

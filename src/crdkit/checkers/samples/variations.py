@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
-from crdkit.checkers.samples.nodes import ANY, Node
+from crdkit.checkers.samples.nodes import ANY, Element, Node, SchemaPath, format_path
 from crdkit.checkers.samples.sampler import Sampler
 
 MAX_VARIATIONS: Final = 100
@@ -109,6 +109,32 @@ def variations(sample: JsonObject, sampler: Sampler) -> list[tuple[Variation, Js
         if len(valid) == MAX_VARIATIONS:
             break
     return valid
+
+
+def unvaried_fields(root: Node, varied: Iterable[Variation]) -> list[str]:
+    """Return the fields of a CRD's schema that none of some variations changes, such as ``spec.pools[*].zone``.
+
+    If that holds for all fields of an object, only the object is listed.
+    """
+    changed = set()
+    parents: set[SchemaPath] = set()
+    for variation in varied:
+        path = tuple(Element.ITEM if isinstance(step, int) else step for step in variation.path)
+        changed.add(path)
+        parents.update(path[:length] for length in range(len(path)))
+
+    def walk(node: Node, path: SchemaPath) -> Iterator[str]:
+        if path not in parents:
+            if path not in changed:
+                yield format_path(path)
+        elif node.items:
+            yield from walk(node.items, (*path, Element.ITEM))
+        else:
+            for name, child in sorted(node.properties.items()):
+                yield from walk(child, (*path, name))
+
+    names = sorted(root.properties.keys() - set(_FIXED))
+    return [field for name in names for field in walk(root.properties[name], (name,))]
 
 
 def _content_of(obj: JsonObject) -> JsonObject:

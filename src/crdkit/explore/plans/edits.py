@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from itertools import zip_longest
-from typing import Final
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import CRD
-from crdkit.checkers.manifests.identity import ObjectKey, defined_kind, group_kind, needs_operator
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind, group_kind, needs_operator
+from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.samples.variations import variations
+from crdkit.checkers.samples.variations import Variation, unvaried_fields, variations
 from crdkit.explore.scenario import Scenario
 from crdkit.explore.traces.histories import Edit
 from crdkit.explore.traces.keys import key_of
@@ -20,18 +21,33 @@ from crdkit.explore.verdicts.reference import Reference
 _BATCH_SIZE: Final = 13
 
 
-def plan(scenario: Scenario, reference: Reference, kube: KubeVersion) -> list[Edit]:
-    """Return the edits of each sample in turn."""
+class EditPlan(NamedTuple):
+    """The edits of each sample in turn, and the fields that none of them changes, by kind."""
+
+    edits: list[Edit]
+    unedited: dict[str, list[str]]
+
+
+def plan(scenario: Scenario, reference: Reference, kube: KubeVersion) -> EditPlan:
+    """Plan the edits of all samples."""
     last_step = _last_creating_step(scenario, kube)
     crds = {defined_kind(crd): crd for crd in reference.traces[0].crds}
     names: set[str] = set()
     groups = []
-    for step in scenario.steps[: last_step + 1]:
-        for sample in step.applied:
-            if "name" in sample["metadata"] and needs_operator(sample, kube) and group_kind(sample) in crds:
-                name = _unique_name(sample, names)
-                groups.append(list(_edits_of(sample, name, crds[group_kind(sample)], last_step, kube)))
-    return [edit for row in zip_longest(*groups) for edit in row if edit]
+    schemas: dict[GroupKind, Node] = {}
+    varied: dict[GroupKind, list[Variation]] = {}
+    for sample in (sample for step in scenario.steps[: last_step + 1] for sample in step.applied):
+        kind = group_kind(sample)
+        if "name" not in sample["metadata"] or not needs_operator(sample, kube) or kind not in crds:
+            continue
+        sampler = Sampler(_in_one_version(crds[kind], sample["apiVersion"], kube), sample["apiVersion"])
+        found = variations(sample, sampler)
+        groups.append(list(_edits_of(sample, _unique_name(sample, names), crds[kind], last_step, found)))
+        schemas.setdefault(kind, sampler.root)
+        varied.setdefault(kind, []).extend(variation for variation, _ in found)
+    unedited = {str(kind): unvaried_fields(schema, varied[kind]) for kind, schema in schemas.items()}
+    edits = [edit for row in zip_longest(*groups) for edit in row if edit]
+    return EditPlan(edits, {kind: fields for kind, fields in unedited.items() if fields})
 
 
 def batch_size(scenario: Scenario, reference: Reference, kube: KubeVersion) -> int:
@@ -75,12 +91,13 @@ def _unique_name(sample: JsonObject, taken: set[str]) -> str:
     return name
 
 
-def _edits_of(sample: JsonObject, name: str, crd: JsonObject, step: int, kube: KubeVersion) -> Iterator[Edit]:
+def _edits_of(
+    sample: JsonObject, name: str, crd: JsonObject, step: int, found: Iterable[tuple[Variation, JsonObject]]
+) -> Iterator[Edit]:
     key = key_of(sample)
     if crd["spec"]["scope"] == "Cluster":
         key = key._replace(namespace="")
-    sampler = Sampler(_in_one_version(crd, sample["apiVersion"], kube), sample["apiVersion"])
-    for variation, edited in variations(sample, sampler):
+    for variation, edited in found:
         verb = str(variation).split()[0]
         yield Edit(f"edits:{name}:{verb}:{variation.field}", step, key, variation.field, str(variation), edited)
 

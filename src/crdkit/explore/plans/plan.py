@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
-from fnmatch import fnmatchcase
-from typing import Final
+from typing import Final, NamedTuple
 
 from crdkit.explore.plans import edits, faults
 from crdkit.explore.runs.setup import Setup
@@ -18,21 +17,34 @@ _NOT_RESTORED: Final = (keys.CLAIM, keys.JOB, keys.REVISION)
 """A claim's data and a record of history cannot be restored, and a Job need not run twice."""
 
 
-def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> list[PlannedHistory]:
+class Plan(NamedTuple):
+    """The histories to try. If they include all edits, ``unedited`` has the fields without one, by kind."""
+
+    histories: list[PlannedHistory]
+    unedited: dict[str, list[str]]
+
+
+def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> Plan:
     """Return the histories that ``--only`` selects, or all. Raises `ExploreError` if a value of it matches none."""
     checks = {selector.partition(":")[0] for selector in only}
     planned: list[PlannedHistory] = []
+    unedited = {}
     if setup.previous:
         planned.append(Upgrade(reference.fullest_step()))
     if not only or "edits" in checks:  # This plan takes a while for a large CRD.
-        planned += edits.plan(setup.scenario, reference, setup.kube)
+        edit_plan = edits.plan(setup.scenario, reference, setup.kube)
+        planned += edit_plan.edits
+        if not only or "edits" in only:
+            unedited = edit_plan.unedited
     planned += deletions(reference)
     planned += faults.plan(reference)
     for selector in only:
         is_history = ":" in selector and not selector.startswith("reference")
         if is_history and not any(_selects(selector, history) for history in planned):
             raise ExploreError(f"no history matches --only {selector}")
-    return [history for history in planned if not only or any(_selects(selector, history) for selector in only)]
+    if only:
+        planned = [history for history in planned if any(_selects(selector, history) for selector in only)]
+    return Plan(planned, unedited)
 
 
 def deletions(reference: Reference) -> list[Deletion]:
@@ -45,7 +57,7 @@ def deletions(reference: Reference) -> list[Deletion]:
     for key in sorted(state.keys):
         if key.group_kind in _NOT_RESTORED or not state.first(key)["metadata"].get("ownerReferences"):
             continue
-        if any(other._replace(name=key.name) == key and fnmatchcase(other.name, key.name) for other in created):
+        if any(keys.fits(other, key) for other in created):
             ranked.append((counts[key.group_kind], key))
             counts[key.group_kind] += 1
     return [Deletion(step, key) for _, key in sorted(ranked)]

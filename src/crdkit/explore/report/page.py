@@ -37,9 +37,10 @@ def render(report: Report) -> str:
         _index(report),
         *(_finding(finding, report) for finding in report.findings),
         _inconclusive(report),
+        _unedited(report),
         _exemptions(report),
         _histories(report),
-        _section("reference", "The reference", f"<pre>{escape(text.describe_reference(report.reference))}</pre>"),
+        _reference(report),
         "</main></html>",
     ]
     return "\n".join(parts)
@@ -52,10 +53,13 @@ def _index(report: Report) -> str:
     ]
     links = {
         "inconclusive": f"Inconclusive ({len(report.with_status(Status.INCONCLUSIVE))})",
+        "unedited": "Fields that were not edited",
         "exemptions": f"Exemptions ({len(report.exemption_uses())})",
         "histories": f"All histories ({len(report.results)})",
         "reference": "The reference",
     }
+    if not report.exploration.unedited:
+        del links["unedited"]
     others = " ".join(f'<a href="#{anchor}">{name}</a>' for anchor, name in links.items())
     outcomes = escape("\n".join(text.summary(report).splitlines()[:-1]))
     return f'<nav class="card"><ul>{"".join(entries)}</ul><pre>{outcomes}</pre><p class="links">{others}</p></nav>'
@@ -114,6 +118,13 @@ def _inconclusive(report: Report) -> str:
     return _section("inconclusive", "Inconclusive", "".join(map(_result, results)) or "<p>None.</p>")
 
 
+def _unedited(report: Report) -> str:
+    if not report.exploration.unedited:
+        return ""
+    parts = [_details(escape(kind), _lines(fields)) for kind, fields in report.exploration.unedited.items()]
+    return _section("unedited", "Fields that were not edited", "".join(parts))
+
+
 def _exemptions(report: Report) -> str:
     uses = report.exemption_uses()
     parts = []
@@ -127,6 +138,11 @@ def _exemptions(report: Report) -> str:
 
 def _histories(report: Report) -> str:
     return _section("histories", "All histories", "".join(map(_result, report.results)) or "<p>None.</p>")
+
+
+def _reference(report: Report) -> str:
+    description = text.describe_reference(report.reference, report.exploration.running_jobs)
+    return _section("reference", "The reference", _lines([description]))
 
 
 def _result(result: Result) -> str:

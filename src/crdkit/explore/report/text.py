@@ -28,7 +28,7 @@ _NOTHING_TO_TRY: Final = {
 }
 
 
-def describe_reference(reference: Reference) -> str:
+def describe_reference(reference: Reference, running_jobs: Sequence[ObjectKey] = ()) -> str:
     """Return what changed in each step of the references, and what varies between them."""
     trace = reference.traces[0]
     lines = ["Reference runs:"]
@@ -49,7 +49,10 @@ def describe_reference(reference: Reference) -> str:
     for key, fields in varying_fields(reference).items():
         lines.append(f"  Varies between runs: {key}: {abbreviate(fields, 4)}")
     lines.append(f"  Not compared: {', '.join(['Events', 'the order of most lists', *_described(trace.locks)])}")
-    if transient := reference.transient_keys():
+    transient = reference.transient_keys()
+    if kept := set(running_jobs) - transient:
+        lines.append(f"  Kept running, since they are deleted when they finish: {abbreviate(_described(kept))}")
+    if transient:
         lines.append(f"  Not compared, since they are gone when their step ends: {abbreviate(_described(transient))}")
         if any(key.group_kind == JOB for key in transient):
             lines.append("    To keep Jobs running, so that edits reach them, set pods: running in a scenario.")
@@ -79,10 +82,14 @@ def announcement(finding: Suspect) -> str:
 
 
 def render(report: Report) -> str:
-    """Return the findings, the inconclusive histories and the exemptions that were used."""
+    """Return the findings, the inconclusive histories, the fields without an edit and the exemptions that were used."""
     parts = list(map(describe_finding, report.findings))
     if inconclusive := report.with_status(Status.INCONCLUSIVE):
         parts.append(_joined(["Inconclusive:", *(line for result in inconclusive for line in _doubt(result))]))
+    if unedited := report.exploration.unedited:
+        lines = ["Fields that were not edited (--html and -o json have all):"]
+        lines += [f"  {kind}: {abbreviate(fields, _SHOWN)}" for kind, fields in unedited.items()]
+        parts.append(_joined(lines))
     if uses := report.exemption_uses():
         lines = ["Exemptions that were used (--html and -o json have each difference):"]
         for name, differences in uses.items():

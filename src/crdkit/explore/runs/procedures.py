@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from fnmatch import fnmatchcase
 from typing import Final
 
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.identity import ObjectKey, defined_kind, group_kind, needs_operator, object_key
+from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
 from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
 from crdkit.explore.runs.run import Run
 from crdkit.explore.traces import keys
@@ -64,14 +63,10 @@ def delete_child(attempt: SoleAttempt, history: Deletion) -> None:
     """Follow the scenario, and delete one of the operator's objects."""
     attempt.follow(history.step)
     attempt.recorder.begin("the deletion", Phase.DELETION, history.step)
-    objects = [obj for obj in attempt.run.journal.objects.values() if _matches(key_of(obj), history.key)]
+    objects = [obj for obj in attempt.run.journal.objects.values() if keys.fits(key_of(obj), history.key)]
     with attempt.recording_failure():
         attempt.run.cluster.delete(objects[:1])
     attempt.wait()
-
-
-def _matches(key: ObjectKey, pattern: ObjectKey) -> bool:
-    return key._replace(name=pattern.name) == pattern and fnmatchcase(key.name, pattern.name)
 
 
 class UpgradeAttempt(SoleAttempt):

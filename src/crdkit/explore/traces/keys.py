@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from fnmatch import fnmatchcase
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
@@ -19,6 +20,8 @@ SERVICE: Final = GroupKind("", "Service")
 STATEFUL_SET: Final = GroupKind("apps", "StatefulSet")
 VOLUME: Final = GroupKind("", "PersistentVolume")
 WORKLOAD_GROUPS: Final = ("apps", "batch")
+MAX_GENERATED_PREFIX: Final = 58
+"""How many characters of a generateName the server uses."""
 _EVENTS: Final = (GroupKind("", "Event"), GroupKind("events.k8s.io", "Event"))
 _LEASE: Final = GroupKind("coordination.k8s.io", "Lease")
 _MADE_BY_WORKLOADS: Final = (POD, REVISION, JOB, GroupKind("apps", "ReplicaSet"))
@@ -29,6 +32,11 @@ def key_of(obj: JsonObject) -> ObjectKey:
     """Return the key of a stored object. That of a cluster-scoped object has an empty namespace."""
     metadata = obj["metadata"]
     return ObjectKey(group_kind(obj), metadata.get("namespace", ""), metadata["name"])
+
+
+def fits(key: ObjectKey, pattern: ObjectKey) -> bool:
+    """Return whether a key equals another, whose name may be a pattern such as ``web-*``."""
+    return key._replace(name=pattern.name) == pattern and fnmatchcase(key.name, pattern.name)
 
 
 def is_custom(key: ObjectKey) -> bool:

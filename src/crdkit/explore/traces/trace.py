@@ -150,5 +150,9 @@ class Exploration:
     arguments: list[str] = field(default_factory=list)
     """The arguments of ``crdkit explore`` that a replay needs, up to ``--``."""
     command: list[str] = field(default_factory=list)
+    running_jobs: list[ObjectKey] = field(default_factory=list)
+    """The Jobs whose pods crdkit keeps running, since they would otherwise be gone before they could be compared."""
+    unedited: dict[str, list[str]] = field(default_factory=dict)
+    """The fields in the CRDs of the samples for which no edit was planned, by kind."""
     plan: list[PlannedHistory] = field(default_factory=list)
     traces: list[Trace] = field(default_factory=list)

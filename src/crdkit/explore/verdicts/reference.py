@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from crdkit.apimachinery.meta.values import items_at
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.explore.scenario import ExploreError
+from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import Path
 from crdkit.explore.traces.histories import LongReference
 from crdkit.explore.traces.ignore import Ignore
@@ -77,6 +78,17 @@ class Reference:
         lasting = {key for state in self.states for key in state.objects}
         installed = set(map(self.masks.stable_key, last.snapshot.originals))
         return last.deletions.keys() - lasting - installed
+
+    def unobserved_jobs(self) -> list[ObjectKey]:
+        """Return the operator's Jobs that are gone when their step ends, unless it could be waiting for their end."""
+        requests = [request for trace in self.traces for step in trace.steps for request in step.requests]
+        if any(request.may_show_job_progress for request in requests):
+            return []
+        created = set()
+        for request in requests:
+            if request.key.group_kind == keys.JOB and request.code == 201:
+                created.add(request.key)
+        return [key for key in sorted(self.transient_keys()) if any(keys.fits(job, key) for job in created)]
 
     def _note_usual(self, trace: Trace) -> None:
         self.note_condition_logs(trace)

@@ -26,7 +26,6 @@ _TOKEN_VOLUME: Final = re.compile(r"kube-api-access-\w{5}")
 _SEPARATOR: Final = re.compile(r'\\[nt"]|[\s,;&@"]')
 _PEM_CONTENT: Final = re.compile(r"(-----BEGIN [A-Z0-9 ]{1,40}+-----)((?:[^-]|-(?!----))++)(?=-----END)")
 _KOPF_PROGRESS: Final = '"success":false,"failure":false'
-_MAX_GENERATED_PREFIX: Final = 58
 _GENERATED_LENGTH: Final = 5
 
 
@@ -53,7 +52,7 @@ class Masks:
         """Return the key of an object with its `stable_name`. The object may also have a generateName."""
         key = key_of(obj)
         prefix = obj["metadata"].get("generateName", "")
-        is_generated = len(key.name) == len(prefix[:_MAX_GENERATED_PREFIX]) + _GENERATED_LENGTH
+        is_generated = len(key.name) == len(prefix[: keys.MAX_GENERATED_PREFIX]) + _GENERATED_LENGTH
         if prefix and is_generated and key.name not in self.fixed_names:
             return key._replace(name=f"{prefix}*")
         return key._replace(name=self.stable_name(key.name))

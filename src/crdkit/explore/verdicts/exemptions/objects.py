@@ -62,10 +62,11 @@ def is_finished_job(difference: Difference, context: Context) -> bool:
         return False
     if difference.rule not in (Rule.EXTRA, Rule.DIFFERENT):
         return False
-    return all(map(_has_finished, comparison.actual.objects.get(difference.key, ())))
+    return all(map(has_finished, comparison.actual.objects.get(difference.key, ())))
 
 
-def _has_finished(job: JsonObject) -> bool:
+def has_finished(job: JsonObject) -> bool:
+    """Return whether a Job has completed or failed."""
     return is_true(job["status"], "Complete") or is_true(job["status"], "Failed")
 
 

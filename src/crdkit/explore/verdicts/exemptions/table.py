@@ -210,6 +210,18 @@ OBSTACLES: Final = (
         "Simulated pods run no application.",
     ),
     Obstacle(
+        "awaits-job",
+        obstacles.awaited_job,
+        "After a change, the operator reads Jobs or pods while a Job is running, and does not try to write any Job.",
+        "The operator may be waiting for the end of a Job that is kept running.",
+    ),
+    Obstacle(
+        "pending-retry",
+        obstacles.pending_retry,
+        "After a fault, a kopf handler has failed once, and its retry is due after the end of the recovery timeout.",
+        "The operator has not had a chance to recover. Raise `--recovery-timeout`.",
+    ),
+    Obstacle(
         "declined-in-status",
         obstacles.declined_in_status,
         "The operator changes no other object, and the status has a text that no fresh install has until the edit is "
