@@ -138,8 +138,7 @@ CASES = {
         "job",
         LINES,
         ["bug: The server rejects the operator's write to Job default/a"],
-        "edits: 1 failed",
-        ["crd.yaml", "kite.yaml"],
+        "edits: 1 failed, 1 passed",
     ),
     "crashes": Case(
         "crashes", f"{LINES} edits:Kite/a:set:spec.color", ["bug: The operator crashes"], "edits: 1 failed, 1 passed"

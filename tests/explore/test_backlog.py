@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from crdkit.explore.backlog import Backlog
 from crdkit.explore.traces.histories import InjectedFault
 from crdkit.explore.traces.requests import Target
@@ -16,6 +18,13 @@ def test_the_checks_take_turns_and_edits_share_jobs() -> None:
     while backlog:
         jobs.append(backlog.take(()))
     assert jobs == [(edits[:2], True), (edits[2:4], True), (faults[:1], False), (edits[4:], False), (faults[1:], False)]
+
+
+def test_edits_with_running_jobs_share_no_run_with_the_others() -> None:
+    ordinary = [edit([], [], [], field=name).history for name in "ab"]
+    repeated = [replace(history, running_jobs=frozenset([history.sample])) for history in ordinary]
+    backlog = Backlog([*ordinary, *repeated], batch_size=3)
+    assert [backlog.take(()).histories for _ in range(2)] == [ordinary, repeated]
 
 
 def test_a_history_comes_last_if_one_with_its_topic_has_failed() -> None:

@@ -111,7 +111,7 @@ def test_the_reference_names_the_objects_that_are_gone_before_they_can_be_compar
     deleted = [make("Job", "load"), config("0")]
     source = evaluator_of([trace(ReferenceRun(0), step(lasting, deleted=deleted))])
     description = text.describe_reference(source.reference)
-    assert "since they are gone when their step ends: Job default/load\n    To keep Jobs running" in description
+    assert "since they are gone when their step ends: Job default/load\n    If creating the samples" in description
     assert "are gone" not in text.describe_reference(evaluator(lasting).reference)
 
 
@@ -134,6 +134,19 @@ def test_a_baseline_with_one_panic_of_the_reference_hides_no_other(is_in_same_st
     assert "the operator panics: 13:30:03 Observed a panic: index out of range" in result.stdout
 
 
+def test_the_baseline_entries_of_one_fatal_panic_do_not_cover_another() -> None:
+    def entries(message: str) -> set[object]:
+        failure = Failure("the operator exited with status 2", is_crash=True)
+        crashed = edit([kite()], [kite()], [kite()], failure=failure, output=[Line(1, f"panic: {message}")])
+        source = evaluator([kite()])
+        source.exploration.plan = [crashed.history]
+        source.add(crashed)
+        report = Report(source, lambda entries: [False] * len(entries))
+        return set(report.baseline_entries(report.results))
+
+    assert not entries("nil map") >= entries("index out of range")
+
+
 def test_each_finding_of_one_reference_run_has_its_own_differences() -> None:
     steps = [step(index=index, output=[Line(1, f"panic: {text}")]) for index, text in enumerate(["one", "two"], 1)]
     report = Report(evaluator_of([trace(ReferenceRun(0), *steps)]), lambda entries: [False] * len(entries))
@@ -143,15 +156,9 @@ def test_each_finding_of_one_reference_run_has_its_own_differences() -> None:
     ]
 
 
-def test_the_reference_names_the_jobs_that_are_kept_running(tmp_path: Path) -> None:
-    load("job", "--html", str(tmp_path / "report.html"))
-    page = (tmp_path / "report.html").read_text()
-    assert "Kept running, since they are deleted when they finish: Job default/a" in page
-
-
 def test_the_fields_without_an_edit_are_listed(tmp_path: Path) -> None:
     result = load("correct", "--html", str(tmp_path / "report.html"))
-    assert "not edited (--html and -o json have all):\n  Kite.example.com: spec.tail\n" in result.stdout
+    assert "not edited. To test one, give it a value in a sample:\n  Kite.example.com: spec.tail\n" in result.stdout
     assert "<pre>spec.tail</pre>" in (tmp_path / "report.html").read_text()
     assert json.loads(load("correct", "-o", "json").stdout)["unedited"] == {"Kite.example.com": ["spec.tail"]}
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from itertools import cycle, islice
+from itertools import cycle
 from typing import Final
 
 from crdkit.explore.runs.worker import Job
@@ -29,8 +29,14 @@ class Backlog:
         candidates = [history for history in self._histories if history.topic not in known_topics] or self._histories
         checks = {history.check for history in candidates}
         check = next(check for check in self._turns if check in checks)
-        size = self._batch_size if check == Edit.check else 1
-        chosen = list(islice((history for history in candidates if history.check == check), size))
+        first = next(history for history in candidates if history.check == check)
+        chosen = [first]
+        if isinstance(first, Edit):
+            chosen = [history for history in candidates if _can_share_run(history, first)][: self._batch_size]
         for history in chosen:
             self._histories.remove(history)
         return Job(chosen, in_copies=len(chosen) > 1)
+
+
+def _can_share_run(history: PlannedHistory, edit: Edit) -> bool:
+    return isinstance(history, Edit) and history.running_jobs == edit.running_jobs

@@ -71,23 +71,7 @@ class Explorer:
         self._pool.close()
 
     def make_references(self) -> None:
-        """Make the reference runs. Raises `ExploreError` if they cannot be trusted.
-
-        A simulated Job finishes at once, so with a short TTL no history would reach it. The runs are then repeated with
-        such Jobs kept running, unless the user has said how pods behave.
-        """
-        self._run_references()
-        jobs = self._evaluator.reference.unobserved_jobs()
-        if not jobs or not self._setup.scenario.is_default or self._setup.rules:
-            return
-        self._pool.close()
-        self._setup = self._setup.with_running_jobs(jobs)
-        self._pool = Pool(self._setup)
-        self._evaluator.discard_traces()
-        self._evaluator.exploration.running_jobs = jobs
-        self._run_references()
-
-    def _run_references(self) -> None:
+        """Make the reference runs. Raises `ExploreError` if they cannot be trusted."""
         self._progress.begin("Reference runs", REFERENCE_RUNS)
         self._urgent.extend(Job([ReferenceRun(number)]) for number in range(REFERENCE_RUNS))
         self._work()

@@ -170,8 +170,6 @@ class Scenario:
     """Rules for the simulation, as in a ``--simulation-rules`` file."""
     ignore: Sequence[str] = ()
     """Entries as for ``--ignore``."""
-    is_default: bool = False
-    """Whether crdkit has made it from manifests."""
 
     @property
     def setup(self) -> list[JsonObject]:
@@ -227,7 +225,7 @@ def _from_manifests(file: str, sources: Sequence[list[JsonObject]], reading: Rea
         samples = [obj for source in sources for obj in source if needs_operator(obj, reading.kube)]
     if not samples:
         raise ExploreError("the manifests contain no custom resource to apply")
-    scenario = Scenario(file, [[obj for obj in source if obj not in samples] for source in sources], is_default=True)
+    scenario = Scenario(file, [[obj for obj in source if obj not in samples] for source in sources])
     scenario.steps.append(Step("apply the samples", _apply(samples, "default")))
     scenario.steps.append(Step("delete the samples", Delete(samples, "default")))
     return scenario

@@ -49,6 +49,24 @@ def test_the_fields_without_a_variation_are_listed() -> None:
 
 
 @pytest.mark.parametrize(
+    ("schema", "value", "unvaried"),
+    [
+        (MAP | {"additionalProperties": fields(size=INTEGER, zone=STRING)}, {"x": {"size": 1}}, ["spec.a.*.zone"]),
+        (fields(bucket=STRING), {}, ["spec.a.bucket"]),
+        ({"type": "array", "items": fields(zone=STRING)}, [], ["spec.a[*]"]),
+        (fields(resources=fields(requests=MAP, limits=MAP)), {}, ["spec.a.resources.limits"]),
+        (fields(labels=MAP, args={"type": "array", "items": STRING}), {}, []),
+    ],
+)
+def test_a_variation_of_an_object_does_not_count_for_all_its_fields(
+    schema: dict[str, Any], value: object, unvaried: list[str]
+) -> None:
+    sampler = sampler_for(fields(a=schema))
+    varied = [variation for variation, _ in variations.variations(kite({"a": value}), sampler)]
+    assert variations.unvaried_fields(sampler.root, varied) == unvaried
+
+
+@pytest.mark.parametrize(
     ("schema", "value", "changed"),
     [
         (INTEGER, 1, "2"),

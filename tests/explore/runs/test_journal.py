@@ -126,3 +126,11 @@ def test_output_is_cut_into_lines_of_limited_length_and_number(journal: Journal)
     assert [line.text for line in journal.output] == ["first", "x" * 2000]
     journal.add_output(b"\n" * 100_000)
     assert len(journal.output) == 20_000
+
+
+def test_a_panic_is_kept_with_its_origin_however_much_output_follows(journal: Journal) -> None:
+    journal.add_output(b"INFO start\npanic: nil map\n\ngoroutine 1 [running]:\nmain.scale()\n\t/src/main.go:9 +0x1d\n")
+    for _ in range(3):
+        journal.add_output(b"INFO reconciling\n" * 15_000)
+    assert journal.output[0][1:] == ("panic: nil map", "main.scale")
+    assert len(journal.output) == 20_001

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import json
 
-from crdkit.explore.traces.output import logged_errors, signature_of, summarize
+import pytest
+
+from crdkit.explore.traces.output import logged_errors, panic_origin, signature_of, summarize
 from crdkit.explore.traces.trace import Line
 
 
@@ -34,3 +36,32 @@ def test_the_error_at_the_end_of_a_long_console_line_is_part_of_its_signature() 
 def test_a_klog_line_has_the_same_signature_on_another_day() -> None:
     today = "E0131 23:59:59.000001       9 panic.go:262] Observed a panic"
     assert signature_of(today) == signature_of("E0201 00:00:01.000002      10 panic.go:262] Observed a panic")
+
+
+RECOVERED = """\
+goroutine 7 [running]:
+example.com/util/runtime.logPanic({0x1, 0x2})
+\t/src/util/runtime.go:107 +0xbc
+panic({0x1?, 0x2?})
+\t/go/src/runtime/panic.go:792 +0x132
+runtime.mapassign(...)
+\t/go/src/runtime/map.go:10
+example.com/kites/controller.(*Reconciler).scale(0xc0, {0x0})
+\t/src/controller/scale.go:12 +0x1d
+example.com/kites/controller.(*Reconciler).Reconcile(0xc0)
+\t/src/controller/main.go:40 +0x2a
+"""
+
+
+@pytest.mark.parametrize(
+    ("output", "origin"),
+    [
+        (f"Observed a panic: nil map\n{RECOVERED}", "controller.(*Reconciler).scale"),
+        (json.dumps({"msg": "Observed a panic", "stacktrace": RECOVERED}), "controller.(*Reconciler).scale"),
+        ("panic: nil map\n\ngoroutine 1 [running]:\nmain.main()\n\t/src/main.go:3 +0x1\nexit status 2", "main.main"),
+        (f"ERROR panic: one [recovered]\nObserved a panic: two\n{RECOVERED}", ""),
+        ("panic: nil map", ""),
+    ],
+)
+def test_the_origin_of_a_panic_is_the_first_function_outside_the_runtime(output: str, origin: str) -> None:
+    assert panic_origin(output.splitlines()) == origin

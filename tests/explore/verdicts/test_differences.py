@@ -222,8 +222,15 @@ def test_a_certificate_is_random_as_a_whole(embed: Callable[[str], str]) -> None
         return [secret(file=f"{embed(pem(*lines))} size={size}")]
 
     references = [run("Hour05", "x"), run("Hour05", "y")]
-    assert after_fault(references, run("Hour06", "z", "longer")) == []
+    assert after_fault(references, run("Hour06", "z", "longer==")) == []
     assert len(after_fault(references, run("Hour05", "z", size=2))) == 1
+
+
+def test_settings_between_the_markers_of_a_pem_block_are_compared() -> None:
+    def run(password: str, size: int) -> Objects:
+        return [secret(file=pem(f"password = {password}", f"size = {size}"))]
+
+    assert len(after_fault([run("a", 1), run("b", 1)], run("c", 2))) == 1
 
 
 def test_a_fixed_certificate_beside_a_random_one_is_compared() -> None:

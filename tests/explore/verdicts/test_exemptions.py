@@ -13,13 +13,14 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.explore.traces.histories import Deletion, InjectedFault, ReferenceRun, Upgrade
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.requests import Target
-from crdkit.explore.traces.trace import Failure, Phase, Trace
+from crdkit.explore.traces.trace import Failure, Line, Phase, Trace
 from crdkit.explore.verdicts.evaluator import Evaluator
 from crdkit.explore.verdicts.exemptions.table import NAMES, OBSTACLES
 from tests.explore import exemptions_page
 from tests.explore.verdicts.builders import (
     LIVE_UID,
     OLD_UID,
+    Objects,
     claim,
     conditions,
     config,
@@ -103,6 +104,11 @@ def exited(later_steps: int) -> Case:
     return evaluator([kite()]), result
 
 
+def panicking(line: Line) -> Case:
+    reference = trace(ReferenceRun(0), step([kite()], output=[Line(1, "12:00 panic: nil map", "main.count")]))
+    return evaluator_of([reference]), fault([kite()], output=[line])
+
+
 def regenerated(prefix: str, **others: str) -> Case:
     first, second, fresh, after = ([secret(key=prefix + letter * 8, **others)] for letter in "abcd")
     return evaluator(first, second), edit(second, fresh, after, after)
@@ -150,23 +156,26 @@ def unreachable(in_reference: str) -> Case:
     return with_long(case, [kite(), config("1")], output=repeated(in_reference))
 
 
-def with_job(*requests: Any, is_complete: bool = False) -> Case:
-    """Return an edit that does not reach a ConfigMap. The operator has a Job too."""
-    before, fresh = ([job("1", is_complete=is_complete), config(value)] for value in "12")
-    return edited(before, fresh, before, requests=list(requests))
+def while_running(before: Objects, fresh: Objects, after: Objects, **details: Any) -> Case:
+    """Return an edit that is tried while the Job ``a`` is kept running. The reference has only a Kite."""
+    result = edit([kite(), *before], [kite(), *fresh], [kite(), *after], **details)
+    result.history = replace(result.history, running_jobs=frozenset([key_of(JOB)]))
+    return evaluator([kite()]), result
 
 
-def retrying(retries: int, delayed: str | None) -> Case:
+def retrying(retries: int, delayed: str | None, *objects: JsonObject) -> Case:
     """Return a fault after which a kopf handler has not succeeded. The step ends at 08:00:20."""
     record = {"delayed": delayed, "retries": retries, "success": False, "failure": False}
     annotations = {"kopf/create": json.dumps(record, separators=(",", ":"))}
-    return evaluator([kite(), secret()]), fault([make("Kite", metadata={"annotations": annotations})], timed_out=True)
+    unfinished = make("Kite", metadata={"annotations": annotations})
+    return evaluator([kite(), secret()]), fault([unfinished, *objects], timed_out=True)
 
 
 def with_spec(**spec: Any) -> JsonObject:
     return make("Kite", spec=spec)
 
 
+JOB = job("1", is_complete=False)
 RUNNING = [workload("1"), pod("Running")]
 PENDING = [workload("2"), pod("Pending")]
 LOG = ("Starting True", "Error True", "Starting True")
@@ -200,6 +209,11 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: faulty(rules("tolerations", "a", "b"), rules("tolerations", "b", "a")),
         lambda: faulty(rules("tolerations", "a", "b"), rules("tolerations", "b", "b")),
         lambda: faulty(rules("initContainers", "a", "b"), rules("initContainers", "b", "a")),
+    ),
+    "known-panic": (
+        lambda: panicking(Line(2, "13:30 panic: nil map", "main.count")),
+        lambda: panicking(Line(2, "13:30 panic: nil map", "main.scale")),
+        lambda: panicking(Line(2, "13:30 panic: index out of range", "main.count")),
     ),
     "exit-to-retry": (lambda: exited(0), lambda: exited(1)),
     "allocated-port": (
@@ -270,6 +284,14 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: changed(*(job(image, is_complete=True) for image in "121")),
         lambda: changed(*(job(image, is_complete=False) for image in "121")),
     ),
+    "running-job": (
+        lambda: while_running([JOB, config("1")], [config("2")], [JOB, config("1")]),
+        lambda: while_running([JOB], [job("2", is_complete=False)], [JOB]),
+        lambda: while_running([JOB], [JOB], []),
+        lambda: while_running([JOB], [JOB], [JOB], output=[Line(1, "panic: nil map")]),
+        lambda: while_running([JOB], [JOB, secret()], [JOB], requests=[request("create", secret(), 422)]),
+        lambda: edited([JOB, config("1")], [JOB, config("2")], [JOB, config("1")]),
+    ),
     "replaced-object": (
         lambda: replaced(service(1)),
         lambda: replaced(claim("1Gi")),
@@ -309,17 +331,12 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: edited(RUNNING, PENDING, PENDING, PENDING),
     ),
     "needs-application": (lambda: unreachable("usual"), lambda: unreachable("dial tcp 10.0.0.2:5432")),
-    "awaits-job": (
-        lambda: with_job(request("get", make("Job"))),
-        lambda: with_job(request("get", make("Job")), is_complete=True),
-        lambda: with_job(request("get", make("Job")), request("patch", make("Job"))),
-        lambda: with_job(request("get", config("1"))),
-    ),
     "pending-retry": (
         lambda: retrying(1, "2027-01-15T08:01:00+00:00"),
         lambda: retrying(2, "2027-01-15T08:01:00+00:00"),
         lambda: retrying(1, "2027-01-15T08:00:10"),
         lambda: retrying(1, None),
+        lambda: retrying(1, "2027-01-15T08:01:00+00:00", secret(), secret()),
     ),
     "declined-in-status": (
         lambda: ignored_edit(kite(note="cannot shrink"), kite(), kite()),
@@ -412,6 +429,18 @@ def test_only_a_rolling_update_may_be_stuck_on_an_old_pod(strategy: str, is_exem
         edited([ready, pod("Running")], pending, pending, [workload("1", strategy), pod("Pending")])
     )
     assert ("blocked-rollout" in names, has_failed) == (is_exempt, not is_exempt)
+
+
+@pytest.mark.parametrize(("code", "severity"), [(409, "warning"), (422, "bug")])
+def test_a_running_job_that_misses_an_edit_is_a_bug_only_if_a_write_is_rejected(code: int, severity: str) -> None:
+    requests = [request("update", JOB, code)]
+    source, evaluated = while_running([JOB], [job("2", is_complete=False)], [JOB], requests=requests)
+    assert source.evaluate(evaluated).failure.severity == severity
+
+
+def test_an_edit_does_not_pass_if_the_job_that_should_be_running_is_gone() -> None:
+    source, evaluated = while_running([], [], [])
+    assert source.evaluate(evaluated).incomplete == "no Job could be kept running"
 
 
 def test_the_reference_page_is_current() -> None:

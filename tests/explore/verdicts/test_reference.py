@@ -2,35 +2,14 @@
 
 from __future__ import annotations
 
-import pytest
-
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.requests import Request
-from tests.explore.verdicts.builders import evaluator_of, kite, make, pod, request, step, trace
-
-JOB = make("Job")
-CREATE = request("create", JOB, 201)
+from tests.explore.verdicts.builders import evaluator_of, kite, make, request, step, trace
 
 
-@pytest.mark.parametrize(
-    ("requests", "is_unobserved"),
-    [
-        ([CREATE], True),
-        ([request("get", JOB, 404), CREATE], True),
-        ([CREATE, request("get", JOB)], False),
-        ([request("watch", JOB), CREATE], False),
-        ([CREATE, request("list", pod("Running"))], False),
-        ([request("update", kite())], False),
-    ],
-)
-def test_only_a_job_that_the_operator_creates_and_then_forgets_is_unobserved(
-    requests: list[Request], is_unobserved: bool
-) -> None:
-    source = evaluator_of([trace(ReferenceRun(0), step([kite()], deleted=[JOB], requests=requests))])
-    assert (key_of(JOB) in source.reference.unobserved_jobs()) == is_unobserved
-
-
-def test_a_job_that_lasts_need_not_be_kept_running() -> None:
-    source = evaluator_of([trace(ReferenceRun(0), step([kite(), JOB], requests=[CREATE]))])
-    assert source.reference.unobserved_jobs() == []
+def test_the_transient_jobs_are_those_that_the_operator_creates_for_the_samples_and_that_do_not_last() -> None:
+    short, lasting, hook, cleanup = (make("Job", name) for name in ("short", "lasting", "hook", "cleanup"))
+    creates = [request("create", job, 201) for job in (short, lasting)]
+    first = step([kite(), lasting], deleted=[hook, short], requests=creates)
+    second = step(index=2, deleted=[hook, short, lasting, cleanup], requests=[request("create", cleanup, 201)])
+    assert evaluator_of([trace(ReferenceRun(0), first, second)]).reference.transient_jobs(1) == {key_of(short)}

@@ -112,29 +112,41 @@ def variations(sample: JsonObject, sampler: Sampler) -> list[tuple[Variation, Js
 
 
 def unvaried_fields(root: Node, varied: Iterable[Variation]) -> list[str]:
-    """Return the fields of a CRD's schema that none of some variations changes, such as ``spec.pools[*].zone``.
+    """Return the fields of a CRD's schema that none of some variations sets or removes, as in ``spec.pools[*].zone``.
 
     If that holds for all fields of an object, only the object is listed.
     """
-    changed = set()
-    parents: set[SchemaPath] = set()
-    for variation in varied:
-        path = tuple(Element.ITEM if isinstance(step, int) else step for step in variation.path)
-        changed.add(path)
-        parents.update(path[:length] for length in range(len(path)))
+    paths = {(*variation.path, *inner) for variation in varied for inner in _leaf_paths(variation.value)}
+    fields = []
+    for name in sorted(root.properties.keys() - set(_FIXED)):
+        fields += _unvaried(root.properties[name], (name,), [path[1:] for path in paths if path[0] == name])
+    return list(map(format_path, fields))
 
-    def walk(node: Node, path: SchemaPath) -> Iterator[str]:
-        if path not in parents:
-            if path not in changed:
-                yield format_path(path)
-        elif node.items:
-            yield from walk(node.items, (*path, Element.ITEM))
-        else:
-            for name, child in sorted(node.properties.items()):
-                yield from walk(child, (*path, name))
 
-    names = sorted(root.properties.keys() - set(_FIXED))
-    return [field for name in names for field in walk(root.properties[name], (name,))]
+def _leaf_paths(value: Json) -> Iterator[tuple[str | int, ...]]:
+    """Yield the path of each scalar and each empty list or object within a value."""
+    if not value or not isinstance(value, dict | list):
+        yield ()
+        return
+    children = value.items() if isinstance(value, dict) else enumerate(value)
+    for step, child in children:
+        for inner in _leaf_paths(child):
+            yield step, *inner
+
+
+def _unvaried(node: Node, path: SchemaPath, varied: list[tuple[str | int, ...]]) -> list[SchemaPath]:
+    """Return the parts of the field at ``path`` that none of some paths reaches. Those are relative to the field."""
+    if not varied:
+        return [path]
+    inner = [other for other in varied if other]
+    if node.items:
+        return _unvaried(node.items, (*path, Element.ITEM), [other[1:] for other in inner])
+    if node.schema.values and node.values:
+        return _unvaried(node.values, (*path, Element.VALUE), [other[1:] for other in inner])
+    fields = []
+    for name, child in sorted(node.properties.items()):
+        fields += _unvaried(child, (*path, name), [other[1:] for other in inner if other[0] == name])
+    return fields
 
 
 def _content_of(obj: JsonObject) -> JsonObject:

@@ -218,15 +218,14 @@ def _explore(run_options: _RunOptions, ignore: list[str], disabled: frozenset[st
     for number in forwarded_signals():
         signal.signal(number, signal.default_int_handler)
     setup, jobs = _setup(run_options, ignore)
-    exploration = _exploration(setup, run_options)
-    outcome = _Outcome(Evaluator(exploration, ignore, disabled))
+    outcome = _Outcome(Evaluator(_exploration(setup, run_options), ignore, disabled))
     with reporting.progress() as progress:
         explorer = Explorer(
             setup, outcome.evaluator, jobs, progress, lambda found: reporting.warn(text.announcement(found))
         )
         with closing(explorer):
             explorer.make_references()
-            reporting.warn(text.describe_reference(outcome.evaluator.reference, exploration.running_jobs))
+            reporting.warn(text.describe_reference(outcome.evaluator.reference))
             try:
                 explorer.explore(run_options.only, run_options.time_limit)
             except KeyboardInterrupt:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from itertools import zip_longest
 from typing import Final, NamedTuple
 
@@ -29,14 +30,18 @@ class EditPlan(NamedTuple):
 
 
 def plan(scenario: Scenario, reference: Reference, kube: KubeVersion) -> EditPlan:
-    """Plan the edits of all samples."""
+    """Plan the edits of all samples.
+
+    A simulated Job finishes at once. If it is then deleted, no edit reaches it, so each is repeated while it runs.
+    """
     last_step = _last_creating_step(scenario, kube)
     crds = {defined_kind(crd): crd for crd in reference.traces[0].crds}
     names: set[str] = set()
     groups = []
     schemas: dict[GroupKind, Node] = {}
     varied: dict[GroupKind, list[Variation]] = {}
-    for sample in (sample for step in scenario.steps[: last_step + 1] for sample in step.applied):
+    applied = [obj for step in scenario.steps[: last_step + 1] for obj in step.applied]
+    for sample in applied:
         kind = group_kind(sample)
         if "name" not in sample["metadata"] or not needs_operator(sample, kube) or kind not in crds:
             continue
@@ -47,6 +52,8 @@ def plan(scenario: Scenario, reference: Reference, kube: KubeVersion) -> EditPla
         varied.setdefault(kind, []).extend(variation for variation, _ in found)
     unedited = {str(kind): unvaried_fields(schema, varied[kind]) for kind, schema in schemas.items()}
     edits = [edit for row in zip_longest(*groups) for edit in row if edit]
+    if jobs := reference.transient_jobs(last_step):
+        edits += [replace(edit, id=f"{edit.id}:running", running_jobs=jobs) for edit in edits]
     return EditPlan(edits, {kind: fields for kind, fields in unedited.items() if fields})
 
 

@@ -25,7 +25,7 @@ class Plan(NamedTuple):
 
 
 def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> Plan:
-    """Return the histories that ``--only`` selects, or all. Raises `ExploreError` if a value of it matches none."""
+    """Plan the histories that ``--only`` selects, or all. Raises `ExploreError` if a value of it matches none."""
     checks = {selector.partition(":")[0] for selector in only}
     planned: list[PlannedHistory] = []
     unedited = {}

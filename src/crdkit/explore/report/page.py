@@ -40,7 +40,7 @@ def render(report: Report) -> str:
         _unedited(report),
         _exemptions(report),
         _histories(report),
-        _reference(report),
+        _section("reference", "The reference", f"<pre>{escape(text.describe_reference(report.reference))}</pre>"),
         "</main></html>",
     ]
     return "\n".join(parts)
@@ -53,7 +53,7 @@ def _index(report: Report) -> str:
     ]
     links = {
         "inconclusive": f"Inconclusive ({len(report.with_status(Status.INCONCLUSIVE))})",
-        "unedited": "Fields that were not edited",
+        "unedited": f"Fields that were not edited ({sum(map(len, report.exploration.unedited.values()))})",
         "exemptions": f"Exemptions ({len(report.exemption_uses())})",
         "histories": f"All histories ({len(report.results)})",
         "reference": "The reference",
@@ -138,11 +138,6 @@ def _exemptions(report: Report) -> str:
 
 def _histories(report: Report) -> str:
     return _section("histories", "All histories", "".join(map(_result, report.results)) or "<p>None.</p>")
-
-
-def _reference(report: Report) -> str:
-    description = text.describe_reference(report.reference, report.exploration.running_jobs)
-    return _section("reference", "The reference", _lines([description]))
 
 
 def _result(result: Result) -> str:

@@ -20,6 +20,7 @@ from crdkit.explore.verdicts.evaluator import Result, Status, Suspect
 from crdkit.explore.verdicts.reference import Reference
 
 _SHOWN: Final = 8
+_SHOWN_FIELDS: Final = 4
 _MAX_REASON_LENGTH: Final = 400
 _MAX_EXAMPLE_LENGTH: Final = 160
 _NOTHING_TO_TRY: Final = {
@@ -28,7 +29,7 @@ _NOTHING_TO_TRY: Final = {
 }
 
 
-def describe_reference(reference: Reference, running_jobs: Sequence[ObjectKey] = ()) -> str:
+def describe_reference(reference: Reference) -> str:
     """Return what changed in each step of the references, and what varies between them."""
     trace = reference.traces[0]
     lines = ["Reference runs:"]
@@ -47,15 +48,14 @@ def describe_reference(reference: Reference, running_jobs: Sequence[ObjectKey] =
         lines += [f"    {verb} {abbreviate(names, _SHOWN)}" for verb, names in changes.items() if names]
         before = (before - deleted) | state.keys
     for key, fields in varying_fields(reference).items():
-        lines.append(f"  Varies between runs: {key}: {abbreviate(fields, 4)}")
+        lines.append(f"  Varies between runs: {key}: {abbreviate(fields, _SHOWN_FIELDS)}")
     lines.append(f"  Not compared: {', '.join(['Events', 'the order of most lists', *_described(trace.locks)])}")
-    transient = reference.transient_keys()
-    if kept := set(running_jobs) - transient:
-        lines.append(f"  Kept running, since they are deleted when they finish: {abbreviate(_described(kept))}")
-    if transient:
+    if transient := reference.transient_keys():
         lines.append(f"  Not compared, since they are gone when their step ends: {abbreviate(_described(transient))}")
         if any(key.group_kind == JOB for key in transient):
-            lines.append("    To keep Jobs running, so that edits reach them, set pods: running in a scenario.")
+            lines.append(
+                "    If creating the samples starts such a Job, each edit is also tried with that Job kept running."
+            )
     errors = logged_errors(line for step in trace.steps for line in step.output).values()
     if errors:
         total = counted(sum(map(len, errors)), "error")
@@ -87,8 +87,10 @@ def render(report: Report) -> str:
     if inconclusive := report.with_status(Status.INCONCLUSIVE):
         parts.append(_joined(["Inconclusive:", *(line for result in inconclusive for line in _doubt(result))]))
     if unedited := report.exploration.unedited:
-        lines = ["Fields that were not edited (--html and -o json have all):"]
-        lines += [f"  {kind}: {abbreviate(fields, _SHOWN)}" for kind, fields in unedited.items()]
+        lines = ["Fields that were not edited. To test one, give it a value in a sample:"]
+        lines += [f"  {kind}: {abbreviate(fields, _SHOWN_FIELDS)}" for kind, fields in unedited.items()]
+        if any(len(fields) > _SHOWN_FIELDS for fields in unedited.values()):
+            lines.append("  --html and -o json list all of them.")
         parts.append(_joined(lines))
     if uses := report.exemption_uses():
         lines = ["Exemptions that were used (--html and -o json have each difference):"]

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from fnmatch import fnmatchcase
 from itertools import groupby
 from typing import Final
 
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces.keys import describe
+from crdkit.explore.traces.keys import describe, fits
 from crdkit.explore.traces.requests import Request
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
 from crdkit.explore.verdicts.verdict import StepVerdict
@@ -66,8 +65,7 @@ def _writes_to(key: ObjectKey, steps: Sequence[StepTrace]) -> list[Request]:
     """Return the writes that changed an object or were rejected. The name in ``key`` may be a pattern."""
     writes = []
     for request in (request for step in steps for request in step.requests):
-        is_own = request.key._replace(name=key.name) == key and fnmatchcase(request.key.name, key.name)
-        if is_own and (request.changed or request.is_rejected):
+        if fits(request.key, key) and (request.changed or request.is_rejected):
             writes.append(request)
     return writes
 

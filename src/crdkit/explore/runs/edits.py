@@ -12,18 +12,20 @@ from collections.abc import Sequence
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.identity import group_kind
+from crdkit.checkers.manifests.identity import ObjectKey, group_kind
 from crdkit.explore.runs.attempt import Attempt, Supervisor, failure_of, wait_for_any
 from crdkit.explore.runs.operator import Crashed
 from crdkit.explore.runs.recorder import Recorder
 from crdkit.explore.runs.run import Run
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import Edit
+from crdkit.explore.traces.keys import MAX_GENERATED_PREFIX
 from crdkit.explore.traces.output import is_panic
-from crdkit.explore.traces.trace import Phase
+from crdkit.explore.traces.trace import Line, Phase
 from crdkit.testing import Rejected
 
 _COPIED_KINDS: Final = ("Secret", "ConfigMap", "ServiceAccount")
+_LOG_DELAY_SECONDS: Final = 0.25
 _FRESH_WAIT_SECONDS: Final = 10.0
 """How long a fresh create gets for a ``wait`` between two steps. With some edits, that wait never ends."""
 
@@ -112,14 +114,15 @@ class EditBatch:
         self._supervisor = supervisor
         self._timing = updated.setup.timing
         self._last_step = edits[0].step
+        self._rules = list(map(_rule_to_keep_running, edits[0].running_jobs))
         self._open = [_EditAttempt(edit, updated, fresh, is_copy=in_copies) for edit in edits]
         self._namespaces = {attempt.namespace for attempt in self._open}
         self._is_shared = len(edits) > 1
         self._in_copies = in_copies
         self._start_times: dict[Run, float] = {}
         """When each operator was ready, in seconds since the start of its run."""
-        self._with_failed_webhook: set[Run] = set()
-        """The runs in which a webhook has failed on an edit, which accounts for a panic."""
+        self._webhook_output: set[Line] = set()
+        """What the operator has printed while a webhook has failed on an edit, which accounts for a panic in it."""
 
     def perform(self) -> None:
         """Try the edits, and deliver the trace of each. Raises `Inseparable`, or `ExploreError` before any edit."""
@@ -140,6 +143,7 @@ class EditBatch:
         """Perform step 0, which all edits share."""
         for recorder in recorders:
             recorder.begin_scenario_step(0)
+        run.server.simulation.add_rules(self._rules)
         run.perform(0)
         run.settle(self._timing.edit_quiet)
         self._wait_for_conditions(run, recorders, self._timing.recovery)
@@ -212,18 +216,28 @@ class EditBatch:
                 for request in run.journal.requests
                 if request.changed and request.seconds > since
             }
-            panics = [line for line in run.journal.output if is_panic(line.text)]
+            panics = [line for line in run.journal.output if is_panic(line.text) and line not in self._webhook_output]
             unexplained = [line for line in panics if not any(name in line.text for name in self._namespaces)]
-            if written - self._namespaces or (unexplained and run not in self._with_failed_webhook):
+            if written - self._namespaces or unexplained:
                 raise Inseparable((len(self._open) + 1) // 2)
 
     def _fail(self, attempt: _EditAttempt, recorder: Recorder, error: Exception) -> None:
         failure = failure_of(error)
         if failure.code >= 500:
-            self._with_failed_webhook.add(recorder.run)
+            journal = recorder.run.journal
+            since = journal.seconds
+            recorder.run.poll(_LOG_DELAY_SECONDS)
+            self._webhook_output.update(line for line in journal.output if line.seconds > since)
         recorder.fail(failure)
         self._finish(attempt)
 
     def _finish(self, attempt: _EditAttempt) -> None:
         self._open.remove(attempt)
         self._supervisor.deliver(attempt.trace())
+
+
+def _rule_to_keep_running(job: ObjectKey) -> JsonObject:
+    """Return a simulation rule for the pods of a Job in any namespace. A random name of the Job ends in ``*``."""
+    if job.name.endswith("*"):
+        return {"behavior": "running", "pod": job.name[:-1][:MAX_GENERATED_PREFIX] + "*"}
+    return {"behavior": "running", "labels": {"batch.kubernetes.io/job-name": job.name}}

@@ -18,6 +18,7 @@ from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import IDENTIFIER, flatten, without_bookkeeping, without_times
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import key_of
+from crdkit.explore.traces.output import is_panic, last_lines, panic_origin
 from crdkit.explore.traces.requests import Request, Target
 from crdkit.explore.traces.trace import BINARY, Line, Snapshot
 from crdkit.simulation.objects import digest, is_ready
@@ -26,6 +27,8 @@ from crdkit.testing.monitor import Monitor
 
 _MAX_LINE_LENGTH: Final = 2000
 _MAX_LINES: Final = 20_000
+_MAX_STACK_LINES: Final = 60
+_MAX_PARTIAL_BYTES: Final = 64 * 1024
 
 
 class Activity(NamedTuple):
@@ -61,7 +64,7 @@ class Journal:
         """The operator's requests, apart from those about Events and locks."""
         self.changes: list[Change] = []
         self.output: list[Line] = []
-        """The end of the operator's output."""
+        """The end of the operator's output, and earlier panics."""
         self.locks: set[ObjectKey] = set()
         """The Leases and other locks that the operator has written."""
         self.aliases: dict[str, str] = {}
@@ -103,10 +106,14 @@ class Journal:
     def add_output(self, data: bytes) -> None:
         """Take in what the operator has printed."""
         *lines, rest = (self._partial_line + data).split(b"\n")
-        self._partial_line = rest[:_MAX_LINE_LENGTH]
+        self._partial_line = rest[:_MAX_PARTIAL_BYTES]
         seconds = self.seconds
-        self.output += [Line(seconds, line[:_MAX_LINE_LENGTH].decode(errors="replace")) for line in lines]
-        del self.output[:-_MAX_LINES]
+        texts = [line.decode(errors="replace") for line in lines]
+        for index, text in enumerate(texts):
+            origin = panic_origin(texts[index : index + _MAX_STACK_LINES]) if is_panic(text) else ""
+            self.output.append(Line(seconds, text[:_MAX_LINE_LENGTH], origin))
+        if texts:
+            self.output = last_lines(self.output, _MAX_LINES)
 
     def snapshot(self, namespace: str = "") -> Snapshot:
         """Return the objects that have been written in a namespace, or by default in the whole cluster."""

@@ -12,9 +12,9 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.runs.run import Run
 from crdkit.explore.scenario import Condition
-from crdkit.explore.traces.output import logged_panics
+from crdkit.explore.traces.output import last_lines
 from crdkit.explore.traces.requests import Request
-from crdkit.explore.traces.trace import Failure, Line, Phase, Snapshot, StepTrace
+from crdkit.explore.traces.trace import Failure, Phase, Snapshot, StepTrace
 
 _MAX_LINES: Final = 2000
 _MAX_REQUESTS: Final = 5000
@@ -65,7 +65,7 @@ class Recorder:
             last_change=changes[-1].seconds if changes else step.began,
             snapshot=self._moved_snapshot(journal.snapshot(self.namespace)),
             requests=[self._moved_request(request) for request in _both_ends(requests)],
-            output=[Line(line.seconds, self._moved(line.text)) for line in _last_lines_and_panics(output)],
+            output=[line._replace(text=self._moved(line.text)) for line in last_lines(output, _MAX_LINES)],
             changes=list(Counter(self._moved_key(change.key) for change in changes).items()),
             exits=[status for seconds, status in self.run.operator.exits if seconds > step.began],
             unmet=self.run.unmet(self._conditions),
@@ -113,12 +113,6 @@ class Recorder:
             with_status=frozenset(map(self._moved_key, snapshot.with_status)),
             scripted=frozenset(map(self._moved_key, snapshot.scripted)),
         )
-
-
-def _last_lines_and_panics(output: list[Line]) -> list[Line]:
-    """Return the last lines of an operator that prints too many to keep, after the first line of each earlier panic."""
-    panics = [lines[0] for lines in logged_panics(output[:-_MAX_LINES]).values()]
-    return panics + output[-_MAX_LINES:]
 
 
 def _both_ends(requests: list[Request]) -> list[Request]:

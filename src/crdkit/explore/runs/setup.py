@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import glob
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import NamedTuple
@@ -12,9 +11,7 @@ from typing import NamedTuple
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.scenario import ExploreError, Release, Scenario
-from crdkit.explore.traces.keys import MAX_GENERATED_PREFIX
 
 
 class Timing(NamedTuple):
@@ -51,11 +48,6 @@ class Setup(NamedTuple):
     """Whether each operator gets a network of its own."""
     is_exclusive: bool = False
     """Whether only one copy of the operator may run at a time, since two might need the same ports."""
-
-    def with_running_jobs(self, jobs: Sequence[ObjectKey]) -> Setup:
-        """Return a setup in which the pods of some Jobs never finish, whatever their namespace."""
-        rules = [{"behavior": "running", "pod": f"{job.name}-"[:MAX_GENERATED_PREFIX] + "*"} for job in jobs]
-        return self._replace(scenario=replace(self.scenario, rules=[*rules, *self.scenario.rules]))
 
 
 def previous_pods(

@@ -72,6 +72,8 @@ class Edit:
     description: str
     edited: JsonObject = field(compare=False)
     """The manifest of the sample with the change."""
+    running_jobs: frozenset[ObjectKey] = frozenset()
+    """The Jobs that are kept running, since they would otherwise be deleted before the edit."""
 
     @property
     def topic(self) -> object:
@@ -79,7 +81,8 @@ class Edit:
         return self.sample, self.field_name.rpartition(".")[2]
 
     def __str__(self) -> str:
-        return f"An edit of {self.sample.group_kind.kind} {self.sample.name}: {self.description}."
+        moment = " while its Jobs are running" if self.running_jobs else ""
+        return f"An edit of {self.sample.group_kind.kind} {self.sample.name}{moment}: {self.description}."
 
 
 @dataclass(frozen=True)

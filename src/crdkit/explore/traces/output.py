@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from itertools import takewhile
 from typing import Final
 
 from crdkit.explore.traces.trace import Line
@@ -17,8 +18,9 @@ _PANICS: Final = ("Observed a panic", "panic: ", "panic serving")
 _VARYING: Final = re.compile(r"\b(?:[a-f]*+|[EFIW])\d\w*+")
 """A number, a hexadecimal ID, or the level and the date with which klog begins a line."""
 _UUID: Final = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
-_JSON_FIELD: Final = re.compile(r'"(level|msg|message|error|err|panic)":\s?("(?>[^"\\]|\\.){0,2000}+")')
+_JSON_FIELD: Final = re.compile(r'"(level|msg|message|controller|error|err|panic)":\s?("(?>[^"\\]|\\.){0,2000}+")')
 _MAX_SUMMARY_LENGTH: Final = 400
+_MAX_EARLIER_PANICS: Final = 100
 
 
 def is_panic(text: str) -> bool:
@@ -27,11 +29,13 @@ def is_panic(text: str) -> bool:
 
 
 def summarize(text: str) -> str:
-    """Return a line of output, shortened. Of its fields in JSON, only the level, the message and the error remain."""
-    # zap's console format has the fields after a tab.
-    heading, _, content = f"\t{text}".partition("\t{")
+    """Return a line of output, shortened. Of its fields in JSON, only those that say what has failed remain."""
+    heading = ""
+    content = text
+    if not text.startswith("{"):
+        heading, _, content = text.partition("\t{")  # zap's console format has its fields after a tab.
     if fields := _JSON_FIELD.findall(content):
-        parts = [heading.strip(), *(_unquoted(value) for _, value in fields)]
+        parts = [heading, *(_unquoted(value) for _, value in fields)]
         text = ": ".join(filter(None, parts))
     return text[:_MAX_SUMMARY_LENGTH]
 
@@ -50,13 +54,30 @@ def logged_errors(lines: Iterable[Line]) -> dict[str, list[Line]]:
     return errors
 
 
-def logged_panics(lines: Iterable[Line]) -> dict[str, list[Line]]:
-    """Return the lines that report a Go panic, by their `signature_of`."""
-    panics: dict[str, list[Line]] = {}
-    for line in lines:
-        if is_panic(line.text):
-            panics.setdefault(signature_of(line.text), []).append(line)
-    return panics
+def panic_origin(texts: Sequence[str]) -> str:
+    """Return the function that has caused the panic in the first of some lines, or "" if no stack trace follows.
+
+    The trace can also be part of the first line, with escaped line breaks.
+    """
+    own = [texts[0], *takewhile(lambda text: not is_panic(text), texts[1:])]
+    _, _, stack = "\n".join(own).replace("\\n", "\n").partition(" [running]:\n")
+    lines = stack.split("\n")
+    functions: list[str] = []
+    for call, place in zip(lines[::2], lines[1::2], strict=False):
+        if not call.endswith(")") or ".go:" not in place:
+            break
+        function = call.rpartition("(")[0].strip()
+        if function == "panic":
+            functions.clear()  # Those before it have only recovered from the panic, or logged it.
+        elif not function.startswith("runtime."):
+            functions.append(function)
+    return functions[0].rpartition("/")[2] if functions else ""
+
+
+def last_lines(lines: list[Line], limit: int) -> list[Line]:
+    """Return the last ``limit`` lines of some output, after the last of the earlier lines that report a panic."""
+    panics = [line for line in lines[:-limit] if is_panic(line.text)]
+    return panics[-_MAX_EARLIER_PANICS:] + lines[-limit:]
 
 
 def _unquoted(value: str) -> str:

@@ -7,7 +7,6 @@ from typing import Final, NamedTuple
 
 from crdkit.apiserver.test_hooks.matching import WRITE_VERBS
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces import keys
 
 REPEATS: Final = 3
 """The number of different seconds in which something must fail to count as persistent."""
@@ -60,11 +59,6 @@ class Request(NamedTuple):
     def is_write(self) -> bool:
         """Whether the request tried to change something."""
         return self.target.verb in WRITE_VERBS
-
-    @property
-    def may_show_job_progress(self) -> bool:
-        """Whether it has read or watched Jobs or pods, from which the operator can learn that a Job has finished."""
-        return not self.is_write and self.code < 400 and self.key.group_kind in (keys.JOB, keys.POD)
 
     @property
     def is_rejected(self) -> bool:

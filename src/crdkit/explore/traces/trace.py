@@ -35,6 +35,8 @@ class Line(NamedTuple):
 
     seconds: float
     text: str
+    origin: str = ""
+    """If the line reports a Go panic with a stack trace, the function that has caused it."""
 
 
 class Failure(NamedTuple):
@@ -150,8 +152,6 @@ class Exploration:
     arguments: list[str] = field(default_factory=list)
     """The arguments of ``crdkit explore`` that a replay needs, up to ``--``."""
     command: list[str] = field(default_factory=list)
-    running_jobs: list[ObjectKey] = field(default_factory=list)
-    """The Jobs whose pods crdkit keeps running, since they would otherwise be gone before they could be compared."""
     unedited: dict[str, list[str]] = field(default_factory=dict)
     """The fields in the CRDs of the samples for which no edit was planned, by kind."""
     plan: list[PlannedHistory] = field(default_factory=list)

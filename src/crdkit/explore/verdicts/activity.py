@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from typing import Final
 
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.output import logged_errors, logged_panics, summarize
+from crdkit.explore.traces.output import is_panic, logged_errors, signature_of, summarize
 from crdkit.explore.traces.requests import REPEATS, Target
 from crdkit.explore.traces.trace import StepTrace
 from crdkit.explore.verdicts.differences import Difference, Rule
@@ -49,11 +49,13 @@ def persistent_errors(step: StepTrace, usual: Collection[str] = ()) -> list[str]
     return errors
 
 
-def panics(step: StepTrace, ignore: Ignore, usual: Collection[str] = ()) -> list[Difference]:
-    """Report each distinct panic in the operator's output that is not ignored and has no ``usual`` signature."""
-    found = []
-    for signature, lines in logged_panics(step.output).items():
-        counted = [line for line in lines if not ignore.matches_line(line.text)]
-        if counted and signature not in usual:
-            found.append(Difference(Rule.CRASH, None, f"the operator panics: {summarize(counted[0].text)}"))
+def panics(steps: Iterable[StepTrace], ignore: Ignore) -> dict[str, Difference]:
+    """Report each distinct panic in the output of some steps that is not ignored, by the signature of its detail."""
+    found: dict[str, Difference] = {}
+    output = [line for step in steps for line in step.output]
+    for line in output:
+        if is_panic(line.text) and not ignore.matches_line(line.text):
+            place = f" in {line.origin}" if line.origin else ""
+            detail = f"the operator panics{place}: {summarize(line.text)}"
+            found.setdefault(signature_of(detail), Difference(Rule.CRASH, None, detail))
     return found

@@ -92,6 +92,8 @@ def severity_of(difference: Difference, comparison: Comparison) -> Severity:
     """Return how serious a difference is."""
     if difference.rule in (Rule.NOT_RESTORED, Rule.RESTARTED):
         return Severity.WARNING
+    if comparison.running_jobs and difference.rule in (Rule.DIFFERENT, Rule.MISSING):
+        return Severity.WARNING  # The operator may let a Job finish with the spec that it has started with.
     if difference.rule is Rule.RECREATED and not difference.is_about(*WITH_DATA):
         return Severity.WARNING
     if difference.rule is Rule.REGENERATED and comparison.step.phase is Phase.DELETION:

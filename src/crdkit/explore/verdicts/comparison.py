@@ -71,6 +71,11 @@ class Comparison:
         """The custom resource that is edited, if the history is an edit."""
         return self.trace.history.sample if isinstance(self.trace.history, Edit) else None
 
+    @property
+    def running_jobs(self) -> frozenset[ObjectKey]:
+        """The Jobs that are kept running, if the history is an edit."""
+        return self.trace.history.running_jobs if isinstance(self.trace.history, Edit) else frozenset()
+
     def without_times(self, value: str | None) -> str | None:
         """Return the value of a field with a placeholder for each time that is not in the past."""
         return value and without_times(value, self.trace.start_time)
@@ -86,6 +91,8 @@ class Comparison:
     def differences(self) -> list[Difference]:
         """All differences of the step, before any exemption."""
         step = self.step
+        if step.failure and step.failure.is_crash:
+            return [failure_difference(step.failure), *self._panics()]
         if step.failure:
             return [failure_difference(step.failure)]
         if step.phase is Phase.SCENARIO and self.sample:
@@ -191,10 +198,7 @@ class Comparison:
         steps: list[StepTrace] = [self.step]
         if self.step.phase is Phase.EDIT:
             steps += self.trace.fresh
-        for step in steps:
-            if found := activity.panics(step, self.reference.ignore, self.reference.panics):
-                return found
-        return []
+        return list(activity.panics(steps, self.reference.ignore).values())
 
     def _restarted_workloads(self) -> Iterator[Difference]:
         """Yield the workloads and bare pods whose running pods have been replaced, with the fields that changed."""

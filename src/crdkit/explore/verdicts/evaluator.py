@@ -149,13 +149,6 @@ class Evaluator:
         if self._reference is not None:
             self.learn_from(trace)
 
-    def discard_traces(self) -> None:
-        """Forget all traces, so that other reference runs can take their place."""
-        self.exploration.traces.clear()
-        self._traces.clear()
-        self._verdicts.clear()
-        self._reference = None
-
     def learn_from(self, trace: Trace) -> None:
         """Take in what a trace shows about the operator in general. Only a long reference must be finished."""
         has_learned = self.reference.note_condition_logs(trace)

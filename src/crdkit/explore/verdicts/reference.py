@@ -12,7 +12,7 @@ from crdkit.explore.traces.fields import Path
 from crdkit.explore.traces.histories import LongReference
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import describe, key_of
-from crdkit.explore.traces.output import logged_errors, logged_panics
+from crdkit.explore.traces.output import logged_errors
 from crdkit.explore.traces.requests import Target, rejections
 from crdkit.explore.traces.trace import StepTrace, Trace
 from crdkit.explore.verdicts import activity, soundness
@@ -46,7 +46,7 @@ class Reference:
         """The kinds whose conditions are a log, as shown by one type of condition that is listed twice."""
         for trace in traces:
             self._note_usual(trace)
-            self.panics.update(logged_panics(line for step in trace.steps for line in step.output))
+            self.panics.update(activity.panics(trace.steps, ignore))
 
     def add_long(self, trace: Trace, history: LongReference) -> None:
         """Take in a reference with a long wait, unless it has ended early."""
@@ -79,16 +79,13 @@ class Reference:
         installed = set(map(self.masks.stable_key, last.snapshot.originals))
         return last.deletions.keys() - lasting - installed
 
-    def unobserved_jobs(self) -> list[ObjectKey]:
-        """Return the operator's Jobs that are gone when their step ends, unless it could be waiting for their end."""
-        requests = [request for trace in self.traces for step in trace.steps for request in step.requests]
-        if any(request.may_show_job_progress for request in requests):
-            return []
-        created = set()
-        for request in requests:
-            if request.key.group_kind == keys.JOB and request.code == 201:
-                created.add(request.key)
-        return [key for key in sorted(self.transient_keys()) if any(keys.fits(job, key) for job in created)]
+    def transient_jobs(self, last_step: int) -> frozenset[ObjectKey]:
+        """Return the Jobs among the `transient_keys` that the operator creates in the steps 1 to ``last_step``."""
+        created: set[ObjectKey] = set()
+        for step in self.traces[0].steps[1 : last_step + 1]:
+            created.update(request.key for request in step.requests if request.code == 201)
+        jobs = [key for key in self.transient_keys() if key.group_kind == keys.JOB]
+        return frozenset(job for job in jobs if any(keys.fits(key, job) for key in created))
 
     def _note_usual(self, trace: Trace) -> None:
         self.note_condition_logs(trace)

@@ -24,7 +24,8 @@ OLD_GENERATION: Final = "<old generation>"
 _WITH_CONTROLLER: Final = (GroupKind("", "Node"), keys.CRD, GroupKind("policy", "PodDisruptionBudget"))
 _TOKEN_VOLUME: Final = re.compile(r"kube-api-access-\w{5}")
 _SEPARATOR: Final = re.compile(r'\\[nt"]|[\s,;&@"]')
-_PEM_CONTENT: Final = re.compile(r"(-----BEGIN [A-Z0-9 ]{1,40}+-----)((?:[^-]|-(?!----))++)(?=-----END)")
+_PEM_CONTENT: Final = re.compile(r"(-----BEGIN [A-Z0-9 ]{1,40}+-----)([0-9A-Za-z+/\\ ]++[=\\nr ]*+)(?=-----END)")
+"""The first line of a PEM block, and its base64 content, which may be indented or have escaped line breaks."""
 _KOPF_PROGRESS: Final = '"success":false,"failure":false'
 _GENERATED_LENGTH: Final = 5
 

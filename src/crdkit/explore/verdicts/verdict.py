@@ -9,9 +9,9 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import Edit, InjectedFault
 from crdkit.explore.traces.ignore import Ignore
-from crdkit.explore.traces.output import logged_panics
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
 from crdkit.explore.verdicts import activity, causes, soundness
 from crdkit.explore.verdicts.causes import Cause, Severity
@@ -107,9 +107,10 @@ def evaluate_reference(trace: Trace, reference: Reference, policy: Policy) -> li
     earlier_panics: set[str] = set()
     has_loop = False
     for position, step in enumerate(trace.steps):
-        if panics := activity.panics(step, policy.ignore, earlier_panics):
-            failures.append((position, panics))
-        earlier_panics.update(logged_panics(step.output))
+        panics = activity.panics([step], policy.ignore)
+        if new := [panic for signature, panic in panics.items() if signature not in earlier_panics]:
+            failures.append((position, new))
+        earlier_panics.update(panics)
         loops = [loop for loop in activity.hot_loop(step) if loop.key and not policy.ignore.matches(loop.key)]
         if loops and step.timed_out and not has_loop:
             failures.append((position, loops))
@@ -138,6 +139,10 @@ def _why_incomplete(trace: Trace) -> str:
         return "the fault never fired"
     if not trace.steps or trace.steps[-1].phase in _PREPARATIONS:
         return "the run ended early"
+    if isinstance(trace.history, Edit) and trace.history.running_jobs:
+        before = trace.steps[trace.history.step].snapshot
+        if not any(keys.fits(key, job) for key in before.compared for job in trace.history.running_jobs):
+            return "no Job could be kept running"
     return ""
 
 

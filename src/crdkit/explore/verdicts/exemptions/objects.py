@@ -9,6 +9,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import Deletion
+from crdkit.explore.traces.output import signature_of
 from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts.differences import Difference, Rule, has_copy
 from crdkit.explore.verdicts.exemptions.context import Context
@@ -24,6 +25,13 @@ _KEPT: Final = (
     GroupKind("cert-manager.io", "CertificateRequest"),
     GroupKind("cert-manager.io", "Issuer"),
 )
+_NEVER_DUE_TO_JOBS: Final = (
+    Rule.CRASH,
+    Rule.WEBHOOK_FAILED,
+    Rule.STEP_FAILED,
+    Rule.STEP_REJECTED,
+    Rule.REJECTED_WRITE,
+)
 _REQUESTED_SIZE: Final = ("spec", "resources", "requests", "storage")
 _CAPACITIES: Final = (("status", "capacity", "storage"), ("spec", "capacity", "storage"))
 
@@ -33,6 +41,11 @@ def is_exit_to_retry(difference: Difference, context: Context) -> bool:
     comparison = context.comparison
     earlier = comparison.trace.steps[: comparison.position]
     return difference.rule is Rule.EXITED and not any(step.phase is Phase.FAULT for step in earlier)
+
+
+def is_known_panic(difference: Difference, context: Context) -> bool:
+    """Return whether a reference has a panic with the same message and origin."""
+    return difference.rule is Rule.CRASH and signature_of(difference.detail) in context.comparison.reference.panics
 
 
 def is_rejected_change(difference: Difference, context: Context) -> bool:
@@ -62,11 +75,21 @@ def is_finished_job(difference: Difference, context: Context) -> bool:
         return False
     if difference.rule not in (Rule.EXTRA, Rule.DIFFERENT):
         return False
-    return all(map(has_finished, comparison.actual.objects.get(difference.key, ())))
+    return all(map(_has_finished, comparison.actual.objects.get(difference.key, ())))
 
 
-def has_finished(job: JsonObject) -> bool:
-    """Return whether a Job has completed or failed."""
+def is_due_to_running_job(difference: Difference, context: Context) -> bool:
+    """Return whether a difference may only last because Jobs are kept running, and is not one in such a Job."""
+    jobs = context.comparison.running_jobs
+    if not jobs or difference.rule in _NEVER_DUE_TO_JOBS:
+        return False
+    if difference.key not in jobs:
+        return True
+    # A Job that is no longer needed is deleted when it finishes.
+    return difference.rule is Rule.EXTRA
+
+
+def _has_finished(job: JsonObject) -> bool:
     return is_true(job["status"], "Complete") or is_true(job["status"], "Failed")
 
 

@@ -22,7 +22,6 @@ from crdkit.explore.verdicts.activity import persistent_errors
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.context import Context
-from crdkit.explore.verdicts.exemptions.objects import has_finished
 from crdkit.explore.verdicts.state import State
 from crdkit.simulation.objects import annotations_of, controller_of, labels_of
 
@@ -139,27 +138,17 @@ def needed_application(context: Context) -> str:
     return ""
 
 
-def awaited_job(context: Context) -> str:
-    """Return a running Job, if the operator has looked at Jobs or pods after a change, but has not written a Job."""
-    comparison = context.comparison
-    if not comparison.is_change or _has(context, *_ALWAYS_COUNTED, Rule.REJECTED_WRITE):
-        return ""
-    requests = comparison.step.requests
-    has_written_job = any(request.is_write and request.key.group_kind == keys.JOB for request in requests)
-    if has_written_job or not any(request.may_show_job_progress for request in requests):
-        return ""
-    for job in comparison.actual.of_kind(keys.JOB):
-        if not has_finished(job):
-            return f"{describe(key_of(job))} is still running"
-    return ""
-
-
 def pending_retry(context: Context) -> str:
-    """Return a kopf handler that a fault has failed, and whose first retry is due only after the recovery timeout."""
+    """Return a kopf handler that has failed after a fault, and whose first retry is due after the recovery timeout."""
     comparison = context.comparison
     step = comparison.step
-    if step.phase is not Phase.FAULT or not step.timed_out or _has(context, *_ALWAYS_COUNTED):
+    if step.phase is not Phase.FAULT or not step.timed_out:
         return ""
+    has_duplicate = any(
+        found.rule is Rule.EXTRA and found.key in comparison.expected.objects for found in context.remaining
+    )
+    if has_duplicate or _has(context, *_ALWAYS_COUNTED, Rule.RECREATED, Rule.REGENERATED):
+        return ""  # A retry would not undo these.
     for key, handler in comparison.actual.unfinished_handlers():
         due = _first_retry_time(annotations_of(comparison.actual.first(key))[handler])
         if due > comparison.trace.start_time + step.ended:
@@ -168,12 +157,12 @@ def pending_retry(context: Context) -> str:
 
 
 def _first_retry_time(progress: str) -> float:
-    """Return the Unix time in kopf's record of a handler that has failed once, or 0 for any other record."""
+    """Return the Unix time in kopf's record of a handler that has failed once, or 0 for any other annotation."""
     try:
         record = json.loads(progress)
         due = datetime.fromisoformat(record["delayed"])
         has_failed_once = record["retries"] == 1
-    except (ValueError, LookupError, TypeError):  # The handler has not been delayed.
+    except (ValueError, LookupError, TypeError):  # Without a time that can be read, the differences count.
         return 0
     if not has_failed_once:
         return 0

@@ -74,6 +74,12 @@ EXEMPTIONS: Final = (
         "The operator does that by itself, for example on a timer.",
     ),
     Exemption(
+        "known-panic",
+        objects.is_known_panic,
+        "The operator recovers from a panic that a reference has too, with the same message and in the same function.",
+        "It is reported once, as a finding of the reference.",
+    ),
+    Exemption(
         "exit-to-retry",
         objects.is_exit_to_retry,
         "The operator exits without a panic in the step with the fault, and is restarted.",
@@ -146,6 +152,13 @@ EXEMPTIONS: Final = (
         "It records work that has been done.",
     ),
     Exemption(
+        "running-job",
+        objects.is_due_to_running_job,
+        "An edit is repeated with Jobs kept running, and another object differs or such a Job is left. Crashes and "
+        "rejected requests still count.",
+        "The operator may be waiting for the Job. The ordinary edit compares the other objects.",
+    ),
+    Exemption(
         "replaced-object",
         objects.is_replaced_object,
         "A change has led to an object being deleted and created again, other than a claim, a volume or a Namespace.",
@@ -210,15 +223,10 @@ OBSTACLES: Final = (
         "Simulated pods run no application.",
     ),
     Obstacle(
-        "awaits-job",
-        obstacles.awaited_job,
-        "After a change, the operator reads Jobs or pods while a Job is running, and does not try to write any Job.",
-        "The operator may be waiting for the end of a Job that is kept running.",
-    ),
-    Obstacle(
         "pending-retry",
         obstacles.pending_retry,
-        "After a fault, a kopf handler has failed once, and its retry is due after the end of the recovery timeout.",
+        "After a fault, a kopf handler has failed once, and its retry is due after the end of the recovery timeout. "
+        "Crashes, duplicates and lost data still count.",
         "The operator has not had a chance to recover. Raise `--recovery-timeout`.",
     ),
     Obstacle(
