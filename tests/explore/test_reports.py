@@ -111,7 +111,7 @@ def test_the_reference_names_the_objects_that_are_gone_before_they_can_be_compar
     deleted = [make("Job", "load"), config("0")]
     source = evaluator_of([trace(ReferenceRun(0), step(lasting, deleted=deleted))])
     description = text.describe_reference(source.reference)
-    assert "since they are gone when their step ends: Job default/load\n    If creating the samples" in description
+    assert "since they are gone when their step ends: Job default/load\n    Edits do reach the Jobs" in description
     assert "are gone" not in text.describe_reference(evaluator(lasting).reference)
 
 

@@ -129,7 +129,8 @@ def test_output_is_cut_into_lines_of_limited_length_and_number(journal: Journal)
 
 
 def test_a_panic_is_kept_with_its_origin_however_much_output_follows(journal: Journal) -> None:
-    journal.add_output(b"INFO start\npanic: nil map\n\ngoroutine 1 [running]:\nmain.scale()\n\t/src/main.go:9 +0x1d\n")
+    journal.add_output(b"INFO start\npanic: nil map\n\ngoroutine 1 [running, locked to thread]:\nmain.sc")
+    journal.add_output(b"ale()\n\t/src/main.go:9 +0x1d\n")
     for _ in range(3):
         journal.add_output(b"INFO reconciling\n" * 15_000)
     assert journal.output[0][1:] == ("panic: nil map", "main.scale")

@@ -47,9 +47,3 @@ def test_histories(entry: str, matches: bool) -> None:
 @pytest.mark.parametrize(("entry", "matches"), [("Log: *license*", True), ("Log: license", False), ("*", False)])
 def test_lines_of_output(entry: str, matches: bool) -> None:
     assert Ignore([entry]).matches_line("ERROR no license") is matches
-
-
-def test_an_entry_for_an_edit_also_covers_it_while_jobs_are_running() -> None:
-    ignore = Ignore(["edits:Kite/a:set:spec.size"])
-    assert ignore.matches_history("edits:Kite/a:set:spec.size:running")
-    assert not ignore.matches_history("edits:Kite/a:set:spec.sizes")

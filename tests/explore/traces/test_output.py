@@ -33,6 +33,12 @@ def test_the_error_at_the_end_of_a_long_console_line_is_part_of_its_signature() 
     assert signature_of(lines[0]) != signature_of(lines[1])
 
 
+def test_a_line_has_the_same_signature_in_another_time_zone() -> None:
+    assert signature_of("2027-01-15T08:00:00Z panic: nil map") == signature_of(
+        "2027-01-15T09:00:00+01:00 panic: nil map"
+    )
+
+
 def test_a_klog_line_has_the_same_signature_on_another_day() -> None:
     today = "E0131 23:59:59.000001       9 panic.go:262] Observed a panic"
     assert signature_of(today) == signature_of("E0201 00:00:01.000002      10 panic.go:262] Observed a panic")

@@ -11,7 +11,7 @@ import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.explore.traces.histories import Deletion, InjectedFault, ReferenceRun, Upgrade
-from crdkit.explore.traces.keys import key_of
+from crdkit.explore.traces.keys import JOB_NAME_LABEL, key_of
 from crdkit.explore.traces.requests import Target
 from crdkit.explore.traces.trace import Failure, Line, Phase, Trace
 from crdkit.explore.verdicts.evaluator import Evaluator
@@ -290,6 +290,8 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: while_running([JOB], [JOB], []),
         lambda: while_running([JOB], [JOB], [JOB], output=[Line(1, "panic: nil map")]),
         lambda: while_running([JOB], [JOB, secret()], [JOB], requests=[request("create", secret(), 422)]),
+        lambda: while_running(*[[JOB, claim("1Gi")]] * 3, deleted=[claim("1Gi")]),
+        lambda: while_running([JOB], [JOB], [JOB, make("Pod", metadata={"labels": {JOB_NAME_LABEL: "a"}})]),
         lambda: edited([JOB, config("1")], [JOB, config("2")], [JOB, config("1")]),
     ),
     "replaced-object": (
@@ -436,6 +438,26 @@ def test_a_running_job_that_misses_an_edit_is_a_bug_only_if_a_write_is_rejected(
     requests = [request("update", JOB, code)]
     source, evaluated = while_running([JOB], [job("2", is_complete=False)], [JOB], requests=requests)
     assert source.evaluate(evaluated).failure.severity == severity
+
+
+def test_a_job_may_be_replaced_after_a_rejected_update() -> None:
+    new = job("2", is_complete=False)
+    requests = [request("patch", JOB, 422), request("delete", JOB), request("create", JOB, 201)]
+    assert evaluate(while_running([JOB], [new], [new], requests=requests, deleted=[JOB])) == (
+        {"replaced-object", ""},
+        False,
+    )
+
+
+@pytest.mark.parametrize(("image", "has_failed"), [("2", False), ("3", True)])
+def test_an_old_job_with_a_random_name_may_run_beside_the_right_one(image: str, has_failed: bool) -> None:
+    def generated(suffix: str, image: str) -> JsonObject:
+        return make("Job", f"a-{suffix * 5}", {"generateName": "a-"}, spec={"image": image})
+
+    old = generated("b", "1")
+    source, evaluated = while_running([old], [generated("c", "2")], [old, generated("d", image)])
+    evaluated.history = replace(evaluated.history, running_jobs=frozenset([key_of(make("Job", "a-*"))]))
+    assert evaluate((source, evaluated))[1] == has_failed
 
 
 def test_an_edit_does_not_pass_if_the_job_that_should_be_running_is_gone() -> None:

@@ -18,7 +18,7 @@ _NOT_RESTORED: Final = (keys.CLAIM, keys.JOB, keys.REVISION)
 
 
 class Plan(NamedTuple):
-    """The histories to try. If they include all edits, ``unedited`` has the fields without one, by kind."""
+    """The histories to try, and the fields without an edit by kind, unless ``--only`` has left out edits."""
 
     histories: list[PlannedHistory]
     unedited: dict[str, list[str]]

@@ -54,7 +54,7 @@ def describe_reference(reference: Reference) -> str:
         lines.append(f"  Not compared, since they are gone when their step ends: {abbreviate(_described(transient))}")
         if any(key.group_kind == JOB for key in transient):
             lines.append(
-                "    If creating the samples starts such a Job, each edit is also tried with that Job kept running."
+                "    Edits do reach the Jobs that the samples start: each is tried again with those kept running."
             )
     errors = logged_errors(line for step in trace.steps for line in step.output).values()
     if errors:

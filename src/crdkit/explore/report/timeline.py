@@ -18,7 +18,11 @@ _LAST_WRITES: Final = 8
 
 def notable(requests: Iterable[Request]) -> list[Request]:
     """Return the requests that changed something, were rejected or met a fault, without immediate repeats."""
-    shown = (request for request in requests if request.changed or request.fault or request.is_rejected)
+    shown = []
+    for request in requests:
+        is_repeated_create = request.target.verb == "create" and request.code == 409
+        if request.changed or request.fault or request.is_rejected or is_repeated_create:
+            shown.append(request)
     return [next(same) for _, same in groupby(shown, lambda request: (request.target, request.code, request.fault))]
 
 

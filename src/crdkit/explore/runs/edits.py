@@ -19,7 +19,7 @@ from crdkit.explore.runs.recorder import Recorder
 from crdkit.explore.runs.run import Run
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import Edit
-from crdkit.explore.traces.keys import MAX_GENERATED_PREFIX
+from crdkit.explore.traces.keys import JOB_NAME_LABEL, MAX_GENERATED_PREFIX
 from crdkit.explore.traces.output import is_panic
 from crdkit.explore.traces.trace import Line, Phase
 from crdkit.testing import Rejected
@@ -122,7 +122,7 @@ class EditBatch:
         self._start_times: dict[Run, float] = {}
         """When each operator was ready, in seconds since the start of its run."""
         self._webhook_output: set[Line] = set()
-        """What the operator has printed while a webhook has failed on an edit, which accounts for a panic in it."""
+        """The output from around each failure of a webhook. A panic in it belongs to the edit that was rejected."""
 
     def perform(self) -> None:
         """Try the edits, and deliver the trace of each. Raises `Inseparable`, or `ExploreError` before any edit."""
@@ -194,8 +194,10 @@ class EditBatch:
 
     def _advance(self, attempt: _EditAttempt) -> None:
         step = attempt.recorder.steps[-1]
-        if self._in_copies and step.phase is Phase.SCENARIO and step.timed_out:
-            raise Inseparable(1)  # The samples do not work in another namespace.
+        if self._in_copies and step.phase is Phase.SCENARIO:
+            lacks_job = step.index == self._last_step and attempt.edit.lacks_running_job(step.snapshot.compared)
+            if step.timed_out or lacks_job:
+                raise Inseparable(1)  # In another namespace, the samples do not work or their Jobs have other names.
         try:
             if not attempt.advance():
                 self._finish(attempt)
@@ -240,4 +242,4 @@ def _rule_to_keep_running(job: ObjectKey) -> JsonObject:
     """Return a simulation rule for the pods of a Job in any namespace. A random name of the Job ends in ``*``."""
     if job.name.endswith("*"):
         return {"behavior": "running", "pod": job.name[:-1][:MAX_GENERATED_PREFIX] + "*"}
-    return {"behavior": "running", "labels": {"batch.kubernetes.io/job-name": job.name}}
+    return {"behavior": "running", "labels": {JOB_NAME_LABEL: job.name}}

@@ -107,13 +107,20 @@ class Journal:
         """Take in what the operator has printed."""
         *lines, rest = (self._partial_line + data).split(b"\n")
         self._partial_line = rest[:_MAX_PARTIAL_BYTES]
+        if not lines:
+            return
         seconds = self.seconds
-        texts = [line.decode(errors="replace") for line in lines]
-        for index, text in enumerate(texts):
-            origin = panic_origin(texts[index : index + _MAX_STACK_LINES]) if is_panic(text) else ""
-            self.output.append(Line(seconds, text[:_MAX_LINE_LENGTH], origin))
-        if texts:
-            self.output = last_lines(self.output, _MAX_LINES)
+        # The stack trace of a recent panic may continue in the new lines.
+        recent = self.output[-_MAX_STACK_LINES:]
+        del self.output[-_MAX_STACK_LINES:]
+        pending = recent + [Line(seconds, line.decode(errors="replace")) for line in lines]
+        for index, line in enumerate(pending):
+            origin = line.origin
+            is_shortened = len(line.text) == _MAX_LINE_LENGTH
+            if is_panic(line.text) and not is_shortened:
+                origin = panic_origin([later.text for later in pending[index : index + _MAX_STACK_LINES]])
+            self.output.append(Line(line.seconds, line.text[:_MAX_LINE_LENGTH], origin))
+        self.output = last_lines(self.output, _MAX_LINES)
 
     def snapshot(self, namespace: str = "") -> Snapshot:
         """Return the objects that have been written in a namespace, or by default in the whole cluster."""

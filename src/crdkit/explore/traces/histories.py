@@ -6,12 +6,13 @@ cause.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import ClassVar, Final
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces.keys import describe, place_of
+from crdkit.explore.traces.keys import describe, fits, place_of
 from crdkit.explore.traces.requests import Target
 
 CHECKS: Final = ("reference", "upgrade", "edits", "drift", "faults")
@@ -79,6 +80,11 @@ class Edit:
     def topic(self) -> object:
         """The sample, and the last part of the field's path."""
         return self.sample, self.field_name.rpartition(".")[2]
+
+    def lacks_running_job(self, existing: Iterable[ObjectKey]) -> bool:
+        """Return whether the edit needs a running Job, although none of its Jobs is among some objects."""
+        has_job = any(fits(key, job) for key in existing for job in self.running_jobs)
+        return bool(self.running_jobs) and not has_job
 
     def __str__(self) -> str:
         moment = " while its Jobs are running" if self.running_jobs else ""

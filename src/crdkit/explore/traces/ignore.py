@@ -47,10 +47,9 @@ class Ignore:
         return self._matches_any(_LOG_PREFIX + line, patterns)
 
     def matches_history(self, history_id: str) -> bool:
-        """Return whether an entry matches the ID of a history, or its beginning up to a colon."""
+        """Return whether the history with an ID is ignored."""
         patterns = [pattern for pattern in self._patterns if ":" in pattern.partition(": ")[0]]
-        parts = history_id.split(":")
-        return any(self._matches_any(":".join(parts[:length]), patterns) for length in range(1, len(parts) + 1))
+        return self._matches_any(history_id, patterns)
 
     def _matches_any(self, text: str, patterns: Sequence[str]) -> bool:
         matching = {pattern for pattern in patterns if fnmatchcase(text, pattern)}

@@ -20,6 +20,7 @@ SERVICE: Final = GroupKind("", "Service")
 STATEFUL_SET: Final = GroupKind("apps", "StatefulSet")
 VOLUME: Final = GroupKind("", "PersistentVolume")
 WORKLOAD_GROUPS: Final = ("apps", "batch")
+JOB_NAME_LABEL: Final = "batch.kubernetes.io/job-name"
 MAX_GENERATED_PREFIX: Final = 58
 """How many characters of a generateName the server uses."""
 _EVENTS: Final = (GroupKind("", "Event"), GroupKind("events.k8s.io", "Event"))

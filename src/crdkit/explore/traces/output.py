@@ -17,6 +17,7 @@ _PANICS: Final = ("Observed a panic", "panic: ", "panic serving")
 """How Go's runtime, net/http and controller-runtime report a panic."""
 _VARYING: Final = re.compile(r"\b(?:[a-f]*+|[EFIW])\d\w*+")
 """A number, a hexadecimal ID, or the level and the date with which klog begins a line."""
+_WORD: Final = re.compile(r"\w++")
 _UUID: Final = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 _JSON_FIELD: Final = re.compile(r'"(level|msg|message|controller|error|err|panic)":\s?("(?>[^"\\]|\\.){0,2000}+")')
 _MAX_SUMMARY_LENGTH: Final = 400
@@ -41,8 +42,8 @@ def summarize(text: str) -> str:
 
 
 def signature_of(text: str) -> str:
-    """Return what the lines that one statement logs have in common: their summary without numbers and IDs."""
-    return " ".join(_VARYING.sub("", _UUID.sub("", summarize(text))).split())
+    """Return what the lines that one statement logs have in common: their words, without numbers and IDs."""
+    return " ".join(_WORD.findall(_VARYING.sub("", _UUID.sub("", summarize(text)))))
 
 
 def logged_errors(lines: Iterable[Line]) -> dict[str, list[Line]]:
@@ -60,8 +61,8 @@ def panic_origin(texts: Sequence[str]) -> str:
     The trace can also be part of the first line, with escaped line breaks.
     """
     own = [texts[0], *takewhile(lambda text: not is_panic(text), texts[1:])]
-    _, _, stack = "\n".join(own).replace("\\n", "\n").partition(" [running]:\n")
-    lines = stack.split("\n")
+    _, _, stack = "\n".join(own).replace("\\n", "\n").partition(" [running")
+    lines = stack.split("\n")[1:]
     functions: list[str] = []
     for call, place in zip(lines[::2], lines[1::2], strict=False):
         if not call.endswith(")") or ".go:" not in place:
@@ -75,7 +76,7 @@ def panic_origin(texts: Sequence[str]) -> str:
 
 
 def last_lines(lines: list[Line], limit: int) -> list[Line]:
-    """Return the last ``limit`` lines of some output, after the last of the earlier lines that report a panic."""
+    """Return the last ``limit`` lines of some output. Earlier lines that report a panic are kept too, up to 100."""
     panics = [line for line in lines[:-limit] if is_panic(line.text)]
     return panics[-_MAX_EARLIER_PANICS:] + lines[-limit:]
 

@@ -92,7 +92,7 @@ def severity_of(difference: Difference, comparison: Comparison) -> Severity:
     """Return how serious a difference is."""
     if difference.rule in (Rule.NOT_RESTORED, Rule.RESTARTED):
         return Severity.WARNING
-    if comparison.running_jobs and difference.rule in (Rule.DIFFERENT, Rule.MISSING):
+    if difference.key in comparison.running_jobs and difference.rule in (Rule.DIFFERENT, Rule.MISSING):
         return Severity.WARNING  # The operator may let a Job finish with the spec that it has started with.
     if difference.rule is Rule.RECREATED and not difference.is_about(*WITH_DATA):
         return Severity.WARNING
@@ -111,7 +111,7 @@ def title_of(difference: Difference, comparison: Comparison) -> str:
             title = "{subject} does not follow the edit in {field}"
             if comparison.step.phase is Phase.UNDO:
                 title = "{subject} keeps the edit in {field} after it is undone"
-    elif difference.rule is Rule.EXTRA and difference.key in comparison.expected.objects:
+    elif difference.rule is Rule.EXTRA and difference.key in comparison.expected.keys:
         count_before = len(comparison.previous.objects.get(difference.key, ()))
         if len(comparison.actual.objects[difference.key]) > count_before:
             title = "{subject} is created twice"

@@ -184,6 +184,8 @@ class Comparison:
     def _rejected_writes(self, found: list[Difference]) -> list[Difference]:
         """Return the writes that are rejected repeatedly, or while their object is wrong."""
         wrong = {difference.key for difference in found if not difference.is_in_status}
+        # An operator may try an update first, and replace the object if that is rejected.
+        wrong -= {difference.key for difference in found if difference.rule is Rule.RECREATED}
         rejected = []
         for request, seconds in rejections(self.step.requests).items():
             key = request.key._replace(name=self.actual.masks.stable_name(request.key.name))

@@ -9,7 +9,6 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces import keys
 from crdkit.explore.traces.histories import Edit, InjectedFault
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
@@ -139,10 +138,9 @@ def _why_incomplete(trace: Trace) -> str:
         return "the fault never fired"
     if not trace.steps or trace.steps[-1].phase in _PREPARATIONS:
         return "the run ended early"
-    if isinstance(trace.history, Edit) and trace.history.running_jobs:
-        before = trace.steps[trace.history.step].snapshot
-        if not any(keys.fits(key, job) for key in before.compared for job in trace.history.running_jobs):
-            return "no Job could be kept running"
+    history = trace.history
+    if isinstance(history, Edit) and history.lacks_running_job(trace.steps[history.step].snapshot.compared):
+        return "no Job could be kept running"
     return ""
 
 

@@ -13,7 +13,7 @@ from crdkit.explore.traces.output import signature_of
 from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts.differences import Difference, Rule, has_copy
 from crdkit.explore.verdicts.exemptions.context import Context
-from crdkit.simulation.objects import is_true
+from crdkit.simulation.objects import is_true, labels_of
 
 WITH_DATA: Final = (keys.CLAIM, keys.VOLUME, keys.NAMESPACE)
 """The kinds whose deletion loses data. That of a Secret shows in its values."""
@@ -31,6 +31,8 @@ _NEVER_DUE_TO_JOBS: Final = (
     Rule.STEP_FAILED,
     Rule.STEP_REJECTED,
     Rule.REJECTED_WRITE,
+    Rule.RECREATED,
+    Rule.REGENERATED,
 )
 _REQUESTED_SIZE: Final = ("spec", "resources", "requests", "storage")
 _CAPACITIES: Final = (("status", "capacity", "storage"), ("spec", "capacity", "storage"))
@@ -79,14 +81,24 @@ def is_finished_job(difference: Difference, context: Context) -> bool:
 
 
 def is_due_to_running_job(difference: Difference, context: Context) -> bool:
-    """Return whether a difference may only last because Jobs are kept running, and is not one in such a Job."""
-    jobs = context.comparison.running_jobs
-    if not jobs or difference.rule in _NEVER_DUE_TO_JOBS:
+    """Return whether a difference could go away once the Jobs that are kept running have finished."""
+    comparison = context.comparison
+    if not comparison.running_jobs or difference.rule in _NEVER_DUE_TO_JOBS:
         return False
-    if difference.key not in jobs:
+    if difference.key is None:
         return True
-    # A Job that is no longer needed is deleted when it finishes.
-    return difference.rule is Rule.EXTRA
+    if difference.key not in comparison.running_jobs:
+        return not _is_orphaned_pod(difference, context)
+    if difference.rule is Rule.DIFFERENT:  # With random names, the old Job may be running beside the right one.
+        return any(job.get(difference.path) == difference.expected for job in comparison.actual.fields(difference.key))
+    return difference.rule is Rule.EXTRA  # The Job is deleted when it finishes.
+
+
+def _is_orphaned_pod(difference: Difference, context: Context) -> bool:
+    """Return whether a difference is about a pod that has stayed after the deletion of its Job."""
+    if difference.rule is not Rule.EXTRA or not difference.is_about(keys.POD):
+        return False
+    return keys.JOB_NAME_LABEL in labels_of(context.comparison.actual.first(difference.key))
 
 
 def _has_finished(job: JsonObject) -> bool:

@@ -154,9 +154,9 @@ EXEMPTIONS: Final = (
     Exemption(
         "running-job",
         objects.is_due_to_running_job,
-        "An edit is repeated with Jobs kept running, and another object differs or such a Job is left. Crashes and "
-        "rejected requests still count.",
-        "The operator may be waiting for the Job. The ordinary edit compares the other objects.",
+        "In an edit with a Job kept running, that Job is no longer needed, or some other object differs. Crashes, "
+        "rejected requests, lost data and orphaned pods still count.",
+        "The Job is deleted when it finishes, and the operator may be waiting for that.",
     ),
     Exemption(
         "replaced-object",
