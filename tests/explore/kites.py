@@ -74,7 +74,23 @@ _BINDING = {
     "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"},
     "subjects": [{"kind": "ServiceAccount", "name": "default", "namespace": "default"}],
 }
+_POLICY = """\
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: kites}
+spec:
+  matchConstraints:
+    resourceRules: [{apiGroups: [example.com], apiVersions: [v1], resources: [kites], operations: [UPDATE]}]
+  validations: [{expression: "EXPRESSION"}]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: kites}
+spec: {policyName: kites, validationActions: [Deny]}
+"""
 FILES = {
+    "immutable.yaml": _POLICY.replace("EXPRESSION", "object.spec == oldObject.spec"),
+    "no-updates.yaml": _POLICY.replace("EXPRESSION", "false"),
     "crd.yaml": CRD,
     "kite.yaml": "{apiVersion: example.com/v1, kind: Kite, metadata: {name: a}, spec: {lines: 1, color: red}}",
     "scenario.yaml": "{setup: [crd.yaml], steps: [apply: kite.yaml]}",
@@ -140,6 +156,15 @@ CASES = {
         ["bug: The server rejects the operator's write to Job default/a"],
         "edits: 1 failed, 1 passed",
     ),
+    "immutable": Case(
+        "",
+        LINES,
+        [],
+        "edits: 1 passed (1 passed because the change was rejected)",
+        ["crd.yaml", "immutable.yaml", "kite.yaml"],
+    ),
+    # The rejection has nothing to do with the edit, so it proves nothing.
+    "no-updates": Case("", LINES, [], "edits: 1 inconclusive", ["crd.yaml", "no-updates.yaml", "kite.yaml"]),
     "crashes": Case(
         "crashes", f"{LINES} edits:Kite/a:set:spec.color", ["bug: The operator crashes"], "edits: 1 failed, 1 passed"
     ),

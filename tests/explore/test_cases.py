@@ -38,7 +38,9 @@ def test_recorded_traces(name: str) -> None:
 @pytest.mark.slow
 @pytest.mark.timeout(300)
 @pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans")
-@pytest.mark.parametrize("name", ["correct", "job", "crashes", "leaks", "cache", "rewind", "upgrade-crd", "in-pod"])
+@pytest.mark.parametrize(
+    "name", ["correct", "job", "no-updates", "crashes", "leaks", "cache", "rewind", "upgrade-crd", "in-pod"]
+)
 def test_new_runs(name: str, tmp_path: Path) -> None:
     if name == "in-pod":
         require_user_namespaces()

@@ -9,6 +9,7 @@ from __future__ import annotations
 import time
 import zlib
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
@@ -78,9 +79,25 @@ class _EditAttempt(Attempt):
             self._apply(run, [self.edit.edited])
         else:
             self.recorder.begin("undoing the edit", Phase.UNDO, step.index)
-            steps = run.setup.scenario.steps[: step.index + 1]
-            self._apply(run, [obj for step in steps for obj in step.applied if self._is_sample(obj)])
+            self._apply_original()
         return True
+
+    def why_untested(self) -> str:
+        """Return why a rejection of the edit says nothing about it, or "" if the unchanged sample is accepted.
+
+        As with ``kubectl apply``, a list replaces the stored one, and so loses what a webhook has added on create.
+        """
+        try:
+            self._apply_original()
+        except Rejected as error:
+            advice = "If a webhook completes it on create, set those fields in the sample"
+            return f"the server also rejects the unchanged sample. {advice}: {error}"
+        return ""
+
+    def _apply_original(self) -> None:
+        run = self.recorder.run
+        steps = run.setup.scenario.steps[: self.edit.step + 1]
+        self._apply(run, [obj for step in steps for obj in step.applied if self._is_sample(obj)])
 
     def _is_sample(self, obj: JsonObject) -> bool:
         metadata = obj["metadata"]
@@ -231,11 +248,12 @@ class EditBatch:
             recorder.run.poll(_LOG_DELAY_SECONDS)
             self._webhook_output.update(line for line in journal.output if line.seconds > since)
         recorder.fail(failure)
-        self._finish(attempt)
+        is_rejected_edit = 400 <= failure.code < 500 and recorder.steps[-1].phase is Phase.EDIT
+        self._finish(attempt, attempt.why_untested() if is_rejected_edit else "")
 
-    def _finish(self, attempt: _EditAttempt) -> None:
+    def _finish(self, attempt: _EditAttempt, error: str = "") -> None:
         self._open.remove(attempt)
-        self._supervisor.deliver(attempt.trace())
+        self._supervisor.deliver(replace(attempt.trace(), error=error))
 
 
 def _rule_to_keep_running(job: ObjectKey) -> JsonObject:
