@@ -292,6 +292,14 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: while_running([JOB], [JOB, secret()], [JOB], requests=[request("create", secret(), 422)]),
         lambda: while_running(*[[JOB, claim("1Gi")]] * 3, deleted=[claim("1Gi")]),
         lambda: while_running([JOB], [JOB], [JOB, make("Pod", metadata={"labels": {JOB_NAME_LABEL: "a"}})]),
+        lambda: while_running([JOB, claim("1Gi")], [JOB, claim("1Gi")], [JOB]),
+        lambda: while_running(
+            [JOB, config("1")],
+            [JOB, config("2")],
+            [JOB, config("1")],
+            deleted=[config("1")],
+            requests=[request("patch", config("2"), 422)],
+        ),
         lambda: edited([JOB, config("1")], [JOB, config("2")], [JOB, config("1")]),
     ),
     "replaced-object": (
@@ -458,6 +466,24 @@ def test_an_old_job_with_a_random_name_may_run_beside_the_right_one(image: str, 
     source, evaluated = while_running([old], [generated("c", "2")], [old, generated("d", image)])
     evaluated.history = replace(evaluated.history, running_jobs=frozenset([key_of(make("Job", "a-*"))]))
     assert evaluate((source, evaluated))[1] == has_failed
+
+
+def test_a_right_job_does_not_cover_a_stale_one_with_the_same_generated_name() -> None:
+    def shards(*images: str) -> Objects:
+        return [
+            make("Job", f"a-bbbb{number}", {"generateName": "a-"}, spec={"image": image})
+            for number, image in enumerate(images)
+        ]
+
+    source, evaluated = while_running(shards("1", "1"), shards("2", "2"), shards("2", "1"))
+    evaluated.history = replace(evaluated.history, running_jobs=frozenset([key_of(make("Job", "a-*"))]))
+    assert source.evaluate(evaluated).failure.severity == "warning"
+
+
+def test_a_claim_may_be_replaced_with_the_job_that_owns_it() -> None:
+    scratch = make("PersistentVolumeClaim", metadata={"ownerReferences": [{"kind": "Job", "name": "a"}]})
+    names, has_failed = evaluate(while_running(*[[JOB, scratch]] * 3, deleted=[JOB, scratch]))
+    assert ("running-job" in names, has_failed) == (True, False)
 
 
 def test_an_edit_does_not_pass_if_the_job_that_should_be_running_is_gone() -> None:

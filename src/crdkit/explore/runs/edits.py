@@ -21,7 +21,7 @@ from crdkit.explore.runs.run import Run
 from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import Edit
 from crdkit.explore.traces.keys import JOB_NAME_LABEL, MAX_GENERATED_PREFIX
-from crdkit.explore.traces.output import is_panic
+from crdkit.explore.traces.output import is_panic, is_webhook_failure
 from crdkit.explore.traces.trace import Line, Phase
 from crdkit.testing import Rejected
 
@@ -248,7 +248,8 @@ class EditBatch:
             recorder.run.poll(_LOG_DELAY_SECONDS)
             self._webhook_output.update(line for line in journal.output if line.seconds > since)
         recorder.fail(failure)
-        is_rejected_edit = 400 <= failure.code < 500 and recorder.steps[-1].phase is Phase.EDIT
+        is_rejected = isinstance(error, Rejected) and not is_webhook_failure(failure)
+        is_rejected_edit = is_rejected and recorder.steps[-1].phase is Phase.EDIT
         self._finish(attempt, attempt.why_untested() if is_rejected_edit else "")
 
     def _finish(self, attempt: _EditAttempt, error: str = "") -> None:

@@ -8,13 +8,14 @@ from collections.abc import Iterable, Sequence
 from itertools import takewhile
 from typing import Final
 
-from crdkit.explore.traces.trace import Line
+from crdkit.explore.traces.trace import Failure, Line
 
 _ERROR_LEVEL: Final = re.compile(r'\bERROR\b|^E\d{4} |level"?[=:] ?"?error')
 _CONFLICTS: Final = ("the object has been modified", "already exists")
 """How the API server reports the conflicts that every operator retries."""
 _PANICS: Final = ("Observed a panic", "panic: ", "panic serving")
 """How Go's runtime, net/http and controller-runtime report a panic."""
+_UNREACHABLE_WEBHOOK: Final = "failed calling webhook"
 _VARYING: Final = re.compile(r"\b(?:[a-f]*+|[EFIW])\d\w*+")
 """A number, a hexadecimal ID, or the level and the date with which klog begins a line."""
 _WORD: Final = re.compile(r"\w++")
@@ -27,6 +28,12 @@ _MAX_EARLIER_PANICS: Final = 100
 def is_panic(text: str) -> bool:
     """Return whether a line of output, or the response of a webhook, reports a Go panic."""
     return any(marker in text for marker in _PANICS)
+
+
+def is_webhook_failure(failure: Failure) -> bool:
+    """Return whether a step has failed because a webhook has crashed or cannot be reached."""
+    # kopf's webhooks reject with 500 by default, so the code alone does not show that a webhook is broken.
+    return failure.code >= 500 and (_UNREACHABLE_WEBHOOK in failure.message or is_panic(failure.message))
 
 
 def summarize(text: str) -> str:

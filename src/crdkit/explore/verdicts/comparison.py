@@ -11,7 +11,7 @@ from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import format_path, without_times
 from crdkit.explore.traces.histories import Deletion, Edit
-from crdkit.explore.traces.output import is_panic
+from crdkit.explore.traces.output import is_webhook_failure
 from crdkit.explore.traces.requests import REPEATS, rejections
 from crdkit.explore.traces.trace import Failure, Phase, Snapshot, StepTrace, Trace
 from crdkit.explore.verdicts import activity, differences
@@ -21,7 +21,6 @@ from crdkit.explore.verdicts.state import Masks, State
 from crdkit.simulation.objects import controller_of, uid_of
 
 _SIGNS_OF_NO_CREATE: Final = (Rule.MISSING, Rule.NOT_READY)
-_UNREACHABLE_WEBHOOK: Final = "failed calling webhook"
 
 
 class TraceStates:
@@ -183,9 +182,8 @@ class Comparison:
 
     def _rejected_writes(self, found: list[Difference]) -> list[Difference]:
         """Return the writes that are rejected repeatedly, or while their object is wrong."""
-        wrong = {difference.key for difference in found if not difference.is_in_status}
         # An operator may try an update first, and replace the object if that is rejected.
-        wrong -= {difference.key for difference in found if difference.rule is Rule.RECREATED}
+        wrong = {other.key for other in found if not other.is_in_status and other.rule is not Rule.RECREATED}
         rejected = []
         for request, seconds in rejections(self.step.requests).items():
             key = request.key._replace(name=self.actual.masks.stable_name(request.key.name))
@@ -224,8 +222,7 @@ def failure_difference(failure: Failure) -> Difference:
     """Return the difference that a step has if it could not be completed."""
     if failure.is_crash:
         return Difference(Rule.CRASH, None, failure.message)
-    # kopf's webhooks reject with 500 by default, so the code alone does not show that a webhook is broken.
-    if failure.code >= 500 and (_UNREACHABLE_WEBHOOK in failure.message or is_panic(failure.message)):
+    if is_webhook_failure(failure):
         return Difference(Rule.WEBHOOK_FAILED, None, failure.message)
     if failure.code:
         return Difference(Rule.STEP_REJECTED, None, failure.message)

@@ -31,8 +31,6 @@ _NEVER_DUE_TO_JOBS: Final = (
     Rule.STEP_FAILED,
     Rule.STEP_REJECTED,
     Rule.REJECTED_WRITE,
-    Rule.RECREATED,
-    Rule.REGENERATED,
 )
 _REQUESTED_SIZE: Final = ("spec", "resources", "requests", "storage")
 _CAPACITIES: Final = (("status", "capacity", "storage"), ("spec", "capacity", "storage"))
@@ -83,15 +81,29 @@ def is_finished_job(difference: Difference, context: Context) -> bool:
 def is_due_to_running_job(difference: Difference, context: Context) -> bool:
     """Return whether a difference could go away once the Jobs that are kept running have finished."""
     comparison = context.comparison
+    key = difference.key
     if not comparison.running_jobs or difference.rule in _NEVER_DUE_TO_JOBS:
         return False
-    if difference.key is None:
+    if key is None:
         return True
-    if difference.key not in comparison.running_jobs:
-        return not _is_orphaned_pod(difference, context)
+    if key not in comparison.running_jobs:
+        return not (_is_lost(difference, context) or _is_orphaned_pod(difference, context))
     if difference.rule is Rule.DIFFERENT:  # With random names, the old Job may be running beside the right one.
-        return any(job.get(difference.path) == difference.expected for job in comparison.actual.fields(difference.key))
+        jobs = comparison.actual.fields(key)
+        has_old_job = len(jobs) > len(comparison.expected.fields(key))
+        return has_old_job and any(job.get(difference.path) == difference.expected for job in jobs)
     return difference.rule is Rule.EXTRA  # The Job is deleted when it finishes.
+
+
+def _is_lost(difference: Difference, context: Context) -> bool:
+    """Return whether a step has replaced an object or a value, or deleted wanted data, that would outlive the Jobs."""
+    comparison = context.comparison
+    before = comparison.previous.first(difference.key)
+    if not before or any(owner["kind"] == "Job" for owner in before["metadata"].get("ownerReferences", ())):
+        return False
+    if difference.rule in (Rule.MISSING, Rule.TERMINATING):
+        return difference.is_about(*WITH_DATA) and difference.key in comparison.expected.objects
+    return difference.rule in (Rule.RECREATED, Rule.REGENERATED)
 
 
 def _is_orphaned_pod(difference: Difference, context: Context) -> bool:
