@@ -480,10 +480,27 @@ def test_a_right_job_does_not_cover_a_stale_one_with_the_same_generated_name() -
     assert source.evaluate(evaluated).failure.severity == "warning"
 
 
-def test_a_claim_may_be_replaced_with_the_job_that_owns_it() -> None:
-    scratch = make("PersistentVolumeClaim", metadata={"ownerReferences": [{"kind": "Job", "name": "a"}]})
-    names, has_failed = evaluate(while_running(*[[JOB, scratch]] * 3, deleted=[JOB, scratch]))
-    assert ("running-job" in names, has_failed) == (True, False)
+@pytest.mark.parametrize(("owner", "has_failed"), [("deleted-job", False), (JOB["metadata"]["uid"], True)])
+def test_a_claim_may_be_replaced_only_with_the_job_that_owns_it(owner: str, has_failed: bool) -> None:
+    scratch = make("PersistentVolumeClaim", metadata={"ownerReferences": [{"kind": "Job", "uid": owner}]})
+    assert evaluate(while_running(*[[JOB, scratch]] * 3, deleted=[scratch]))[1] == has_failed
+
+
+def test_a_claim_that_a_running_job_keeps_terminating_is_not_lost_by_the_undo() -> None:
+    held = make("PersistentVolumeClaim", metadata={"deletionTimestamp": "2027-01-15T08:00:00Z"})
+    case = while_running([JOB, make("PersistentVolumeClaim")], [JOB], [JOB, held], undone=[kite(), JOB, held])
+    assert not evaluate(case)[1]
+
+
+def test_a_further_claim_may_wait_for_a_running_job() -> None:
+    first, second = (make("PersistentVolumeClaim", f"a-{letter * 5}", {"generateName": "a-"}) for letter in "bc")
+    assert not evaluate(while_running([JOB, first], [JOB, first, second], [JOB, first]))[1]
+
+
+def test_a_timestamp_in_a_replaced_object_does_not_revive_the_rejected_update() -> None:
+    before, fresh, after = ([config(f"2027-01-15T08:00:0{second}Z")] for second in range(3))
+    requests = [request("patch", after[0], 422), request("delete", after[0]), request("create", after[0], 201)]
+    assert not evaluate(edited(before, fresh, after, requests=requests, deleted=before))[1]
 
 
 def test_an_edit_does_not_pass_if_the_job_that_should_be_running_is_gone() -> None:

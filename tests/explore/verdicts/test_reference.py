@@ -1,4 +1,4 @@
-"""What the reference runs show about an operator."""
+"""The Jobs that the reference runs create and that do not last."""
 
 from __future__ import annotations
 

@@ -13,7 +13,7 @@ from crdkit.explore.traces.output import signature_of
 from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts.differences import Difference, Rule, has_copy
 from crdkit.explore.verdicts.exemptions.context import Context
-from crdkit.simulation.objects import is_true, labels_of
+from crdkit.simulation.objects import is_deleted, is_true, labels_of, uid_of
 
 WITH_DATA: Final = (keys.CLAIM, keys.VOLUME, keys.NAMESPACE)
 """The kinds whose deletion loses data. That of a Secret shows in its values."""
@@ -98,12 +98,19 @@ def is_due_to_running_job(difference: Difference, context: Context) -> bool:
 def _is_lost(difference: Difference, context: Context) -> bool:
     """Return whether a step has replaced an object or a value, or deleted wanted data, that would outlive the Jobs."""
     comparison = context.comparison
-    before = comparison.previous.first(difference.key)
-    if not before or any(owner["kind"] == "Job" for owner in before["metadata"].get("ownerReferences", ())):
-        return False
+    remaining = {uid_of(obj) for obj in comparison.actual.snapshot.objects if not is_deleted(obj)}
+    before = comparison.previous.objects.get(difference.key, []) if difference.key else []
+    lasting = [obj for obj in before if not is_deleted(obj) and not _is_collected_with_jobs(obj, remaining)]
     if difference.rule in (Rule.MISSING, Rule.TERMINATING):
-        return difference.is_about(*WITH_DATA) and difference.key in comparison.expected.objects
-    return difference.rule in (Rule.RECREATED, Rule.REGENERATED)
+        is_wanted_data = difference.is_about(*WITH_DATA) and difference.key in comparison.expected.objects
+        return is_wanted_data and any(uid_of(obj) not in remaining for obj in lasting)
+    return bool(lasting) and difference.rule in (Rule.RECREATED, Rule.REGENERATED)
+
+
+def _is_collected_with_jobs(obj: JsonObject, remaining: set[str]) -> bool:
+    """Return whether an object has only Jobs as its owners, none of which has one of the ``remaining`` UIDs."""
+    owners = obj["metadata"].get("ownerReferences", ())
+    return bool(owners) and all(owner["kind"] == "Job" and owner["uid"] not in remaining for owner in owners)
 
 
 def _is_orphaned_pod(difference: Difference, context: Context) -> bool:
