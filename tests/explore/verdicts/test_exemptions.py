@@ -503,6 +503,12 @@ def test_a_timestamp_in_a_replaced_object_does_not_revive_the_rejected_update() 
     assert not evaluate(edited(before, fresh, after, requests=requests, deleted=before))[1]
 
 
+def test_one_more_rejected_update_of_a_correctly_replaced_object_is_no_finding() -> None:
+    new = config("2")
+    requests = [request("delete", new), request("create", new, 201), request("patch", new, 422)]
+    assert not evaluate(edited([config("1")], [new], [new], requests=requests, deleted=[new]))[1]
+
+
 def test_an_edit_does_not_pass_if_the_job_that_should_be_running_is_gone() -> None:
     source, evaluated = while_running([], [], [])
     assert source.evaluate(evaluated).incomplete == "no Job could be kept running"

@@ -182,13 +182,14 @@ class Comparison:
 
     def _rejected_writes(self, found: list[Difference]) -> list[Difference]:
         """Return the writes that are rejected repeatedly, or while their object is wrong."""
-        wrong = {difference.key for difference in found if not difference.is_in_status}
+        wrong = {other.key for other in found if not other.is_in_status and other.rule is not Rule.RECREATED}
         rejected = []
         for request, seconds in rejections(self.step.requests).items():
             key = request.key._replace(name=self.actual.masks.stable_name(request.key.name))
             # An operator may try an update first, and replace the object if that is rejected.
             later_requests = self.step.requests[self.step.requests.index(request) :]
-            is_replaced = any(later.key == request.key and later.code == 201 for later in later_requests)
+            creates = [later for later in later_requests if later.changed and later.code == 201]
+            is_replaced = any(create.key == request.key and not create.target.subresource for create in creates)
             is_lasting = seconds >= REPEATS or (key in wrong and not is_replaced)
             if request.is_write and is_lasting and request.target not in self.reference.rejected:
                 detail = f'the server rejects "{request.target}": {request.message}'
