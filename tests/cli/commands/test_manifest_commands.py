@@ -14,7 +14,7 @@ from click.testing import CliRunner, Result
 from crdkit.cli import reporting
 from crdkit.cli.main import main
 from tests.checkers.crontabs import crontab, make_crd, version
-from tests.checkers.upgrade.test_manifests import NEW, OLD
+from tests.checkers.versions.upgrade.test_manifests import NEW, OLD
 
 TOO_LOW = "spec.replicas: Invalid value: 0: spec.replicas in body should be greater than or equal to 1"
 

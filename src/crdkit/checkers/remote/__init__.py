@@ -1,4 +1,4 @@
-"""A client for other Kubernetes API servers, and storage version migration through it."""
+"""A client for other Kubernetes API servers."""
 
 from __future__ import annotations
 

@@ -14,9 +14,9 @@ from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.apiserver.conversion.function import ConversionFunction, describe_exception
 from crdkit.apiserver.webhooks.services import ServiceResolver
-from crdkit.checkers.convert import convert_all
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.round_trip import RoundTrip, run_round_trips
+from crdkit.checkers.versions.convert import convert_all
+from crdkit.checkers.versions.round_trip import RoundTrip, run_round_trips
 from crdkit.cli import inputs, options, reporting
 
 

@@ -9,9 +9,10 @@ from pathlib import Path
 import click
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.remote import migration, missing_requirement
+from crdkit.checkers.remote import missing_requirement
 from crdkit.checkers.remote.client import ApiError, Client, Unreachable
 from crdkit.checkers.report.formats import counted
+from crdkit.checkers.versions.migration import migrator
 from crdkit.cli import options, reporting
 
 
@@ -50,7 +51,7 @@ def migrate_storage(
     try:
         config = load_context([kubeconfig] if kubeconfig else default_paths(), context)
         with contextlib.closing(Client(config)) as client:
-            crds = migration.find_crds(client, names)
+            crds = migrator.find_crds(client, names)
             if not crds:
                 click.echo("nothing to migrate")
             lossy = [crd for crd in crds if _report_losses(client, crd)]
@@ -65,12 +66,12 @@ def migrate_storage(
 
 def _report_losses(client: Client, crd: JsonObject) -> bool:
     """Print the fields that the objects of a CRD may lose, and return whether there are any."""
-    name, losses = crd["metadata"]["name"], migration.predict_losses(crd)
+    name, losses = crd["metadata"]["name"], migrator.predict_losses(crd)
     if not losses:
         return False
     with reporting.progress() as progress:
         progress.begin(f"Listing {name}")
-        if not migration.scan(client, crd, progress.advance):
+        if not migrator.scan(client, crd, progress.advance):
             return False
     for loss in losses:
         click.echo(f"{name}: {loss}", err=True)
@@ -79,11 +80,11 @@ def _report_losses(client: Client, crd: JsonObject) -> bool:
 
 def _migrate(client: Client, crd: JsonObject, *, dry_run: bool) -> bool:
     """Migrate one CRD, or only report on it in a dry run. Return whether nothing is left to migrate."""
-    name, target = crd["metadata"]["name"], migration.storage_version(crd)
+    name, target = crd["metadata"]["name"], migrator.storage_version(crd)
     with reporting.progress() as progress:
         progress.begin(f"Listing {name}")
         try:
-            objects = migration.scan(client, crd, progress.advance)
+            objects = migrator.scan(client, crd, progress.advance)
         except ApiError as error:
             click.echo(f"{name}: {error}", err=True)
             return False
@@ -92,9 +93,9 @@ def _migrate(client: Client, crd: JsonObject, *, dry_run: bool) -> bool:
             click.echo(f"{name}: {counted(len(objects), 'object')}, stored as {stored}, to be stored as {target}")
             if count := sum(bool(reference.other_versions) for reference in objects):
                 click.echo(f"{name}: the managedFields of {counted(count, 'object')} name another version")
-            return not (objects and (migration.needs_migration(crd) or migration.has_stale_entries(crd, objects)))
+            return not (objects and (migrator.needs_migration(crd) or migrator.has_stale_entries(crd, objects)))
         progress.begin(f"Migrating {name}", len(objects))
-        result = migration.migrate(client, crd, objects, progress.advance)
+        result = migrator.migrate(client, crd, objects, progress.advance)
     for failure in result.failures:
         click.echo(f"{name}: {failure}", err=True)
     skipped = f", {result.skipped} changed by other clients" if result.skipped else ""

@@ -13,7 +13,7 @@ from crdkit.checkers.manifests import documents, files
 from crdkit.cli import options, reporting
 
 if TYPE_CHECKING:
-    from crdkit.checkers.upgrade.manifests import Upgraded
+    from crdkit.checkers.versions.upgrade.manifests import Upgraded
 
 
 @click.command(epilog=options.examples("versions upgrade-v1beta1 --in-place config/crd"))
@@ -42,7 +42,7 @@ def upgrade_v1beta1(
     upgrading), and 2 if a file could not be read, rewritten or written.
     """
     try:
-        from crdkit.checkers.upgrade import manifests  # noqa: PLC0415 (needs an extra)
+        from crdkit.checkers.versions.upgrade import manifests  # noqa: PLC0415 (needs an extra)
     except ModuleNotFoundError:
         reporting.fail("this command needs ruamel.yaml: run pip install '.[upgrade]' in a clone of crdkit")
     if not paths:

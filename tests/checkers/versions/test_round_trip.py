@@ -10,7 +10,7 @@ import pytest
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.webhooks.services import ServiceResolver
 from crdkit.checkers.manifests import documents
-from crdkit.checkers.round_trip import run_round_trips
+from crdkit.checkers.versions.round_trip import run_round_trips
 from tests.checkers.widgets import integer, manifest, struct, version, widget
 
 A = struct({"a": integer()})

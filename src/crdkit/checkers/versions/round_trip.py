@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
+from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
@@ -15,14 +16,13 @@ from crdkit.apiserver.conversion.function import ConversionFunction
 from crdkit.apiserver.conversion.losses import find_losses
 from crdkit.apiserver.webhooks.client import HttpCaller
 from crdkit.apiserver.webhooks.services import ServiceResolver
-from crdkit.checkers.convert import converter_for, split_inputs
-from crdkit.checkers.diff.constraints import show
 from crdkit.checkers.dry_run import conversion
 from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.manifests.documents import Document, Input, NoInput
 from crdkit.checkers.manifests.identity import group_kind
 from crdkit.checkers.samples.nodes import format_path
 from crdkit.checkers.samples.sampler import Sampler
+from crdkit.checkers.versions.convert import converter_for, split_inputs
 
 
 @dataclass
@@ -60,7 +60,7 @@ class RoundTrip:
                 if (path, removed) not in reported:
                     reported.add((path, removed))
                     self.problems.append(
-                        f"{path}: {'lost' if removed else f'changed from {show(before)} to {show(after)}'}"
+                        f"{path}: {'lost' if removed else f'changed from {_show(before)} to {_show(after)}'}"
                     )
 
 
@@ -125,3 +125,7 @@ def _generated(crd: CRD, version: str | None) -> Iterator[RoundTrip]:
                 raise NoInput(f"cannot generate a valid {crd.kind} in {source}; add objects to the input")
             for target in targets:
                 yield RoundTrip(crd.name, crd, source, target, objects, [format_path(path) for path in missing])
+
+
+def _show(value: object) -> str:
+    return json.encode(value).decode()

@@ -7,10 +7,10 @@ from typing import Any, Final
 
 from ruamel.yaml.comments import CommentedMap, CommentedSeq
 
-from crdkit.checkers.upgrade.comments import remove, rename, shift
-from crdkit.checkers.upgrade.notes import Notes
-from crdkit.checkers.upgrade.schemas import PRESERVE, make_structural
-from crdkit.checkers.upgrade.trees import fields, objects
+from crdkit.checkers.versions.upgrade.comments import remove, rename, shift
+from crdkit.checkers.versions.upgrade.notes import Notes
+from crdkit.checkers.versions.upgrade.schemas import PRESERVE, make_structural
+from crdkit.checkers.versions.upgrade.trees import fields, objects
 
 V1BETA1: Final = "apiextensions.k8s.io/v1beta1"
 V1: Final = "apiextensions.k8s.io/v1"

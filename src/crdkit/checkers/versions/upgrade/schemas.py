@@ -8,8 +8,8 @@ from typing import Any, Final
 from ruamel.yaml.comments import CommentedMap
 
 from crdkit.checkers.report.formats import abbreviate
-from crdkit.checkers.upgrade.notes import Notes
-from crdkit.checkers.upgrade.trees import fields
+from crdkit.checkers.versions.upgrade.notes import Notes
+from crdkit.checkers.versions.upgrade.trees import fields
 
 PRESERVE: Final = "x-kubernetes-preserve-unknown-fields"
 INT_OR_STRING: Final = "x-kubernetes-int-or-string"

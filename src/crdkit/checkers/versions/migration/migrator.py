@@ -23,7 +23,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
 from crdkit.checkers.remote.client import ApiError, Client
-from crdkit.checkers.remote.managed_fields import convert_entries, entry_versions
+from crdkit.checkers.versions.migration.managed_fields import convert_entries, entry_versions
 
 _CRDS: Final = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 _THREADS: Final = 8

@@ -15,7 +15,7 @@ from click.testing import CliRunner
 from crdkit.apimachinery.gocompat import json
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.remote.kubeconfig import load_context
-from crdkit.checkers.remote.managed_fields import convert_entries
+from crdkit.checkers.versions.migration.managed_fields import convert_entries
 from crdkit.cli.main import main
 from crdkit.testing.server import Server
 from tests.support.requirements import Requirement

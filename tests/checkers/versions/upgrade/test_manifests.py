@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.gocompat import yaml
-from crdkit.checkers.upgrade import manifests
-from crdkit.checkers.upgrade.manifests import NotUpgradable, Upgraded
+from crdkit.checkers.versions.upgrade import manifests
+from crdkit.checkers.versions.upgrade.manifests import NotUpgradable, Upgraded
 
 OLD = """\
 # Copyright of someone

@@ -18,9 +18,9 @@ from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.checkers.dry_run.crd import validate_crd
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import DocumentSyntaxError
-from crdkit.checkers.upgrade import v1beta1
-from crdkit.checkers.upgrade.notes import Note, Notes
-from crdkit.checkers.upgrade.trees import fields
+from crdkit.checkers.versions.upgrade import v1beta1
+from crdkit.checkers.versions.upgrade.notes import Note, Notes
+from crdkit.checkers.versions.upgrade.trees import fields
 
 _mentions_v1beta1 = re.compile(rb"apiextensions\.k8s\.io/v1beta1").search
 _LIST_UNDER_KEY = re.compile(r"^( *)[^\s#-][^\n]*:[ \t]*\n((?: *#[^\n]*\n)*)( *)- ", re.MULTILINE)
