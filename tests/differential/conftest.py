@@ -1,0 +1,24 @@
+"""The fixture for tests that must end in the same way on crdkit and on kube-apiserver."""
+
+import shutil
+from collections.abc import Iterator
+
+import pytest
+
+from crdkit.apimachinery.meta.version import KubeVersion
+from tests.differential.servers import Server, crdkit_server, kube_apiserver
+from tests.support import etcd
+from tests.support.requirements import Requirement
+
+_NEEDS_REAL_SERVER = Requirement.CONTROL_PLANE.skip_unless(shutil.which("kube-apiserver") and etcd.PROGRAM)
+_KUBE = KubeVersion.parse("1.34")
+"""The version of the kube-apiserver that ``make tools`` installs."""
+
+
+@pytest.fixture(
+    scope="module", params=["crdkit", pytest.param("kube-apiserver", marks=[pytest.mark.slow, _NEEDS_REAL_SERVER])]
+)
+def server(request: pytest.FixtureRequest) -> Iterator[Server]:
+    """Provide each of the two servers, without controllers. The tests of a module share it, so use distinct names."""
+    with crdkit_server(_KUBE) if request.param == "crdkit" else kube_apiserver() as running:
+        yield running
