@@ -14,27 +14,35 @@ if TYPE_CHECKING:
     from crdkit.apimachinery.meta.version import KubeVersion
     from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, NeedsWebhook, load
     from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
+    from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport
+    from crdkit.checkers.versions.tester.tester import check_conversion
 
 __all__ = [
     "CRD",
     "ConversionFailed",
+    "ConversionFinding",
+    "ConversionReport",
     "InvalidCRD",
     "KubeVersion",
     "NeedsWebhook",
     "ValidationError",
     "ValidationResult",
+    "check_conversion",
     "load",
 ]
 
 # Each public name is imported on first use.
 _MODULES: Final = {
     "ConversionFailed": "crdkit.apimachinery.meta.errors",
+    "ConversionFinding": "crdkit.checkers.versions.tester.results",
+    "ConversionReport": "crdkit.checkers.versions.tester.results",
     "CRD": "crdkit.checkers.dry_run.crd",
     "InvalidCRD": "crdkit.checkers.dry_run.crd",
     "KubeVersion": "crdkit.apimachinery.meta.version",
     "NeedsWebhook": "crdkit.checkers.dry_run.crd",
     "ValidationError": "crdkit.checkers.dry_run.result",
     "ValidationResult": "crdkit.checkers.dry_run.result",
+    "check_conversion": "crdkit.checkers.versions.tester.tester",
     "load": "crdkit.checkers.dry_run.crd",
 }
 

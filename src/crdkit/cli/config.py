@@ -27,8 +27,8 @@ _COMMAND_LINE_ONLY: Final = (
 """The options that run code or write files, which a file in a pull request must not be able to do."""
 _HEADINGS: Final = (options.GENERAL, options.READING, options.CLUSTER)
 """The sections that a file can set. The other server options write files, or open the server to others."""
-_SUBCOMMANDS: Final = ("convert", "sample", "schema")
-"""The subcommands that read the file. Their sections are named without the group."""
+_SUBCOMMANDS: Final = ("convert", "sample", "schema", "versions-test")
+"""The subcommands that read the file. Their sections are named without the group, unless that name is taken."""
 _DISABLED: Final = "crdkit.no_config"
 
 

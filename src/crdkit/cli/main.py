@@ -35,7 +35,7 @@ SECTIONS: Final = {
         "generate": "Generate sample objects, or JSON Schemas for editors.",
     },
     "Maintain": {
-        "versions": "Move objects and CRDs from one API version to another.",
+        "versions": "Test conversions, and move objects and CRDs to another API version.",
         "storage": "Back up, restore or repair a server's objects.",
     },
 }
@@ -47,6 +47,7 @@ SUBCOMMANDS: Final = {
         "schema": "Export JSON Schemas for editors.",
     },
     "versions": {
+        "test": "Test that the conversion between versions loses nothing.",
         "convert": "Convert custom resources in files to another version.",
         "migrate-storage": "Rewrite a cluster's objects in their storage version.",
         "clients": "Show which clients use each version of a CRD.",

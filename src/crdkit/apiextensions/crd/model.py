@@ -210,6 +210,15 @@ class CRD:
         """Return the version with the given name, whether or not it is served."""
         return self._by_name.get(name)
 
+    def require_version(self, name: str) -> CRDVersion:
+        """Return a version, served or not, by a name like ``v1`` or ``group/v1``. Raises `ValueError` if missing."""
+        group, _, short_name = name.rpartition("/")
+        found = self.version(short_name) if group in ("", self.group) else None
+        if found is None:
+            known = ", ".join(version.name for version in self.versions)
+            raise ValueError(f"{self.name} has the versions {known}, not {name!r}")
+        return found
+
     def reuse_compiled(self, previous: CRD) -> None:
         """Reuse the unchanged compiled schemas of ``previous``, this CRD before an update, to avoid recompiling."""
         for version in self.versions:

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.types import JsonObject
+
+if TYPE_CHECKING:
+    from crdkit.apiextensions.crd.model import CRDVersion
 
 
 class Converter(Protocol):
@@ -24,6 +27,20 @@ class NoneConverter:
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
         """Return a shallow copy with the new apiVersion."""
         return {**obj, "apiVersion": api_version}
+
+
+async def convert_and_prune(converter: Converter, obj: JsonObject, version: CRDVersion) -> tuple[JsonObject, list[str]]:
+    """Convert a custom resource to ``version``, and prune it by that version's schema.
+
+    Returns the result and the paths of the pruned fields. The input may be modified. Raises `ConversionFailed`.
+    """
+    if obj["apiVersion"] == version.api_version:
+        return obj, []
+    converted = await converter.convert(obj, version.api_version)
+    try:
+        return converted, version.compiled.coerce(converted)
+    except ValueError as error:
+        raise ConversionFailed(str(error)) from error
 
 
 def webhook_error(obj: JsonObject, detail: str) -> ConversionFailed:

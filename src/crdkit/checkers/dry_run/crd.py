@@ -14,13 +14,12 @@ from crdkit.apimachinery.meta.offload import run_sync
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, string_at
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
-from crdkit.apiserver.conversion.converter import Converter, NoneConverter
+from crdkit.apiserver.conversion.converter import Converter, NoneConverter, convert_and_prune
 from crdkit.apiserver.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.apiserver.registry.metadata import metadata_of
 from crdkit.apiserver.registry.resource import Endpoint
 from crdkit.apiserver.resources.apiextensions.crd_resource import CRDResource
 from crdkit.apiserver.resources.custom.resource import CustomResource
-from crdkit.checkers.dry_run import conversion
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.dry_run.write import DryRunWrite, FieldValidation
 from crdkit.checkers.manifests import documents
@@ -189,13 +188,21 @@ class CRD:
         validated like a webhook response. Raises `ConversionFailed` if it fails, `NeedsWebhook` if it is required
         but missing, and `ValueError` if the object or version does not belong to this CRD.
         """
+        source = self.stored.require_version(str(obj.get("apiVersion") or ""))
+        target = self.stored.require_version(version)
+        if obj.get("kind") != self.kind:
+            raise ValueError(f"{self.name} defines {self.kind}, not {obj.get('kind')!r}")
         if using is not None:
             converter: Converter = FunctionConverter(using, kube=self.kube_version)
-        elif self.uses_webhook and conversion.version_of(self.stored, version).api_version != obj.get("apiVersion"):
+        elif self.uses_webhook and source is not target:
             raise NeedsWebhook(f"{self.name} converts with a webhook")
         else:
             converter = NoneConverter()
-        return run_sync(conversion.convert(self.stored, deep_copy(obj), version, converter))
+        decoded: JsonObject = deep_copy(obj)
+        metadata_of(decoded)
+        source.compiled.prune_and_default(decoded)
+        converted, _ = run_sync(convert_and_prune(converter, decoded, target))
+        return converted
 
     def prune(self, obj: JsonObject, version: str | None = None) -> JsonObject:
         """Return a copy of the object without unknown fields. Raises `ValueError` if the version is not served."""

@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+import dataclasses
 import enum
 from collections import Counter
 from dataclasses import field, replace
+from typing import Final
 
+from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report.unchecked import Unchecked
+
+_MAX_DETAIL_ITEMS: Final = 6
 
 
 class Severity(enum.StrEnum):
@@ -56,6 +61,8 @@ class Finding:
     """The file with the cause, if that is not the subject's."""
     can_fail: bool = True
     """Whether the finding can fail a run. One about the state before a change cannot."""
+    details: JsonObject = dataclasses.field(default_factory=dict, compare=False)
+    """Further facts by name, such as an example. Baselines do not compare them."""
 
     @property
     def file(self) -> str:
@@ -67,6 +74,26 @@ class Finding:
         """The finding as ``field.path: message [lint-rule-id]``. The path and the ID are omitted if empty."""
         message = f"{self.field}: {self.message}" if self.field else self.message
         return f"{message} [{self.rule}]" if self.rule else message
+
+    @property
+    def detail_lines(self) -> list[str]:
+        """The ``details`` as lines of text."""
+        return format_details(self.details)
+
+
+def format_details(details: JsonObject) -> list[str]:
+    """Return a line such as ``name: value`` for each detail of a finding. A long list of strings is cut short."""
+    lines = []
+    for name, value in details.items():
+        text = value
+        if isinstance(value, dict):
+            text = json.encode(value).decode()
+        elif isinstance(value, list):
+            text = "; ".join(value[:_MAX_DETAIL_ITEMS])
+            if len(value) > _MAX_DETAIL_ITEMS:
+                text += f"; and {len(value) - _MAX_DETAIL_ITEMS} more, which -o json lists"
+        lines.append(f"{name}: {text}")
+    return lines
 
 
 @record(frozen=False)
@@ -84,6 +111,10 @@ class Report:
     """Every file in the input, with the reason why it was skipped, or None if it was used."""
     hints: list[str] = field(default_factory=list)
     """Advice on how to check what was skipped."""
+    noun: str = "object"
+    """What the summary calls the things that were checked."""
+    statistics: dict[str, int] = field(default_factory=dict)
+    """Further numbers for ``-o json``."""
 
     def skip(self, subject: Subject, cause: Unchecked) -> None:
         """Record that an object was not checked."""

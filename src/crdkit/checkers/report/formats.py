@@ -53,7 +53,7 @@ def summary(report: Report) -> str:
     errors = sum(finding.severity is Severity.ERROR for finding in report.findings)
     warnings = sum(finding.severity is Severity.WARNING for finding in report.findings)
     parts = [
-        f"{counted(len(report.checked), 'object')} checked",
+        f"{counted(len(report.checked), report.noun)} checked",
         counted(errors, "error"),
         counted(warnings, "warning"),
     ]
@@ -64,7 +64,7 @@ def summary(report: Report) -> str:
     lines = [", ".join(parts)]
     if report.partial:
         reasons = _tally(causes[0] for causes in report.partial.values())
-        lines.append(f"{counted(len(report.partial), 'object')} checked only in part ({reasons})")
+        lines.append(f"{counted(len(report.partial), report.noun)} checked only in part ({reasons})")
     if skipped := [cause for cause in report.files.values() if cause]:
         lines.append(f"{counted(len(skipped), 'file')} skipped ({_tally(skipped)}); --verbose lists them")
     return "\n".join(map(printable, [*lines, *report.hints]))
@@ -156,6 +156,7 @@ def _format_finding(finding: Finding) -> str:
     return "\n".join(
         [
             *map(printable, (first, *rest)),
+            *(f"    {printable(line)}" for line in finding.detail_lines),
             *(f"    {label}: {text}" for label, text in (("why", finding.why), ("fix", finding.fix)) if text),
         ]
     )
@@ -175,6 +176,7 @@ def _markdown(report: Report) -> str:
     for finding in report.grouped():
         text = ": ".join(filter(None, (f"{finding.file}:{finding.line}", finding.subject.name, finding.text)))
         lines.append(f"- **{finding.severity}** {escape_markdown(text)}")
+        lines += [f"  - {escape_markdown(line)}" for line in finding.detail_lines]
     return "\n".join(lines)
 
 
@@ -193,12 +195,13 @@ def finding_json(finding: Finding) -> JsonObject:
         "field": "" if finding.field == "<nil>" else finding.field,
         "message": finding.message,
         **{key: text for key, text in (("rule", finding.rule), ("why", finding.why), ("fix", finding.fix)) if text},
+        **finding.details,
     }
 
 
 def _json(report: Report) -> str:
     findings = [finding_json(finding) for finding in report.ordered()]
-    counts = {"checked": len(report.checked), "skipped": dict(report.skipped)}
+    counts = {"checked": len(report.checked), "skipped": dict(report.skipped), **report.statistics}
     used = [file for file, cause in report.files.items() if cause is None]
     coverage = {"files": used, "unchecked": unchecked(report)} | ({"hints": report.hints} if report.hints else {})
     return json.encode({"findings": findings, **counts, **coverage}).decode()
@@ -209,7 +212,7 @@ def _github(report: Report) -> str:
 
 
 def _annotation(finding: Finding) -> str:
-    advice = "".join(f"\n{text}" for text in (finding.why, finding.fix) if text)
+    advice = "".join(f"\n{text}" for text in (*finding.detail_lines, finding.why, finding.fix) if text)
     title = _escape_property(finding.subject.name or "crdkit")
     location = f"file={_escape_property(finding.file.replace(os.sep, '/'))},line={finding.line},title={title}"
     command = "notice" if finding.severity is Severity.NOTE else finding.severity

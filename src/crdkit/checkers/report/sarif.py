@@ -36,10 +36,11 @@ def _rule(finding: Finding) -> JsonObject:
 
 def _result(finding: Finding) -> JsonObject:
     location = {"artifactLocation": {"uri": _uri(finding.file)}, "region": {"startLine": finding.line}}
+    title = ": ".join(filter(None, (finding.subject.name, finding.text)))
     return {
         "ruleId": finding.rule or _DEFAULT_RULE,
         "level": finding.severity.value,
-        "message": {"text": ": ".join(filter(None, (finding.subject.name, finding.text)))},
+        "message": {"text": "\n".join([title, *finding.detail_lines])},
         "locations": [{"physicalLocation": location}],
     }
 

@@ -51,6 +51,7 @@ class Reason(enum.Enum):
     # Objects that are not validated, or only in part.
     IGNORED_KIND = "--ignore-kind {}", Level.EXPECTED
     NOT_A_CRD = "not a CRD", Level.EXPECTED
+    NOTHING_TO_CONVERT = "no conversion to test", Level.EXPECTED
     NO_CRD = "no CRD for {}", Level.COUNTED, "use --crds"
     UNUSABLE_CRD = "the CRD for {}", Level.COUNTED
     OLD_CATALOG = "the catalog has only older versions of {}", Level.COUNTED, "give its CRD with an earlier --crds"
@@ -63,6 +64,7 @@ class Reason(enum.Enum):
     WEBHOOK_NOT_RUNNING = "its webhook server is not running", Level.COUNTED
     ACCEPTED_ERROR = "an accepted error can hide others", Level.COUNTED
     INCONCLUSIVE = "inconclusive", Level.COUNTED
+    NOT_EXERCISED = "field not exercised", Level.COUNTED, "add an object that sets it"
 
     # Inputs of a build that are not available.
     REMOTE_CHART = "chart needs --allow-remote", Level.COUNTED, "use --allow-remote"

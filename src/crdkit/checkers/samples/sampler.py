@@ -9,7 +9,6 @@ from typing import Final
 from crdkit.apiextensions.schema.structural import ABSENT, RESOURCE_FIELDS
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
-from crdkit.checkers.dry_run.conversion import version_of
 from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
@@ -55,7 +54,7 @@ class Sampler:
 
     def __init__(self, crd: CRD, version: str) -> None:
         self.crd: Final = crd
-        self.version: Final = version_of(crd.stored, version)
+        self.version: Final = crd.stored.require_version(version)
         schema = self.version.compiled.structural
         resource = replace(schema, embedded_resource=True, required=("metadata", *schema.required))
         self.root: Final = Node(resource, crd.kube_version)
@@ -100,23 +99,6 @@ class Sampler:
         return self.crd.admit(
             obj | version, old and old | version, subresource=subresource, field_validation=FieldValidation.WARN
         )
-
-    def covering_samples(self) -> tuple[list[JsonObject], list[SchemaPath]]:
-        """Generate valid objects that between them set every field of the schema, including the status.
-
-        Also returns the paths of the fields for which no valid object was found.
-        """
-        full = self.embed((), self.generator.full(self.root))
-        objects = [full] if self.root.accepts(full) else []
-        missing = []
-        for path, node in _descendants(self.root, ()):
-            if all(value_at(obj, path) is ABSENT for obj in objects):
-                options = (self.embed(path, build(node)) for build in (self.generator.full, self.generator.minimal))
-                if obj := next(filter(self.root.accepts, options), None):
-                    objects.append(obj)
-                else:
-                    missing.append(path)
-        return objects, missing
 
 
 def _descendants(node: Node, path: SchemaPath) -> Iterator[tuple[SchemaPath, Node]]:

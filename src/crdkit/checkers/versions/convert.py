@@ -5,17 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.apiserver.conversion.converter import Converter
+from crdkit.apiserver.conversion.converter import Converter, convert_and_prune
 from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.conversion.function import ConversionFunction, FunctionConverter
+from crdkit.apiserver.registry.metadata import metadata_of
 from crdkit.apiserver.webhooks.client import HttpCaller
 from crdkit.apiserver.webhooks.services import ServiceResolver
-from crdkit.checkers.dry_run import conversion
 from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests.documents import Document, Input, NoInput, parsed
 from crdkit.checkers.manifests.identity import group_kind
@@ -44,7 +45,7 @@ async def convert_all(
     ``function``, if given, stands in for the conversion webhook. Otherwise the webhook is called, and ``services``
     resolves its Service to an address. Raises `NoInput` for a malformed document or an invalid CRD.
     """
-    crds, objects = split_inputs(inputs, kube)
+    crds, objects = _split_inputs(inputs, kube)
     caller = HttpCaller(services)
     try:
         factory = ConverterFactory(caller)
@@ -53,7 +54,7 @@ async def convert_all(
         await caller.close()
 
 
-def split_inputs(inputs: Iterable[Input], kube: KubeVersion) -> tuple[dict[tuple[str, str], CRD], list[Document]]:
+def _split_inputs(inputs: Iterable[Input], kube: KubeVersion) -> tuple[dict[tuple[str, str], CRD], list[Document]]:
     """Separate parsed manifests into CRDs, keyed by ``(group, kind)``, and all other documents.
 
     Raises `NoInput` for a malformed document or an invalid CRD.
@@ -64,12 +65,17 @@ def split_inputs(inputs: Iterable[Input], kube: KubeVersion) -> tuple[dict[tuple
         if not is_crd(document.value):
             objects.append(document)
             continue
-        try:
-            crd = CRD.from_manifest(document.value, kube)
-        except InvalidCRD as error:
-            raise NoInput(f"{document.file}:{document.line()}: {error}") from error
+        crd = load_crd(document, kube)
         crds[crd.group, crd.kind] = crd
     return crds, objects
+
+
+def load_crd(document: Document, kube: KubeVersion) -> CRD:
+    """Return the CRD in a manifest. Raises `NoInput` if the server would reject it."""
+    try:
+        return CRD.from_manifest(document.value, kube)
+    except InvalidCRD as error:
+        raise NoInput(f"{document.file}:{document.line()}: {error}") from error
 
 
 def converter_for(crd: CRD, function: ConversionFunction | None, factory: ConverterFactory) -> Converter:
@@ -91,18 +97,26 @@ async def _convert_document(
     crd = crds.get((group, kind))
     if crd is None:
         return ConversionResult(None, [f"{location}: no CRD for {kind}.{group} in the input"])
-    problems: list[str] = []
     try:
-        converted = await conversion.convert(crd.stored, obj, version, converter_for(crd, function, factory), problems)
+        source = crd.stored.require_version(obj["apiVersion"])
+        target = crd.stored.require_version(version)
+        metadata_of(obj)
+        problems = _describe_pruned(source.compiled.prune_and_default(obj), source)
+        converted, pruned = await convert_and_prune(converter_for(crd, function, factory), obj, target)
+        problems += _describe_pruned(pruned, target)
         problems += _validate(crd, deep_copy(converted))
     except (ConversionFailed, StatusError, ValueError) as error:
         return ConversionResult(None, [f"{location}: {error}"])
     return ConversionResult(converted, [f"{location}: {problem}" for problem in problems])
 
 
+def _describe_pruned(paths: list[str], version: CRDVersion) -> list[str]:
+    return [f"{path} is lost: it is not in {version.name}" for path in paths]
+
+
 def _validate(crd: CRD, obj: JsonObject) -> list[str]:
     """Validate a converted object against its new version and return the error messages. This modifies ``obj``."""
-    version = conversion.version_of(crd.stored, obj["apiVersion"])
+    version = crd.stored.require_version(obj["apiVersion"])
     version.compiled.apply_defaults(obj)
     # A create alone would ignore the status, and is impossible in a version that is not served.
     errors = [error.text(crd.kube_version) for error in version.compiled.validate(obj)]

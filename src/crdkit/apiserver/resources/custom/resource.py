@@ -12,7 +12,7 @@ from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.status import unknown
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
-from crdkit.apiserver.conversion.converter import Converter, NoneConverter
+from crdkit.apiserver.conversion.converter import Converter, NoneConverter, convert_and_prune
 from crdkit.apiserver.managedfields.kinds import CRDVersions
 from crdkit.apiserver.registry.context import WriteContext
 from crdkit.apiserver.registry.encoding.serialization import Encoded, Serialization
@@ -149,11 +149,8 @@ class CustomResource(Resource):
 
         The input may be modified. Raises `StatusError` if the conversion fails.
         """
-        if obj["apiVersion"] == version.api_version:
-            return obj
         try:
-            converted = await self._converter.convert(obj, version.api_version)
-            version.compiled.coerce(converted)
+            converted, _ = await convert_and_prune(self._converter, obj, version)
         except (ConversionFailed, ValueError) as error:
             raise unknown(str(error)) from error
         return converted

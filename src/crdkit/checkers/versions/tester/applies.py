@@ -1,0 +1,144 @@
+"""Tests a conversion with the incomplete objects of server-side apply.
+
+When a field manager applies an object again, the server removes the fields that it applied before, and adds back those
+that are still owned. It does that one version at a time, so it converts an object that has only the fields of the
+managers in one version. This module lets the server's own `FieldManager` make those calls.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from crdkit.apiextensions.schema.structural import ABSENT
+from crdkit.apimachinery.meta.status import StatusError
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.managedfields import kinds
+from crdkit.apiserver.managedfields.manager import FieldManager
+from crdkit.checkers.samples.nodes import Node, SchemaPath, format_path
+from crdkit.checkers.versions.tester.fields import Part, replaced, subfields, whole
+from crdkit.checkers.versions.tester.objects import ObjectGenerator
+from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb
+from crdkit.checkers.versions.tester.routes import Route
+from crdkit.checkers.versions.tester.shrinking import shrink
+
+_TIME: Final = "2025-01-01T00:00:00Z"
+
+
+class Applies:
+    """Applies objects in the first version of a route, over objects that were created in its other version."""
+
+    def __init__(self, route: Route, generator: ObjectGenerator) -> None:
+        self._route = route
+        self._generator = generator
+        source = route.source.version
+        versions = kinds.CRDVersions(source, route.converter.convert)
+        self._main = kinds.custom(source, versions)
+        self._status = kinds.custom(source, versions, subresource="status")
+        other = route.other.version
+        self._creator = kinds.custom(other, kinds.CRDVersions(other), subresource="")
+
+    async def test(self, node: Node) -> list[Proof]:
+        """Leave out, in turn, each subfield of ``node`` that a stored object always has, and return the failures."""
+        generator = self._generator
+        field = generator.paths[node]
+        names = [name for name in subfields(node) if isinstance(name, str) and self._can_be_missing(field, name)]
+        if not names:
+            return []
+        value = generator.shallow(node)
+        obj = self._route.decode(generator.around(node, value))
+        if not self._route.accepts(obj):
+            return []
+        if await self._apply(obj, obj, field):
+            return [await self._prove(obj, ())]
+        proofs = []
+        for name in names:
+            if await self._fails_without(obj, (*field, name)):
+                proofs.append(await self._prove(obj, (*field, name)))
+        return proofs
+
+    def _can_be_missing(self, parent: SchemaPath, name: str) -> bool:
+        """Return whether a subfield is in every stored object, but not in every object that is converted."""
+        nodes = list(self._ancestors(parent))
+        node = nodes[-1]
+        if node.properties[name].schema.has_default:
+            return True
+        # A required field can have a manager of its own, unless it is part of an atomic value or the key of an item.
+        is_key = len(nodes) > 1 and name in nodes[-2].schema.list_map_keys
+        is_atomic = any(other.schema.map_type == "atomic" or _is_atomic_list(other) for other in nodes)
+        return (name in node.required or bool(node.schema.validations)) and not is_key and not is_atomic
+
+    def _ancestors(self, field: SchemaPath) -> Iterator[Node]:
+        for length in range(len(field) + 1):
+            node = self._generator.root.find(field[:length])
+            assert node is not None
+            yield node
+
+    def _find(self, obj: JsonObject, field: SchemaPath) -> Part | None:
+        return next((part for part in whole(self._generator.root, obj).walk() if part.field == field), None)
+
+    def _without(self, obj: JsonObject, field: SchemaPath) -> JsonObject:
+        part = self._find(obj, field)
+        return replaced(obj, part.path, ABSENT) if part else obj
+
+    async def _fails_without(self, obj: JsonObject, field: SchemaPath) -> bool:
+        return bool(self._find(obj, field) and await self._apply(obj, self._without(obj, field), field))
+
+    async def _apply(self, first: JsonObject, second: JsonObject, field: SchemaPath) -> str:
+        """Apply two objects in turn, and return the server's error, or "" if there is none or the route itself fails."""
+        trip = await self._route.run(first)
+        if trip.failure:
+            return ""
+        created = trip.views[0]
+        self._route.other.version.compiled.apply_defaults(created)
+        self._creator.create(created, "creator", _TIME)
+        live = trip.views[-1]
+        live["metadata"]["managedFields"] = created["metadata"].get("managedFields")
+        manager = self._manager(field)
+        try:
+            for applied in (first, second):
+                live = await manager.apply(live, applied, "applier", force=True, now=_TIME)
+        except StatusError as error:
+            return str(error)
+        return ""
+
+    def _manager(self, field: SchemaPath) -> FieldManager:
+        is_status = field[:1] == ("status",) and self._route.source.version.has_status
+        return self._status if is_status else self._main
+
+    async def _prove(self, obj: JsonObject, field: SchemaPath) -> Proof:
+        """Return the proof that an apply fails without ``field``, or even with all fields if that is empty."""
+        route = self._route
+
+        async def fails(candidate: JsonObject) -> bool:
+            if not route.accepts(candidate):
+                return False
+            if not field:
+                return bool(await self._apply(candidate, candidate, field))
+            complete = route.decode(candidate)
+            return await self._fails_without(complete, field) and not await self._apply(complete, complete, field)
+
+        smallest = await shrink(self._generator.root, obj, fails)
+        if field:
+            smallest = route.decode(smallest)
+        second = self._without(smallest, field)
+        source = route.source.version.name
+        other = route.other.version.name
+        message = f"server-side apply in {source} fails if the object also has a field manager in {other}"
+        detail = "again"
+        if field:
+            message += ", and this field is left out"
+            detail = f"again, without {format_path(field)}"
+        created = (await route.run(smallest)).views[:1]
+        steps = (
+            Step(Verb.CREATE, other, next(iter(created), None)),
+            Step(Verb.APPLY, source),
+            Step(Verb.APPLY, source, second, detail),
+        )
+        return Proof(
+            Problem(Rule.APPLY_FAILS, field, message, await self._apply(smallest, second, field)), smallest, steps
+        )
+
+
+def _is_atomic_list(node: Node) -> bool:
+    return node.items is not None and node.schema.list_type != "map"

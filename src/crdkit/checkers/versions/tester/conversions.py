@@ -1,0 +1,67 @@
+"""Calls the conversion under test, within a time limit."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from typing import Final
+
+from crdkit.apimachinery.meta.errors import ConversionFailed
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.conversion.converter import Converter
+from crdkit.apiserver.conversion.webhook import WebhookConverter
+from crdkit.apiserver.webhooks.caller import UnresolvedService
+
+_SYSTEM_METADATA: Final = {
+    "uid": "00000000-0000-4000-8000-000000000000",
+    "creationTimestamp": "2025-01-01T00:00:00Z",
+    "generation": 1,
+}
+
+
+class OutOfTime(Exception):
+    """The time limit has passed."""
+
+
+class Unreachable(Exception):
+    """No connection to the conversion webhook could be made. ``str()`` is the server's message."""
+
+
+class TimedConverter:
+    """A `Converter` that raises `OutOfTime` after ``deadline``, in the seconds of `time.monotonic`.
+
+    It raises `Unreachable` instead of `ConversionFailed` if the failure cannot depend on the object.
+    """
+
+    def __init__(self, converter: Converter, deadline: float) -> None:
+        self._converter = converter
+        self._deadline = deadline
+
+    def check_time(self) -> None:
+        """Raise `OutOfTime` if the deadline has passed."""
+        if time.monotonic() > self._deadline:
+            raise OutOfTime
+
+    async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
+        """Convert an object, with the metadata that the server would have given it."""
+        self.check_time()
+        obj = obj | {"metadata": _SYSTEM_METADATA | obj["metadata"]}
+        if not isinstance(self._converter, WebhookConverter):  # A function may run without an event loop.
+            return await self._converter.convert(obj, api_version)
+        try:
+            async with asyncio.timeout(self._deadline - time.monotonic()):
+                return await self._converter.convert(obj, api_version)
+        except TimeoutError as error:
+            raise OutOfTime from error
+        except ConversionFailed as error:
+            if _is_connection_failure(error.__cause__):
+                raise Unreachable(str(error)) from error
+            raise
+
+
+def _is_connection_failure(error: BaseException | None) -> bool:
+    from aiohttp import ClientConnectorError  # noqa: PLC0415 (slow to import, and not needed for a function)
+
+    if isinstance(error, UnresolvedService):
+        return True
+    return error is not None and isinstance(error.__cause__, ClientConnectorError)

@@ -1,0 +1,223 @@
+"""Finds out why an object cannot be converted, so that the test can name the field and go on without the cause.
+
+The cause is found by experiment: it is what has to be changed in a smallest failing object for the failure to go away.
+Error messages are only compared with each other, to notice that one failure has given way to the next.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final, NamedTuple
+
+from crdkit.apiextensions.schema.structural import ABSENT
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.checkers.samples.nodes import SchemaPath
+from crdkit.checkers.versions.tester.fields import Part, replaced, subfields, whole
+from crdkit.checkers.versions.tester.objects import ObjectGenerator
+from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, show
+from crdkit.checkers.versions.tester.routes import Failure, Route
+from crdkit.checkers.versions.tester.shrinking import shrink
+from crdkit.checkers.versions.tester.values import SYNTAXES, Syntax, Values, is_made_up
+
+_MAX_PARTS: Final = 60
+"""An object that is larger after shrinking fails for no single reason."""
+
+
+class _Repair(NamedTuple):
+    """Other ``values`` for a ``part`` of a failing object, which may all be in one ``syntax``."""
+
+    part: Part
+    values: Values
+    syntax: Syntax | None = None
+
+    def apply(self, obj: JsonObject, index: int = 0) -> JsonObject:
+        return replaced(obj, self.part.path, self.values.ordinary[index])
+
+
+class Diagnosis:
+    """Finds the causes of the failures on one route, and makes the ``generator`` avoid them.
+
+    ``samples`` has values from the user's own objects by field, which are tried before any that are made up.
+    """
+
+    def __init__(self, route: Route, generator: ObjectGenerator, samples: dict[SchemaPath, list[Json]]) -> None:
+        self._route = route
+        self._generator = generator
+        self._samples = samples
+
+    def unexplained(self, obj: JsonObject, failure: Failure) -> Proof:
+        """Return the proof of a failure whose cause is not known."""
+        problem = Problem(Rule.CONVERSION_FAILS, (), f"the conversion {failure.direction} fails", failure.message)
+        return Proof(problem, obj, self._route.steps(problem.rule))
+
+    async def explain(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> list[Proof]:
+        """Return a proof for each field that makes the conversion of ``obj`` fail as it did."""
+        is_stable = await self._has_stable_message(obj, failure)
+
+        async def fails_alike(candidate: JsonObject) -> bool:
+            other = await self._route.run(candidate) if self._route.accepts(candidate) else None
+            if other is None or other.failure is None:
+                return False
+            return other.failure == failure or (not is_stable and other.failure.direction == failure.direction)
+
+        smallest = await shrink(self._generator.root, obj, fails_alike)
+        failure = await self._failure(smallest) or failure
+        parts = list(whole(self._generator.root, smallest).walk())
+        if len(parts) > _MAX_PARTS:
+            return [self.unexplained(smallest, failure)]
+        repairs = await self._find_repairs(smallest, parts, failure if is_stable else None)
+        problems = [self._learn(repair, failure, is_generated=is_generated) for repair in repairs]
+        if not problems:
+            problems = await self._exclude(smallest, parts, failure, is_generated=is_generated)
+        if not problems:
+            return [self.unexplained(smallest, failure)]
+        return [Proof(problem, smallest, self._route.steps(problem.rule)) for problem in problems]
+
+    async def _failure(self, obj: JsonObject) -> Failure | None:
+        return (await self._route.run(obj)).failure
+
+    async def _has_stable_message(self, obj: JsonObject, failure: Failure) -> bool:
+        """Return whether an error stays the same if something else changes. One that quotes the object does not."""
+        metadata = obj["metadata"] | {"labels": (obj["metadata"].get("labels") or {}) | {"example.com/other": "yes"}}
+        return await self._failure(obj | {"metadata": metadata}) == failure
+
+    async def _find_repairs(self, obj: JsonObject, parts: list[Part], failure: Failure | None) -> list[_Repair]:
+        """Return the changes that make a failure go away. With ``failure``, another one may take its place."""
+        promising = []
+        for repair in self._repairs(obj, parts):
+            repaired = repair.apply(obj)
+            if not self._route.accepts(repaired):
+                continue
+            other = await self._failure(repaired)
+            if other is None:
+                return [repair]
+            if failure and other != failure:
+                promising.append((repair, other))
+        if repairs := await self._repair_together(obj, parts):
+            return repairs
+        for repair, other in promising:
+            if repair.part.value is ABSENT:
+                return [repair]
+            # If a second value gives the same error, that error is about something else.
+            is_suspect = not self._generator.has_tested(repair.part.node, repair.part.value)
+            if is_suspect and await self._failure(repair.apply(obj, -1)) == other:
+                return [repair]
+        return []
+
+    def _repairs(self, obj: JsonObject, parts: list[Part]) -> Iterator[_Repair]:
+        """Yield the changes to try, the most likely first: made-up values, then absent fields, then other values."""
+        generator = self._generator
+        scalars = [part for part in reversed(parts) if not subfields(part.node)]
+        scalars.sort(key=lambda part: generator.has_tested(part.node, part.value))
+        made_up = [part for part in scalars if is_made_up(part.node, part.value)]
+        for part in made_up:
+            yield from self._other_values(part)
+        for syntax in SYNTAXES:
+            yield from self._in_syntax(made_up, syntax)
+        for parent in (whole(generator.root, obj), *parts):
+            for name in subfields(parent.node):
+                child = parent.child(name) if isinstance(name, str) and isinstance(parent.value, dict) else None
+                if child and child.value is ABSENT:
+                    yield _Repair(child, Values([generator.minimal(child.node)], [], []))
+        for part in scalars:
+            if part not in made_up:
+                yield from self._other_values(part)
+        for part in parts:
+            if subfields(part.node) and not part.node.properties and len(part.value or ()) != 1:
+                yield _Repair(part, Values([generator.shallow(part.node)], [], []))
+
+    def _other_values(self, part: Part) -> Iterator[_Repair]:
+        values = self._generator.values(part.node)
+        others = [value for value in self._generator.usable(part.node) if value != part.value]
+        if part.value not in values.ordinary or not is_made_up(part.node, part.value):
+            yield from (_Repair(part, Values([value], [], [])) for value in others)
+        elif others:
+            yield _Repair(part, Values(others[:1], [], []))
+        named = [value for value in values.boundary if value and value != part.value]
+        for known in (self._samples.get(part.field), named):
+            if known and part.value not in known:
+                yield _Repair(part, Values(known, [], []))
+
+    def _in_syntax(self, parts: list[Part], syntax: Syntax) -> Iterator[_Repair]:
+        for part in parts:
+            if isinstance(part.value, str):
+                values = self._generator.source.in_syntax(part.node, syntax)
+                if values.ordinary:
+                    yield _Repair(part, values, syntax)
+
+    async def _repair_together(self, obj: JsonObject, parts: list[Part]) -> list[_Repair]:
+        """Return the changes to several required strings, if only giving all of them one syntax helps."""
+        generator = self._generator
+        made_up = [part for part in parts if is_made_up(part.node, part.value)]
+        suspects = [part for part in made_up if not generator.has_tested(part.node, part.value)]
+        for syntax in SYNTAXES if len(suspects) > 1 else ():
+            repairs = list(self._in_syntax(suspects, syntax))
+            repaired = obj
+            for repair in repairs:
+                repaired = repair.apply(repaired)
+            if await self._failure(repaired) is None:
+                return [
+                    repair
+                    for repair in repairs
+                    if await self._failure(replaced(repaired, repair.part.path, repair.part.value))
+                ]
+        return []
+
+    def _learn(self, repair: _Repair, failure: Failure, *, is_generated: bool) -> Problem:
+        """Make the generator do without the value that a repair replaces, and describe the problem with that value."""
+        part = repair.part
+        generator = self._generator
+        is_arbitrary = part.value is not ABSENT and not subfields(part.node) and is_made_up(part.node, part.value)
+        is_new = is_arbitrary and repair.values.ordinary[0] not in generator.values(part.node).ordinary
+        if is_new:
+            generator.use(part.node, repair.values)
+        generator.avoid(part.node, part.value)
+        if not (is_arbitrary and is_generated):
+            message = f"the conversion {failure.direction} fails if this field {_condition(part)}"
+            return Problem(Rule.CONVERSION_FAILS, part.field, message, failure.message)
+        advice = "constrain it"
+        if repair.syntax:
+            advice = f"it expects {repair.syntax.name}, so add {repair.syntax.constraint}"
+        return _unparsable(part, failure, advice)
+
+    async def _exclude(
+        self, obj: JsonObject, parts: list[Part], failure: Failure, *, is_generated: bool
+    ) -> list[Problem]:
+        """Describe a failure that only removing a field avoids, and make the generator leave that field out."""
+        optional = [part for part in parts if part.is_optional and isinstance(part.field[-1], str)]
+        optional.sort(key=lambda part: (not self._generator.has_tested(part.node, part.value), len(part.path)))
+        innermost = optional[-1] if optional else None
+        if innermost:
+            self._generator.exclude(innermost.node)
+        for part in parts if is_generated else ():
+            if await self._is_unparsable(obj, part, failure, is_needed=part is innermost):
+                return [_unparsable(part, failure, "no value that it accepts was found, so constrain it")]
+        if innermost is None:
+            return []
+        message = f"the conversion {failure.direction} fails if this field is set"
+        return [Problem(Rule.CONVERSION_FAILS, innermost.field, message, failure.message)]
+
+    async def _is_unparsable(self, obj: JsonObject, part: Part, failure: Failure, *, is_needed: bool) -> bool:
+        """Return whether a failure is due to a made-up string or structure, although no other value helps."""
+        node = part.node
+        if subfields(node) or not isinstance(part.value, str | dict | list) or not is_made_up(node, part.value):
+            return False
+        if node.schema.format or node.schema.has_default:  # The conversion also fails with what the schema names.
+            return False
+        if is_needed:
+            return True
+        others = [value for value in self._generator.usable(node) if value != part.value]
+        return bool(others) and await self._failure(replaced(obj, part.path, others[0])) != failure
+
+
+def _unparsable(part: Part, failure: Failure, advice: str) -> Problem:
+    message = f"the schema allows values that the conversion {failure.direction} cannot parse; {advice}"
+    return Problem(Rule.UNPARSABLE_VALUE, part.field, message, failure.message)
+
+
+def _condition(part: Part) -> str:
+    if part.value is ABSENT:
+        return "is absent"
+    if part.value and subfields(part.node):
+        return "has several items"
+    return f"is {show(part.value)}"

@@ -1,0 +1,162 @@
+"""Tests the conversions of all CRDs in some manifests, and describes the results as the other checkers do."""
+
+from __future__ import annotations
+
+import time
+from collections import defaultdict
+from collections.abc import Callable, Hashable, Iterable, Sequence
+from dataclasses import replace
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.apiserver.conversion.factory import ConverterFactory
+from crdkit.apiserver.conversion.function import ConversionFunction
+from crdkit.apiserver.webhooks.client import HttpCaller
+from crdkit.apiserver.webhooks.services import ServiceResolver
+from crdkit.checkers.dry_run.crd import is_crd
+from crdkit.checkers.manifests.documents import Document, Input, NoInput, parsed
+from crdkit.checkers.manifests.identity import display_name, group_kind
+from crdkit.checkers.report.fields import manifest_path, matches_any
+from crdkit.checkers.report.findings import Finding, Report, Subject
+from crdkit.checkers.report.formats import abbreviate
+from crdkit.checkers.report.progress import Progress
+from crdkit.checkers.report.unchecked import Reason, Unchecked
+from crdkit.checkers.versions.convert import converter_for, load_crd
+from crdkit.checkers.versions.tester import results
+from crdkit.checkers.versions.tester.conversions import Unreachable
+from crdkit.checkers.versions.tester.problems import RULES, Rule
+from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport
+from crdkit.checkers.versions.tester.tester import ConversionTest
+
+_LISTED_FIELDS: Final = 10
+
+
+class Settings(NamedTuple):
+    """How to test. ``function``, if given, stands in for the webhooks. ``time_limit`` is in seconds, for all CRDs."""
+
+    kube_version: KubeVersion
+    function: ConversionFunction | None
+    services: ServiceResolver
+    seed: int
+    time_limit: float
+
+
+class _Target(NamedTuple):
+    test: ConversionTest
+    document: Document
+    subject: Subject
+
+
+class Results:
+    """The results of testing the CRDs in some manifests."""
+
+    def __init__(self) -> None:
+        self._report = Report(noun="CRD")
+        self._tested: list[tuple[_Target, ConversionReport]] = []
+
+    async def test(self, inputs: Iterable[Input], settings: Settings, progress: Progress) -> None:
+        """Test each CRD in ``inputs`` that has several versions, also with its custom resources in ``inputs``.
+
+        Raises `NoInput` for a malformed document, an invalid CRD or custom resource, or an unreachable webhook.
+        """
+        deadline = time.monotonic() + settings.time_limit
+        # Each CRD gets an equal share of the time that is left, so the large ones come last.
+        targets = sorted(self._read(inputs, settings.kube_version), key=lambda target: len(str(target.document.value)))
+        caller = HttpCaller(settings.services)
+        try:
+            factory = ConverterFactory(caller)
+            for index, target in enumerate(targets):
+                share = (deadline - time.monotonic()) / (len(targets) - index)
+                converter = converter_for(target.test.crd, settings.function, factory)
+                report = await target.test.run(converter, settings.seed, time.monotonic() + share, progress)
+                self._tested.append((target, report))
+                if not target.test.crd.uses_webhook and settings.function is None:
+                    self._report.add_hint(f"{target.subject.name} has no webhook, so only its apiVersion is converted")
+        except Unreachable as error:
+            if not self._tested:
+                raise NoInput(str(error)) from error
+            self._tested += [(target, target.test.not_run(str(error))) for target in targets[len(self._tested) :]]
+        finally:
+            await caller.close()
+        self._tested.sort(key=lambda entry: entry[0].subject.number)
+
+    def _read(self, inputs: Iterable[Input], kube: KubeVersion) -> list[_Target]:
+        targets = []
+        others = []
+        for number, document in enumerate(parsed(inputs)):
+            if not is_crd(document.value):
+                others.append((document, Subject(document.file, number, display_name(document.value), document.line())))
+                continue
+            test = ConversionTest(load_crd(document, kube))
+            subject = Subject(document.file, number, test.crd.name, document.line())
+            if test.has_routes:
+                targets.append(_Target(test, document, subject))
+            else:
+                self._report.skip(subject, Unchecked(Reason.NOTHING_TO_CONVERT))
+        for document, subject in others:
+            tests = [test for test, _, _ in targets if (test.crd.group, test.crd.kind) == group_kind(document.value)]
+            if not tests:
+                self._report.skip(subject, Unchecked(Reason.NOTHING_TO_CONVERT))
+            try:
+                for test in tests:
+                    test.add_sample(document.value)
+            except ValueError as error:
+                raise NoInput(f"{document.file}:{document.line()}: {error}") from error
+        return targets
+
+    def report(self, ignored_fields: Sequence[str], accepted: Callable[[list[Finding]], list[bool]]) -> Report:
+        """Return the report, with one finding for each cause.
+
+        It leaves out the findings at or below ``ignored_fields``, and those for which ``accepted`` returns True.
+        """
+        report = self._report
+        entries = []
+        for target, tested in self._tested:
+            report.checked.append(target.subject)
+            _add_gaps(report, target, tested, ignored_fields)
+            for finding in tested.findings:
+                if RULES[finding.rule] in (Rule.NOT_TESTED, Rule.TIME_LIMIT):  # A baseline must not hide these.
+                    report.findings.append(_finding(target, finding))
+                elif not (finding.field and matches_any(finding.field, ignored_fields)):
+                    entries.append((finding.cause, _finding(target, finding)))
+        groups: dict[Hashable, list[Finding]] = defaultdict(list)
+        for (cause, located), is_accepted in zip(entries, accepted([entry[1] for entry in entries]), strict=True):
+            if not is_accepted:
+                groups[located.subject, cause].append(located)
+        for first, *others in groups.values():
+            also = {"also": [other.field for other in others]} if others else {}
+            report.findings.append(replace(first, details=also | first.details))
+        reports = [tested for _, tested in self._tested]
+        report.statistics = results.statistics(reports)
+        report.hints.insert(0, results.summary(reports))
+        return report
+
+
+def _add_gaps(report: Report, target: _Target, tested: ConversionReport, ignored_fields: Sequence[str]) -> None:
+    """Record what the test of a CRD has not covered."""
+    missing = [field for field in tested.not_exercised if not matches_any(field.partition(" ")[2], ignored_fields)]
+    for field in missing:
+        report.add_partial(target.subject, Unchecked(Reason.NOT_EXERCISED, field))
+    if missing:
+        report.add_hint(f"not exercised in {target.subject.name}: {abbreviate(missing, _LISTED_FIELDS)}")
+    if any(RULES[finding.rule] is Rule.TIME_LIMIT for finding in tested.findings):
+        report.add_partial(target.subject, Unchecked(Reason.INCONCLUSIVE, "the time limit ended the test"))
+    for version in target.test.crd.stored.versions:
+        if not version.served:
+            report.add_hint(f"{target.subject.name} does not serve {version.name}, so no objects were written in it")
+
+
+def _finding(target: _Target, finding: ConversionFinding) -> Finding:
+    rule = RULES[finding.rule]
+    line = target.document.line(manifest_path(target.document.value, finding.version, finding.field))
+    return Finding(
+        target.subject,
+        line,
+        finding.severity,
+        finding.field,
+        finding.message,
+        finding.rule,
+        rule.why,
+        rule.fix,
+        details=finding.details,
+    )

@@ -1,0 +1,163 @@
+"""The sorts of problem that a conversion can have, and the requests with which a client runs into one."""
+
+from __future__ import annotations
+
+import enum
+from typing import Final, NamedTuple
+
+from crdkit.apiextensions.schema.structural import ABSENT
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.checkers.report.findings import Severity
+from crdkit.checkers.samples.nodes import SchemaPath
+
+
+class Rule(enum.Enum):
+    """A sort of problem, with its severity, its effect on a cluster and the usual remedy."""
+
+    def __init__(self, severity: Severity, why: str, fix: str) -> None:
+        self.severity = severity
+        self.why = why
+        self.fix = fix
+
+    @property
+    def id(self) -> str:
+        """The name under which reports and baselines know the rule, such as ``value-lost``."""
+        return self.name.lower().replace("_", "-")
+
+    CONVERSION_FAILS = (
+        Severity.ERROR,
+        "One stored object that cannot be converted fails every list in the other version.",
+        "Convert every object that the schema accepts, or change the schema to reject this one.",
+    )
+    APPLY_FAILS = (
+        Severity.ERROR,
+        "Server-side apply converts the part of an object that one field manager owns, before defaults and validation.",
+        "Treat every field as optional in the conversion, also one that is required or has a default.",
+    )
+    VALUE_LOST = (
+        Severity.ERROR,
+        "The server reports no error, and the value is gone for good.",
+        "Convert the field in both directions. If the other version has no place for it, keep it in an annotation.",
+    )
+    VALUE_CHANGED = (
+        Severity.ERROR,
+        "The server reports no error, and the original value is gone for good.",
+        "Make each direction undo the other. If the other version cannot hold the value, keep it in an annotation.",
+    )
+    VALUE_ADDED = (
+        Severity.ERROR,
+        "The object gets a value that no client has set.",
+        "Leave a field out if the original does not have it.",
+    )
+    EDIT_REVERTED = (
+        Severity.ERROR,
+        "The conversion restores an old value from an annotation, over the one that a client has just written.",
+        "Restore only the fields that the client's version does not have.",
+    )
+    RESULT_PRUNED = (
+        Severity.ERROR,
+        "The server drops the field, and server-side apply fails as soon as both versions have a field manager.",
+        "Add the field to the schema, or leave it out of the converted object.",
+    )
+    RESULT_REJECTED = (
+        Severity.ERROR,
+        "Clients get an object that breaks their version's schema, and that cannot be restored from a backup.",
+        "Return an object that is valid in the requested version.",
+    )
+    UNPARSABLE_VALUE = (
+        Severity.WARNING,
+        "One stored object that cannot be converted fails every list in the other version.",
+        "Constrain the field in the schema, so that the server rejects such a value.",
+    )
+    UNUSUAL_VALUE = (
+        Severity.WARNING,
+        "The schema allows the value, so the server accepts it and then loses it without an error.",
+        "Constrain the field in the schema, or convert such values too.",
+    )
+    STRICTER_SCHEMA = (
+        Severity.WARNING,
+        "Clients get an object that breaks their version's schema, and that cannot be restored from a backup.",
+        "Give both versions the same constraints, or convert the value to one that is valid.",
+    )
+    DEFAULT_ADDED = (
+        Severity.WARNING,
+        "The object gets a default that the version in which it was written does not have.",
+        "Give the field the same default in both versions.",
+    )
+    AMBIGUOUS_VALUE = (
+        Severity.WARNING,
+        "That is harmless unless the operator treats the two differently, as a Deployment does with replicas.",
+        "If it does, keep them apart in the conversion. In Go, both versions then need a pointer.",
+    )
+    NOT_TESTED = (
+        Severity.ERROR,
+        "The conversion may have problems that this report does not show.",
+        "Fix the other findings first, or add an object that can be converted to the input.",
+    )
+    TIME_LIMIT = (
+        Severity.WARNING,
+        "The conversion may have problems that this report does not show.",
+        "Raise the time limit.",
+    )
+
+
+RULES: Final = {rule.id: rule for rule in Rule}
+
+
+class Verb(enum.Enum):
+    """What a client does in one step. The value describes it; ``{}`` stands for the version."""
+
+    STORE = "make {} the storage version"
+    CREATE = "create the object in {}"
+    GET = "read it in {}"
+    UPDATE = "read it in {} and write it back"
+    COPY = "read it in {} and create a copy"
+    LABEL = "add a label in {}"
+    APPLY = "apply it in {} with --server-side"
+
+
+class Step(NamedTuple):
+    """One thing that a client does in a ``version``. Each write also goes to the status subresource, if there is one.
+
+    ``obj`` is what the client sends, unless that is the finding's example or what the client has just read.
+    ``detail`` says how it differs from those.
+    """
+
+    verb: Verb
+    version: str
+    obj: JsonObject | None = None
+    detail: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.verb.value.format(self.version)} {self.detail}".rstrip()
+
+
+class Problem(NamedTuple):
+    """Something that went wrong with one object.
+
+    ``message`` is the same for all objects with the problem, and ``result`` has the values or the error of this one.
+    """
+
+    rule: Rule
+    field: SchemaPath
+    message: str
+    result: str
+
+    @property
+    def key(self) -> tuple[Rule, SchemaPath, str]:
+        """The parts of the problem that do not depend on the object."""
+        return self.rule, self.field, self.message
+
+
+class Proof(NamedTuple):
+    """A ``problem``, an ``example`` object that has it, and the ``steps`` that show it on a server."""
+
+    problem: Problem
+    example: JsonObject
+    steps: tuple[Step, ...]
+
+
+def show(value: Json) -> str:
+    """Return a value as JSON, or ``no value`` for `ABSENT`."""
+    return "no value" if value is ABSENT else json.encode(value).decode()

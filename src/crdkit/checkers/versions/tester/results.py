@@ -1,0 +1,91 @@
+"""The public results of a conversion test."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Hashable, Iterable
+
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.report import formats
+from crdkit.checkers.report.findings import Severity, format_details
+from crdkit.checkers.versions.tester.problems import Step
+
+
+@record
+class ConversionFinding:
+    """A problem with the conversion of one field.
+
+    ``rule`` is its sort, such as ``value-lost``, and ``severity`` is ``"error"`` or ``"warning"``. ``field`` is a path
+    such as ``spec.ports[*].name`` in the schema of ``version``, or "" for the whole object. ``example`` is a smallest
+    object that shows the problem. A client that takes the ``steps`` with it gets the ``result``.
+    """
+
+    rule: str
+    severity: Severity
+    version: str
+    field: str
+    message: str
+    example: JsonObject
+    steps: tuple[Step, ...]
+    result: str
+    cause: Hashable = dataclasses.field(repr=False, default=None)
+    """The same for findings that are reported together. Not part of the public API."""
+
+    @property
+    def details(self) -> JsonObject:
+        """The example, the steps and the result, as ``-o json`` prints them."""
+        details = {"example": self.example, "steps": list(map(str, self.steps)), "result": self.result}
+        return {name: value for name, value in details.items() if value}
+
+    def __str__(self) -> str:
+        title = ": ".join(filter(None, (self.severity, self.field, self.message)))
+        return "\n    ".join([f"{title} [{self.rule}]", *format_details(self.details)])
+
+
+@record
+class ConversionReport:
+    """The result of `check_conversion`. ``str()`` describes the findings and what was tested.
+
+    ``objects`` is the number of objects that came back from a round trip. The other attributes list fields, as in
+    ``v1 spec.size``: those that were ``exercised`` with a value, those that were ``not_exercised``, and those whose
+    values came back in an ``equivalent`` form, such as ``1m0s`` for ``60s``.
+    """
+
+    findings: list[ConversionFinding]
+    objects: int
+    exercised: list[str]
+    not_exercised: list[str]
+    equivalent: list[str]
+
+    @property
+    def errors(self) -> list[ConversionFinding]:
+        """The findings that are not just warnings."""
+        return [finding for finding in self.findings if finding.severity is Severity.ERROR]
+
+    def __str__(self) -> str:
+        lines = [*map(str, self.findings), summary([self])]
+        if self.not_exercised:
+            lines.append(f"not exercised: {', '.join(self.not_exercised)}")
+        return "\n".join(lines)
+
+
+def statistics(reports: Iterable[ConversionReport]) -> dict[str, int]:
+    """Return the total numbers of objects and fields in some reports."""
+    totals = {"objects": 0, "fields": 0, "exercised": 0, "equivalent": 0}
+    for report in reports:
+        totals["objects"] += report.objects
+        totals["fields"] += len(report.exercised) + len(report.not_exercised)
+        totals["exercised"] += len(report.exercised)
+        totals["equivalent"] += len(report.equivalent)
+    return totals
+
+
+def summary(reports: Iterable[ConversionReport]) -> str:
+    """Return one line with the `statistics` of some reports."""
+    totals = statistics(reports)
+    fields = formats.counted(totals["fields"], "field")
+    line = f"{totals['exercised']} of {fields} exercised with {formats.counted(totals['objects'], 'object')}"
+    if totals["equivalent"]:
+        line += f"; {formats.counted(totals['equivalent'], 'field')} came back in another form with the same meaning"
+    return line

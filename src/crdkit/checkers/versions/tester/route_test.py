@@ -1,0 +1,191 @@
+"""Tests one route: sends objects along it, and keeps a smallest proof of each problem."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterator, Sequence
+from functools import partial
+from typing import Final, TypeAlias, TypeVar
+
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.checkers.report.progress import Progress
+from crdkit.checkers.samples.nodes import SchemaPath
+from crdkit.checkers.versions.tester.applies import Applies
+from crdkit.checkers.versions.tester.comparison import Outcome
+from crdkit.checkers.versions.tester.edits import Edits
+from crdkit.checkers.versions.tester.failures import Diagnosis
+from crdkit.checkers.versions.tester.fields import is_within, replaced, subfields, whole
+from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
+from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule
+from crdkit.checkers.versions.tester.routes import Failure, Route
+from crdkit.checkers.versions.tester.shrinking import shrink
+
+_STYLES: Final = (
+    *[FULL] * 4,
+    *[Style(density=1.0, boundary=0.3)] * 4,
+    *[Style(density, boundary) for density in (0.3, 0.5, 0.7, 0.9) for boundary in (0.0, 0.2)] * 6,
+)
+_UNUSUAL_STYLES: Final = (Style(density=1.0, unusual=0.5, several=0.0),) * 8
+_EDITED_STYLES: Final = (*[Style(density=1.0, several=0.0)] * 2, *[Style(density=0.7, boundary=0.2, several=0.0)] * 4)
+_MAX_REPEATED_FAILURES: Final = 3
+"""After so many failures without a new cause, the test goes on to its next object."""
+_DIFFERENCES: Final = (Rule.VALUE_LOST, Rule.VALUE_CHANGED, Rule.VALUE_ADDED)
+
+_Item = TypeVar("_Item")
+_Key: TypeAlias = tuple[Rule, SchemaPath, str]
+
+
+class RouteTest:
+    """The test of one `Route`, with generated objects and with ``samples``, which are the user's valid objects.
+
+    The attributes hold the results so far, also after `OutOfTime` or `Unreachable` has ended the test.
+    """
+
+    def __init__(self, route: Route, samples: Sequence[JsonObject], seed: int, progress: Progress) -> None:
+        self.route: Final = route
+        self.generator: Final = ObjectGenerator(route.source, seed)
+        self.proofs: Final[dict[_Key, Proof]] = {}
+        self.converted = 0
+        """The number of objects that came back."""
+        self.equivalent: Final[set[SchemaPath]] = set()
+        """The fields in which a value came back in another form with the same meaning."""
+        self._samples = samples
+        self._progress = progress
+        self._diagnosis = Diagnosis(route, self.generator, self._sample_values())
+
+    async def run_random(self) -> None:
+        """Test the user's objects, the smallest object, and random ones."""
+        generator = self.generator
+        for sample in self._track("your objects", self._samples):
+            await self._test(sample, is_generated=False)
+        await self._test_until_converted(partial(generator.minimal, generator.root))
+        for style in self._track("random objects", _STYLES):
+            await self._test_until_converted(partial(generator.random, style))
+
+    async def run_untested(self) -> None:
+        """Test what the random objects have missed, and then unusual values."""
+        generator = self.generator
+        for node in self._track("single fields", generator.paths):
+            for generate in generator.untested(node):
+                await self._test_until_converted(generate)
+        for style in self._track("unusual values", _UNUSUAL_STYLES):
+            await self._test_until_converted(partial(generator.random, style))
+
+    async def run_applies(self) -> None:
+        """Test the incomplete objects of server-side apply."""
+        applies = Applies(self.route, self.generator)
+        for node in self._track("server-side apply", self.generator.paths):
+            # A pruned field fails every apply, and has been reported.
+            is_known = any(rule is Rule.RESULT_PRUNED for rule, _, _ in self.proofs)
+            if node.properties and not self.generator.is_excluded(node):
+                for proof in await applies.test(node):
+                    if proof.problem.field or not is_known:
+                        self.proofs.setdefault(proof.problem.key, proof)
+
+    async def run_edits(self, reverse: RouteTest) -> None:
+        """Test edits of the objects that ``reverse``, the test of the opposite route, generates."""
+        edits = Edits(self.route, self.generator, reverse.route)
+        for style in self._track("edits", _EDITED_STYLES):
+            obj = reverse.generator.random(style)
+            if not reverse.route.accepts(obj):
+                continue
+            for field in await edits.reverted_fields(obj):
+                reported = (other for rule, other, _ in self.proofs if rule in (*_DIFFERENCES, Rule.EDIT_REVERTED))
+                if not any(is_within(field, other) for other in reported) and (proof := await edits.prove(obj, field)):
+                    self.proofs[proof.problem.key] = proof
+
+    def _track(self, stage: str, items: Collection[_Item]) -> Iterator[_Item]:
+        self._progress.begin(f"{self.route.source.crd.kind} {self.route.name}: {stage}", len(items))
+        for item in items:
+            yield item
+            self._progress.advance()
+
+    def _sample_values(self) -> dict[SchemaPath, list[Json]]:
+        values = defaultdict(list)
+        for sample in self._samples:
+            for part in whole(self.generator.root, sample).walk():
+                if part.value and not subfields(part.node) and part.value not in values[part.field]:
+                    values[part.field].append(part.value)
+        return values
+
+    async def _test_until_converted(self, generate: Callable[[], JsonObject]) -> None:
+        """Test a generated object. After a failure, test another, which the generator makes without the cause."""
+        repeated = 0
+        previous = None
+        while repeated < _MAX_REPEATED_FAILURES:
+            obj = generate()
+            known = len(self.proofs)
+            if obj == previous or not self.route.accepts(obj) or await self._test(obj, is_generated=True):
+                return
+            previous = obj
+            if len(self.proofs) == known:
+                repeated += 1
+
+    async def _test(self, obj: JsonObject, *, is_generated: bool) -> bool:
+        """Send a valid object along the route, note its problems, and return whether it came back."""
+        trip = await self.route.run(obj)
+        if trip.failure:
+            await self._explain(obj, trip.failure, is_generated=is_generated)
+            return False
+        self.converted += 1
+        self.generator.record(obj)
+        differences = self.route.differences(obj, trip)
+        self.equivalent.update(part.field for outcome, part, _ in differences if outcome is Outcome.EQUIVALENT)
+        new = {
+            problem.key: problem for problem in await self.route.problems(obj, trip) if problem.key not in self.proofs
+        }
+        # The problems must be reported even if the test ends before their objects have shrunk.
+        is_unusual = bool(new) and any(self._unusual_values(obj))
+        for key, problem in new.items():
+            provisional = _for_unusual_value(problem) if is_unusual else problem
+            self.proofs[key] = Proof(provisional, obj, self.route.steps(problem.rule))
+        for key, problem in new.items():
+            self.proofs[key] = await self._smallest(problem, obj)
+        return True
+
+    async def _explain(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> None:
+        # The failure must be reported even if the test ends before its cause is found.
+        unexplained = self._diagnosis.unexplained(obj, failure)
+        is_first = self.proofs.setdefault(unexplained.problem.key, unexplained) is unexplained
+        proofs = await self._diagnosis.explain(obj, failure, is_generated=is_generated)
+        if is_first:
+            del self.proofs[unexplained.problem.key]
+        for proof in proofs:
+            self.proofs.setdefault(proof.problem.key, proof)
+
+    async def _smallest(self, problem: Problem, obj: JsonObject) -> Proof:
+        """Return a proof with a smallest object. The problem is only a warning if that needs an unusual value."""
+        steps = self.route.steps(problem.rule)
+
+        async def shows(candidate: JsonObject) -> bool:
+            nonlocal problem
+            if not self.route.accepts(candidate):
+                return False
+            trip = await self.route.run(candidate)
+            problems = [] if trip.failure else await self.route.problems(candidate, trip)
+            found = next((other for other in problems if other.key == problem.key), None)
+            problem = found or problem
+            return found is not None
+
+        obj = await shrink(self.generator.root, obj, shows, problem.field)
+        needs_unusual_value = False
+        for path, ordinary in list(self._unusual_values(obj)):
+            if await shows(replaced(obj, path, ordinary)):
+                obj = replaced(obj, path, ordinary)
+            else:
+                needs_unusual_value = True
+        if needs_unusual_value:
+            problem = _for_unusual_value(problem)
+        return Proof(problem, obj, steps)
+
+    def _unusual_values(self, obj: JsonObject) -> Iterator[tuple[tuple[str | int, ...], Json]]:
+        """Yield the path of each unusual value in an object, with an ordinary value to take its place."""
+        for part in whole(self.generator.root, obj).walk():
+            if not subfields(part.node) and part.value in self.generator.values(part.node).unusual:
+                yield part.path, self.generator.minimal(part.node)
+
+
+def _for_unusual_value(problem: Problem) -> Problem:
+    if problem.rule.severity is Rule.UNUSUAL_VALUE.severity:
+        return problem
+    return problem._replace(rule=Rule.UNUSUAL_VALUE, message=f"{problem.message}, but only with unusual values")

@@ -1,0 +1,229 @@
+"""Tests the conversion of one CRD on all routes between its versions."""
+
+from __future__ import annotations
+
+import time
+from collections import defaultdict
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from itertools import permutations
+from typing import Final, TypeAlias
+
+from crdkit.apimachinery.meta.offload import run_sync
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apiserver.conversion.converter import Converter, NoneConverter
+from crdkit.apiserver.conversion.function import ConversionFunction, FunctionConverter
+from crdkit.checkers.dry_run.crd import CRD, NeedsWebhook
+from crdkit.checkers.report.progress import NO_PROGRESS, Progress
+from crdkit.checkers.samples.nodes import Node, SchemaPath, format_path
+from crdkit.checkers.samples.sampler import Sampler
+from crdkit.checkers.versions.tester.conversions import OutOfTime, TimedConverter, Unreachable
+from crdkit.checkers.versions.tester.fields import all_fields, is_within, subfields
+from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule
+from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport
+from crdkit.checkers.versions.tester.route_test import RouteTest
+from crdkit.checkers.versions.tester.routes import Route, write_errors
+
+TIME_LIMIT_SECONDS: Final = 300.0
+_SAMPLE_METADATA: Final = ("name", "generateName", "namespace", "labels", "annotations")
+_ABOUT_THE_RESULT: Final = (Rule.RESULT_PRUNED, Rule.RESULT_REJECTED, Rule.STRICTER_SCHEMA)
+"""The rules whose field is in the converted object, and not in the original."""
+
+_Tests: TypeAlias = dict[tuple[str, ...], RouteTest]
+"""The test of each route, by the names of its versions."""
+
+
+def check_conversion(
+    crd: CRD,
+    using: ConversionFunction | None = None,
+    *,
+    objects: Iterable[JsonObject] = (),
+    seed: int = 0,
+    time_limit: float = TIME_LIMIT_SECONDS,
+) -> ConversionReport:
+    """Test that a conversion function fails for no valid object and loses nothing, as ``crdkit versions test`` does.
+
+    ``using(obj, api_version)`` stands in for the CRD's webhook. ``objects`` are tested besides the generated ones.
+    The same ``seed`` gives the same objects. ``time_limit`` is in seconds.
+
+    Raises `NeedsWebhook` if the CRD has a webhook and ``using`` is missing. Raises `ValueError` if the CRD has only
+    one version in use, or if one of ``objects`` is not valid in a served version.
+    """
+    if using is None and crd.uses_webhook:
+        raise NeedsWebhook(f"{crd.name} converts with a webhook")
+    converter = NoneConverter() if using is None else FunctionConverter(using, kube=crd.kube_version)
+    test = ConversionTest(crd)
+    if not test.has_routes:
+        raise ValueError(f"{crd.name} has no two versions to convert between")
+    for obj in objects:
+        test.add_sample(obj)
+    return run_sync(test.run(converter, seed, time.monotonic() + time_limit))
+
+
+class ConversionTest:
+    """The test of the conversion between the versions of a CRD that are served or stored."""
+
+    def __init__(self, crd: CRD) -> None:
+        self.crd: Final = crd
+        in_use = [version for version in crd.stored.versions if version.served or version.storage]
+        self._samplers = {version.name: Sampler(crd, version.name) for version in in_use}
+        self._samples: dict[str, list[JsonObject]] = defaultdict(list)
+
+    @property
+    def has_routes(self) -> bool:
+        """Whether there is anything to convert."""
+        return bool(self._routes())
+
+    def add_sample(self, obj: JsonObject) -> None:
+        """Add one of the user's objects. Raises `ValueError` unless a client could write it."""
+        version = self.crd.stored.require_version(str(obj.get("apiVersion") or ""))
+        if not version.served:
+            raise ValueError(f"{version.name} is not served")
+        if errors := write_errors(self._samplers[version.name], obj):
+            raise ValueError(f"not valid in {version.name}: {errors[0]}")
+        metadata = {name: value for name, value in obj["metadata"].items() if name in _SAMPLE_METADATA and value}
+        self._samples[version.name].append(self.crd.prune(obj | {"metadata": {"name": "example"} | metadata}))
+
+    def _routes(self) -> list[tuple[str, ...]]:
+        """Return the names of the versions on each route.
+
+        An object goes from each served version to each other one and back. Between two versions that are not stored,
+        a server also takes it through the storage version.
+        """
+        storage = self.crd.stored.storage_version.name
+        pairs = [pair for pair in permutations(self._samplers, 2) if pair[0] in self.crd.versions]
+        direct = [(source, other, source) for source, other in pairs]
+        return direct + [(pair[0], storage, pair[1], storage, pair[0]) for pair in pairs if storage not in pair]
+
+    async def run(
+        self, converter: Converter, seed: int, deadline: float, progress: Progress = NO_PROGRESS
+    ) -> ConversionReport:
+        """Run the test until ``deadline``, in the seconds of `time.monotonic`.
+
+        Raises `Unreachable` if the webhook never responds.
+        """
+        timed = TimedConverter(converter, deadline)
+        tests: _Tests = {}
+        for names in self._routes():
+            route = Route([self._samplers[name] for name in names], timed)
+            tests[names] = RouteTest(route, self._samples[names[0]], seed, progress)
+        try:
+            await self._run_tests(tests)
+            silent = [test.route.name for test in tests.values() if not test.converted]
+            gaps = [_gap(Rule.NOT_TESTED, f"no object came back from {name}") for name in silent]
+        except OutOfTime:
+            gaps = [_gap(Rule.TIME_LIMIT, "the time limit ended the test")]
+            if not any(test.converted for test in tests.values()):
+                gaps = [_gap(Rule.NOT_TESTED, "no object came back within the time limit")]
+        except Unreachable as error:
+            if not any(test.converted or test.proofs for test in tests.values()):
+                raise
+            gaps = [_gap(Rule.NOT_TESTED, "the webhook stopped responding", str(error))]
+        return self._report(tests, [*_findings(tests), *gaps])
+
+    def not_run(self, error: str) -> ConversionReport:
+        """Return the report for a webhook that cannot be reached."""
+        return self._report({}, [_gap(Rule.NOT_TESTED, "the webhook does not respond", error)])
+
+    async def _run_tests(self, tests: _Tests) -> None:
+        # Most problems show in the first stage, so a time limit should let every route have that.
+        for test in tests.values():
+            await test.run_random()
+        for test in tests.values():
+            await test.run_untested()
+        for (source, other, *rest), test in tests.items():
+            reverse = tests.get((other, source, other))
+            if reverse and rest == [source]:
+                await test.run_applies()
+                await test.run_edits(reverse)
+
+    def _report(self, tests: _Tests, findings: list[ConversionFinding]) -> ConversionReport:
+        exercised = []
+        not_exercised = []
+        equivalent = []
+        for name in self.crd.versions:
+            own = [test for names, test in tests.items() if names[0] == name]
+            for field, node in all_fields(self._samplers[name].root):
+                label = f"{name} {format_path(field)}"
+                if any(field in test.equivalent for test in own):
+                    equivalent.append(label)
+                if subfields(node):
+                    continue
+                if own and all(field in test.generator.exercised for test in own):
+                    exercised.append(label)
+                else:
+                    not_exercised.append(label)
+        findings.sort(key=lambda finding: finding.severity)
+        objects = sum(test.converted for test in tests.values())
+        return ConversionReport(findings, objects, exercised, not_exercised, equivalent)
+
+
+def _gap(rule: Rule, message: str, result: str = "") -> ConversionFinding:
+    return ConversionFinding(rule.id, rule.severity, "", "", message, {}, (), result)
+
+
+def _findings(tests: _Tests) -> Iterator[ConversionFinding]:
+    for (source, *others, _), test in tests.items():
+        # A route through the storage version has the problems of the direct routes too.
+        direct = [tests[source, other, source] for other in others] if len(others) > 1 else []
+        known = {(rule, field) for other in direct for rule, field, _ in other.proofs}
+        for proof in _distinct(test):
+            if (proof.problem.rule, proof.problem.field) not in known:
+                yield _finding(test, proof)
+
+
+def _distinct(test: RouteTest) -> Iterator[Proof]:
+    """Yield the proofs of a test, apart from those that repeat a loss of the same field."""
+    lost = [field for rule, field, _ in test.proofs if rule is Rule.VALUE_LOST]
+    for (rule, field, _), proof in test.proofs.items():
+        if rule is Rule.RESULT_PRUNED and any(is_within(other, field) for other in lost):
+            continue
+        if rule is Rule.AMBIGUOUS_VALUE and field in lost:
+            continue
+        yield proof
+
+
+def _finding(test: RouteTest, proof: Proof) -> ConversionFinding:
+    problem = proof.problem
+    route = test.route
+    sampler = route.samplers[1] if problem.rule in _ABOUT_THE_RESULT else route.source
+    field = format_path(problem.field) if problem.field else ""
+    cause = (problem.rule, problem.message, _shared_cause(test, sampler.root, problem))
+    return ConversionFinding(
+        problem.rule.id,
+        problem.rule.severity,
+        sampler.version.name,
+        field,
+        problem.message,
+        proof.example,
+        proof.steps,
+        problem.result,
+        cause,
+    )
+
+
+def _shared_cause(test: RouteTest, root: Node, problem: Problem) -> Hashable:
+    """Return what the fields have in common whose problems with one message are probably fixed together.
+
+    For errors, that is the field's name and the type that has it, wherever that type is used. A section of which
+    nothing survives counts as one field.
+    """
+    if problem.rule in (Rule.AMBIGUOUS_VALUE, Rule.STRICTER_SCHEMA, Rule.UNPARSABLE_VALUE, Rule.UNUSUAL_VALUE):
+        return None
+    field = problem.field
+    if problem.rule is Rule.VALUE_LOST:
+        field = _lost_section(test, field)
+    parent = root.find(field[:-1])
+    if parent is None or not parent.properties:
+        return field
+    return field[-1:], tuple(parent.properties)
+
+
+def _lost_section(test: RouteTest, field: SchemaPath) -> SchemaPath:
+    """Return the outermost field around ``field`` of which every exercised subfield is lost."""
+    lost: Sequence[SchemaPath] = [other for rule, other, _ in test.proofs if rule is Rule.VALUE_LOST]
+    while len(field) > 1:
+        inside = (other for other in test.generator.exercised if is_within(other, field[:-1]))
+        if not all(any(is_within(other, parent) for parent in lost) for other in inside):
+            break
+        field = field[:-1]
+    return field

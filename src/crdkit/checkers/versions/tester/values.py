@@ -1,0 +1,194 @@
+"""Makes up the values of single fields, such that no two fields have the same one."""
+
+from __future__ import annotations
+
+import base64
+import re
+from collections.abc import Callable, Iterable, Iterator
+from datetime import UTC, datetime, timedelta
+from itertools import islice
+from random import Random
+from typing import Final, NamedTuple
+
+from crdkit.apiextensions.schema.structural import ABSENT
+from crdkit.apimachinery.meta.types import Json
+from crdkit.checkers.samples import scalars
+from crdkit.checkers.samples.nodes import Node
+
+_VALUES_PER_FIELD: Final = 3
+"""Enough for the items of the longest generated list to differ."""
+_MAX_CANDIDATES: Final = 200
+_UNUSUAL_TEXT: Final = ' Two words, a=b; c:d/e/f.g_h-i "é" '
+_LONG_TEXT: Final = "long" * 70
+_BEYOND_32_BITS: Final = 2**32
+
+
+def _time(number: int) -> str:
+    return (datetime(2025, 1, 1, tzinfo=UTC) + timedelta(seconds=number * 61)).strftime("%Y-%m-%dT%H:%M:%S")
+
+
+class Syntax(NamedTuple):
+    """A syntax that a conversion may expect of a string although the schema does not say so.
+
+    ``example`` turns a number into a string, ``constraint`` says how a schema can demand the syntax, and ``format``
+    is the OpenAPI format that does. ``unusual`` is a value that a conversion might parse and yet not keep.
+    """
+
+    name: str
+    example: Callable[[int], str]
+    constraint: str = "a pattern"
+    format: str = ""
+    unusual: str = ""
+
+
+SYNTAXES: Final = (
+    Syntax("a duration", lambda n: f"{n * 60 + 1}s", "the rule duration(self) >= duration('0s')", "duration", "1500ms"),
+    Syntax("a quantity", lambda n: f"{n}Mi", "the rule isQuantity(self)", unusual="1500m"),
+    Syntax("a number", str),
+    Syntax("a timestamp", lambda n: f"{_time(n)}Z", "format: date-time", "date-time"),
+    Syntax("a timestamp with microseconds", lambda n: f"{_time(n)}.000001Z"),
+    Syntax("a host and port", lambda n: f"host{n}.example.com:{1024 + n}"),
+    Syntax("an API group and version", lambda n: f"group{n}.example.com/v1"),
+    Syntax("a URL", lambda n: f"https://host{n}.example.com/path", "the rule isURL(self)", "uri"),
+    Syntax("an IP address", lambda n: f"10.0.{n // 256 % 256}.{n % 256}", "the rule isIP(self)", "ipv4"),
+    Syntax("a CIDR", lambda n: f"10.{n // 256 % 256}.{n % 256}.0/24", "format: cidr", "cidr"),
+    Syntax("a percentage", lambda n: f"{n % 100}%"),
+    Syntax("a semantic version", lambda n: f"1.{n}.0"),
+    Syntax("a semantic version with a v", lambda n: f"v1.{n}.0"),
+    Syntax("a cron schedule", lambda n: f"{n % 60} {n % 24} * * *"),
+    Syntax("a key and a value", lambda n: f"key{n}=value{n}"),
+    Syntax("a range", lambda n: f"[{n}-{n + 1}]"),
+    Syntax("base64", lambda n: base64.b64encode(f"data{n}".encode()).decode(), "format: byte", "byte"),
+    Syntax("JSON", lambda n: f'{{"key":{n}}}'),
+    Syntax("a Boolean", lambda n: ("false", "true")[n % 2], "an enum"),
+)
+
+
+class Values(NamedTuple):
+    """The valid values to try in one field.
+
+    ``ordinary`` values are like those that users write, and ``boundary`` values are zero, empty or named by the
+    schema. A conversion must keep both. ``unusual`` values are those that a schema often allows by oversight.
+    """
+
+    ordinary: list[Json]
+    boundary: list[Json]
+    unusual: list[Json]
+
+
+def is_free_form(node: Node) -> bool:
+    """Return whether a field can hold any keys with any values."""
+    return node.values is not None and node.schema.values is None
+
+
+def is_made_up(node: Node, value: Json) -> bool:
+    """Return whether a generated value is arbitrary, so that a conversion may have a reason not to expect it."""
+    schema = node.schema
+    if schema.enum or value is None or value in (schema.default, schema.example, schema.minimum, schema.maximum):
+        return False
+    if isinstance(value, dict | list):
+        return is_free_form(node) and bool(value)
+    return value != 0 and not isinstance(value, bool)
+
+
+class ValueSource:
+    """Makes up values from a counter, which starts at a random number."""
+
+    def __init__(self, random: Random) -> None:
+        self._random = random
+        self._counter = random.randrange(2, 20)
+
+    def values(self, node: Node, name: str) -> Values:
+        """Return the values for a field without subfields. Its ``name`` only makes the strings readable."""
+        schema = node.schema
+        ordinary = list(node.finite_values or schema.enum)
+        unusual: list[Json] = []
+        if not ordinary:
+            ordinary = self._ordinary(node, name)
+            unusual = [_UNUSUAL_TEXT, _LONG_TEXT, -self._next(), _BEYOND_32_BITS + self._next()]
+            unusual += [syntax.unusual for syntax in SYNTAXES if syntax.unusual and schema.pattern]
+        boundary = ["", 0, schema.default, schema.example, schema.minimum, schema.maximum]
+        if schema.type == "object" or is_free_form(node):
+            boundary.append({})
+        if schema.nullable:
+            boundary.append(None)
+        if schema.format == "int64":
+            boundary.append(_BEYOND_32_BITS + self._next())
+        if is_free_form(node) or schema.format == "byte":
+            unusual = []
+        return Values(_accepted(node, ordinary), _accepted(node, boundary), _accepted(node, unusual))
+
+    def in_syntax(self, node: Node, syntax: Syntax) -> Values:
+        """Return the values of a string field in one syntax. There are none if the schema forbids that syntax."""
+        ordinary = [syntax.example(self._next()) for _ in range(_VALUES_PER_FIELD)]
+        unusual = [syntax.unusual] if syntax.unusual else []
+        return Values(_accepted(node, ordinary), [], _accepted(node, unusual))
+
+    def _next(self) -> int:
+        self._counter += 1
+        return self._counter
+
+    def _ordinary(self, node: Node, name: str) -> list[Json]:
+        schema = node.schema
+        values: list[Json] = []
+        if is_free_form(node):
+            return self._free_form(node)
+        if schema.type in ("integer", "number") or schema.int_or_string:
+            values += self._numbers(node)
+        if schema.type == "string" or schema.int_or_string:
+            values += self._strings(node, name)
+        return values or self._from_constraints(node)
+
+    def _free_form(self, node: Node) -> list[Json]:
+        content: dict[str, Json] = {
+            f"key{self._next()}": {"text": f"text{self._next()}", "list": [self._next(), False]}
+        }
+        if node.schema.embedded_resource:
+            content |= {"apiVersion": "example.com/v1", "kind": "Example", "metadata": {"name": f"name{self._next()}"}}
+        return [content, f"text{self._next()}", [self._next()]]
+
+    def _numbers(self, node: Node) -> list[Json]:
+        schema = node.schema
+        numbers: list[Json] = []
+        for _ in range(_VALUES_PER_FIELD):
+            number = int(schema.minimum or 0) + self._next()
+            if schema.maximum is not None and number > schema.maximum:
+                lowest = int(schema.minimum or min(0, schema.maximum - 100))
+                number = self._random.randint(lowest, max(lowest, int(schema.maximum)))
+            numbers.append(number * (schema.multiple_of or 1))
+        if schema.type == "number":
+            numbers.append(numbers[0] + 0.5)
+        return _accepted(node, numbers)
+
+    def _strings(self, node: Node, name: str) -> list[Json]:
+        for syntax in SYNTAXES:
+            if syntax.format and syntax.format == node.schema.format:
+                return self.in_syntax(node, syntax).ordinary
+        word = re.sub(r"[^a-z]", "", name.lower())[:12] or "text"
+        for prefix in (word, word[0]):
+            lower = [f"{prefix}{self._next()}" for _ in range(_VALUES_PER_FIELD)]
+            if words := _accepted(node, [*lower, f"{prefix.title()}{self._next()}"]):
+                return words
+        for syntax in SYNTAXES:
+            if node.accepts(syntax.example(self._counter)):
+                return self.in_syntax(node, syntax).ordinary
+        return []
+
+    def _from_constraints(self, node: Node) -> list[Json]:
+        """Return values that fit a field whose pattern, format or rules the usual values do not satisfy."""
+        candidates = islice(scalars.candidates(node.schema, node.hints), _MAX_CANDIDATES)
+        values = _accepted(node, filter(None, candidates))
+        return self._random.sample(values, min(len(values), _VALUES_PER_FIELD))
+
+
+def _accepted(node: Node, values: Iterable[Json]) -> list[Json]:
+    """Return the distinct values that a field's schema accepts."""
+    distinct = {repr(value): value for value in _whole_numbers(values) if value is not ABSENT}
+    return [value for value in distinct.values() if (value is not None or node.schema.nullable) and node.accepts(value)]
+
+
+def _whole_numbers(values: Iterable[Json]) -> Iterator[Json]:
+    """Yield values with ``1`` for ``1.0``, as a client would send them. A schema's limits are floats."""
+    for value in values:
+        is_whole = isinstance(value, float) and value.is_integer() and abs(value) <= 2**53
+        yield int(value) if is_whole else value

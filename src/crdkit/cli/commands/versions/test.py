@@ -1,0 +1,72 @@
+"""``crdkit versions test``: test the conversion between the versions of CRDs."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any
+
+import click
+
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.report.findings import Severity
+from crdkit.checkers.validate import coverage
+from crdkit.checkers.versions.tester.inputs import Results, Settings
+from crdkit.cli import conversion, inputs, options, reporting
+
+
+@click.command(
+    "versions-test",  # This names its section in the configuration file, where "test" is that of crdkit test.
+    cls=options.Command,
+    epilog=options.examples(
+        "versions test crd.yaml --using hooks:convert",
+        "versions test config/default config/samples --service-resolver webhook-service.system=localhost:9443",
+    ),
+)
+@options.inputs
+@conversion.converter_options
+@click.option("--seed", type=int, default=0, show_default=True, help="Seed for the generated objects.")
+@click.option(
+    "--time-limit", type=options.Duration(), default="5m", show_default=True, help="End the test after this time."
+)
+@click.option(
+    "--ignore-field",
+    multiple=True,
+    metavar="PATTERN",
+    help="Ignore findings at or below a field, such as status. Repeatable.",
+)
+@options.fail_on("error", "warning", default="error", unchecked="if a field was not exercised or the time ran out")
+@options.kube_version
+@reporting.report_options
+@options.verbose
+@inputs.read_options
+@reporting.input_errors()
+def test(
+    *,
+    paths: tuple[str, ...],
+    reading: ReadOptions,
+    ignore_field: tuple[str, ...],
+    fail_on: options.FailOn,
+    output: str,
+    verbose: bool,
+    baseline: reporting.BaselineFiles,
+    **settings: Any,
+) -> None:
+    """Test that the conversion between the versions of a CRD fails for no valid object, and loses nothing.
+
+    Generates objects in every served version, and sends them to each other version and back. Custom resources in the
+    input are tested too. A CRD's conversion webhook is called unless --using is given.
+
+    Each PATH is read as by crdkit validate, which renders kustomizations and Helm charts.
+
+    Exits with 1 if a finding reaches the --fail-on severity, 2 if nothing could be tested, and otherwise 0.
+    """
+    results = Results()
+    with reporting.progress() as progress:
+        manifests = inputs.load(paths, reading, progress)
+        asyncio.run(results.test(manifests.distinct(), Settings(**settings), progress))
+    report = results.report(ignore_field, baseline.accepted)
+    manifests.add_to(report)
+    if fail_on.unchecked:
+        report.findings += coverage.as_errors(report)
+    failed = report.fails_at(Severity(fail_on.severity))
+    reporting.finish(report, output, failed=failed, verbose=verbose, hint="the input has no CRD with two versions")

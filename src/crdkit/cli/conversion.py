@@ -1,0 +1,49 @@
+"""The options that say how a command converts custom resources: with a webhook, or with a Python function."""
+
+from __future__ import annotations
+
+import importlib
+import sys
+from collections.abc import Callable
+from dataclasses import replace
+from functools import wraps
+from typing import Any
+
+import click
+
+from crdkit.apiserver.conversion.function import ConversionFunction, describe_exception
+from crdkit.apiserver.webhooks.services import ServiceResolver
+from crdkit.cli import options, reporting
+
+
+def converter_options(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add ``--using`` and ``--service-resolver`` to a command, which receives ``function`` and ``services``."""
+
+    @click.option(
+        "--using",
+        metavar="MODULE:FUNCTION",
+        help="Python function to call instead of the webhook, with the object and the target apiVersion.",
+    )
+    @options.services
+    @wraps(command)
+    def wrapper(*, using: str | None, services: tuple[str, ...], **values: Any) -> Any:
+        resolver = options.parsed("--service-resolver", ServiceResolver.parse, services)
+        function = _import_function(using) if using else None
+        return command(function=function, services=replace(resolver, trust_loopback=True), **values)
+
+    return wrapper
+
+
+def _import_function(reference: str) -> ConversionFunction:
+    """Import ``module:function``, searching the working directory first."""
+    module, _, name = reference.partition(":")
+    if not (module and name):
+        reporting.fail(f"--using {reference}: not of the form MODULE:FUNCTION")
+    sys.path.insert(0, "")
+    try:
+        function: ConversionFunction = getattr(importlib.import_module(module), name)
+    except (Exception, SystemExit) as error:  # noqa: BLE001 (a module may raise anything)
+        reporting.fail(f"--using {reference}: {describe_exception(error)}")
+    if not callable(function):
+        reporting.fail(f"--using {reference}: not a function")
+    return function
