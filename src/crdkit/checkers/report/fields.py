@@ -15,7 +15,7 @@ _KEYWORDS: Final = {"[*]": ".items", "*": ".additionalProperties"}
 
 
 def matches_any(field: str, patterns: Iterable[str]) -> bool:
-    """Return whether a field is at or below one of the values of ``--ignore-field``, in which ``*`` matches any text."""
+    """Return whether a field is at or below one of the patterns of ``--ignore-field``, where ``*`` is any text."""
     for pattern in patterns:
         escaped = pattern.removeprefix(".").replace("[", "[[]")
         if fnmatchcase(field, escaped) or fnmatchcase(field, f"{escaped}[.[]*"):

@@ -8,6 +8,7 @@ managers in one version. This module lets the server's own `FieldManager` make t
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 from typing import Final
 
 from crdkit.apiextensions.schema.structural import ABSENT
@@ -16,7 +17,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.managedfields import kinds
 from crdkit.apiserver.managedfields.manager import FieldManager
 from crdkit.checkers.samples.nodes import Node, SchemaPath, format_path
-from crdkit.checkers.versions.tester.fields import Part, replaced, subfields, whole
+from crdkit.checkers.versions.tester.fields import replaced, subfields, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb
 from crdkit.checkers.versions.tester.routes import Route
@@ -45,17 +46,15 @@ class Applies:
         names = [name for name in subfields(node) if isinstance(name, str) and self._can_be_missing(field, name)]
         if not names:
             return []
-        value = generator.shallow(node)
-        obj = self._route.decode(generator.around(node, value))
-        if not self._route.accepts(obj):
+        generated = generator.around(node, generator.shallow(node))
+        if generated is None or not self._route.accepts(generated):
             return []
-        if await self._apply(obj, obj, field):
+        obj = self._route.decode(generated)
+        second_objects = [obj, *(self._without(obj, (*field, name)) for name in names)]
+        complete_error, *errors = await self._apply(obj, second_objects, field)
+        if complete_error:
             return [await self._prove(obj, ())]
-        proofs = []
-        for name in names:
-            if await self._fails_without(obj, (*field, name)):
-                proofs.append(await self._prove(obj, (*field, name)))
-        return proofs
+        return [await self._prove(obj, (*field, name)) for name, error in zip(names, errors, strict=True) if error]
 
     def _can_be_missing(self, parent: SchemaPath, name: str) -> bool:
         """Return whether a subfield is in every stored object, but not in every object that is converted."""
@@ -74,33 +73,36 @@ class Applies:
             assert node is not None
             yield node
 
-    def _find(self, obj: JsonObject, field: SchemaPath) -> Part | None:
-        return next((part for part in whole(self._generator.root, obj).walk() if part.field == field), None)
-
     def _without(self, obj: JsonObject, field: SchemaPath) -> JsonObject:
-        part = self._find(obj, field)
+        part = next((part for part in whole(self._generator.root, obj).walk() if part.field == field), None)
         return replaced(obj, part.path, ABSENT) if part else obj
 
-    async def _fails_without(self, obj: JsonObject, field: SchemaPath) -> bool:
-        return bool(self._find(obj, field) and await self._apply(obj, self._without(obj, field), field))
+    async def _apply(self, first: JsonObject, second_objects: list[JsonObject], field: SchemaPath) -> list[str]:
+        """Apply an object, and then each of several others over it. Return the error or "" for each of those.
 
-    async def _apply(self, first: JsonObject, second: JsonObject, field: SchemaPath) -> str:
-        """Apply two objects in turn, and return the server's error, or "" if there is none or the route itself fails."""
+        ``field`` selects the subresource. A failure of the route itself is not reported again.
+        """
         trip = await self._route.run(first)
         if trip.failure:
-            return ""
+            return [""] * len(second_objects)
         created = trip.views[0]
         self._route.other.version.compiled.apply_defaults(created)
         self._creator.create(created, "creator", _TIME)
         live = trip.views[-1]
         live["metadata"]["managedFields"] = created["metadata"].get("managedFields")
-        manager = self._manager(field)
+        apply = partial(self._manager(field).apply, manager="applier", force=True, now=_TIME)
         try:
-            for applied in (first, second):
-                live = await manager.apply(live, applied, "applier", force=True, now=_TIME)
+            live = await apply(live, first)
         except StatusError as error:
-            return str(error)
-        return ""
+            return [str(error)] * len(second_objects)
+        errors = []
+        for second in second_objects:
+            try:
+                await apply(live, second)
+                errors.append("")
+            except StatusError as error:
+                errors.append(str(error))
+        return errors
 
     def _manager(self, field: SchemaPath) -> FieldManager:
         is_status = field[:1] == ("status",) and self._route.source.version.has_status
@@ -113,15 +115,13 @@ class Applies:
         async def fails(candidate: JsonObject) -> bool:
             if not route.accepts(candidate):
                 return False
-            if not field:
-                return bool(await self._apply(candidate, candidate, field))
             complete = route.decode(candidate)
-            return await self._fails_without(complete, field) and not await self._apply(complete, complete, field)
+            complete_error, error = await self._apply(complete, [complete, self._without(complete, field)], field)
+            return bool(error) and not (field and complete_error)
 
-        smallest = await shrink(self._generator.root, obj, fails)
-        if field:
-            smallest = route.decode(smallest)
+        smallest = route.decode(await shrink(self._generator, obj, fails))
         second = self._without(smallest, field)
+        (error,) = await self._apply(smallest, [second], field)
         source = route.source.version.name
         other = route.other.version.name
         message = f"server-side apply in {source} fails if the object also has a field manager in {other}"
@@ -135,9 +135,7 @@ class Applies:
             Step(Verb.APPLY, source),
             Step(Verb.APPLY, source, second, detail),
         )
-        return Proof(
-            Problem(Rule.APPLY_FAILS, field, message, await self._apply(smallest, second, field)), smallest, steps
-        )
+        return Proof(Problem(Rule.APPLY_FAILS, field, message, error), smallest, steps)
 
 
 def _is_atomic_list(node: Node) -> bool:

@@ -59,11 +59,12 @@ def compare(root: Node, before: JsonObject, after: JsonObject) -> Iterator[Diffe
 def _compare_field(part: Part, after: Json) -> Iterator[Difference]:
     """Compare a declared field of an object that is present, where an absent value stands for the default."""
     schema = part.node.schema
-    if after is ABSENT and schema.has_default and part.value is not ABSENT:
-        meant = {difference.outcome for difference in _compare(part, schema.default)}
-        yield Difference(Outcome.EQUIVALENT if meant <= {Outcome.EQUIVALENT} else Outcome.LOST, part, after)
-    else:
+    if not schema.has_default or part.value is ABSENT or after not in (ABSENT, schema.default):
         yield from _compare(part, after)
+    elif any(difference.outcome is not Outcome.EQUIVALENT for difference in _compare(part, schema.default)):
+        yield Difference(Outcome.LOST, part, after)
+    elif after != part.value:
+        yield Difference(Outcome.EQUIVALENT, part, after)
 
 
 def _compare(part: Part, after: Json) -> Iterator[Difference]:
@@ -148,6 +149,11 @@ def _outcome(node: Node, before: Json, after: Json) -> Outcome:
     # Without a unit, "1.10" may be a version, and "80" the name of a port.
     has_units = str(before)[-1].isalpha() and str(after)[-1].isalpha()
     return Outcome.EQUIVALENT if has_units or _holds_quantity(node) else Outcome.AMBIGUOUS
+
+
+def is_blank(value: Json) -> bool:
+    """Return whether a value is present, but empty or zero."""
+    return value is not ABSENT and (_is_empty(value) or _is_zero(value))
 
 
 def _is_empty(value: Json) -> bool:

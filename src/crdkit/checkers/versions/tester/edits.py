@@ -16,13 +16,14 @@ from crdkit.checkers.versions.tester.shrinking import shrink
 class Edits:
     """Edits objects in the first version of a ``route``, after they were written in its other version.
 
-    ``reverse`` is the route that starts in that other version.
+    ``reverse`` is the route that starts in that other version, and ``origin`` is its generator.
     """
 
-    def __init__(self, route: Route, generator: ObjectGenerator, reverse: Route) -> None:
+    def __init__(self, route: Route, generator: ObjectGenerator, reverse: Route, origin: ObjectGenerator) -> None:
         self._route = route
         self._generator = generator
         self._reverse = reverse
+        self._origin = origin
 
     async def reverted_fields(self, obj: JsonObject) -> list[SchemaPath]:
         """Change all values in the view of an object of the other version, and return the fields that change back."""
@@ -40,7 +41,7 @@ class Edits:
         async def is_reverted(candidate: JsonObject) -> bool:
             return self._reverse.accepts(candidate) and await self._edit(candidate, field) is not None
 
-        smallest = await shrink(self._reverse.source.root, obj, is_reverted, field)
+        smallest = await shrink(self._origin, obj, is_reverted)
         edit = await self._edit(smallest, field)
         if edit is None:
             return None

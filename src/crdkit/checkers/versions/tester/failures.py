@@ -17,7 +17,7 @@ from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, show
 from crdkit.checkers.versions.tester.routes import Failure, Route
 from crdkit.checkers.versions.tester.shrinking import shrink
-from crdkit.checkers.versions.tester.values import SYNTAXES, Syntax, Values, is_made_up
+from crdkit.checkers.versions.tester.values import SYNTAXES, Syntax, Values, is_free_form, is_made_up
 
 _MAX_PARTS: Final = 60
 """An object that is larger after shrinking fails for no single reason."""
@@ -60,7 +60,11 @@ class Diagnosis:
                 return False
             return other.failure == failure or (not is_stable and other.failure.direction == failure.direction)
 
-        smallest = await shrink(self._generator.root, obj, fails_alike)
+        # An error often quotes the value, which is then the first to be tried alone.
+        strings = [part for part in whole(self._generator.root, obj).walk() if isinstance(part.value, str)]
+        quoted = [part for part in strings if part.value in failure.message]
+        hint = max(quoted, key=lambda part: len(part.value)).path if quoted else ()
+        smallest = await shrink(self._generator, obj, fails_alike, hint)
         failure = await self._failure(smallest) or failure
         parts = list(whole(self._generator.root, smallest).walk())
         if len(parts) > _MAX_PARTS:
@@ -134,7 +138,8 @@ class Diagnosis:
         elif others:
             yield _Repair(part, Values(others[:1], [], []))
         named = [value for value in values.boundary if value and value != part.value]
-        for known in (self._samples.get(part.field), named):
+        other_types = [[value] for value in values.unusual if is_free_form(part.node)]
+        for known in (self._samples.get(part.field), named, *other_types):
             if known and part.value not in known:
                 yield _Repair(part, Values(known, [], []))
 
@@ -168,9 +173,12 @@ class Diagnosis:
         part = repair.part
         generator = self._generator
         is_arbitrary = part.value is not ABSENT and not subfields(part.node) and is_made_up(part.node, part.value)
-        is_new = is_arbitrary and repair.values.ordinary[0] not in generator.values(part.node).ordinary
-        if is_new:
-            generator.use(part.node, repair.values)
+        if is_arbitrary:
+            values = generator.values(part.node)
+            if repair.values.ordinary[0] not in values.ordinary:
+                generator.use(part.node, repair.values)
+            elif part.value in values.unusual:  # The others would only give the same warning.
+                generator.use(part.node, values._replace(unusual=[]))
         generator.avoid(part.node, part.value)
         if not (is_arbitrary and is_generated):
             message = f"the conversion {failure.direction} fails if this field {_condition(part)}"

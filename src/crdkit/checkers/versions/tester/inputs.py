@@ -124,12 +124,20 @@ class Results:
             if not is_accepted:
                 groups[located.subject, cause].append(located)
         for first, *others in groups.values():
-            also = {"also": [other.field for other in others]} if others else {}
-            report.findings.append(replace(first, details=also | first.details))
+            report.findings.append(_with_others(first, others))
         reports = [tested for _, tested in self._tested]
         report.statistics = results.statistics(reports)
         report.hints.insert(0, results.summary(reports))
         return report
+
+
+def _with_others(first: Finding, others: list[Finding]) -> Finding:
+    """Return a finding with the list of the other fields whose findings have the same cause."""
+    rules = {first.field: first.rule}
+    for other in others:
+        rules.setdefault(other.field, other.rule)
+    _, *also = (field if rule == first.rule else f"{field} [{rule}]" for field, rule in rules.items())
+    return replace(first, details={"also": also} | first.details) if also else first
 
 
 def _add_gaps(report: Report, target: _Target, tested: ConversionReport, ignored_fields: Sequence[str]) -> None:

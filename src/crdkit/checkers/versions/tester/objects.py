@@ -15,12 +15,13 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.samples.generator import Generator
 from crdkit.checkers.samples.nodes import Node, SchemaPath
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.fields import all_fields, subfields, whole
+from crdkit.checkers.versions.tester.fields import Part, all_fields, subfields, whole
 from crdkit.checkers.versions.tester.values import Values, ValueSource
 
 _SEVERAL: Final = 2
 _LONGEST: Final = 3
 _REPAIR_ATTEMPTS: Final = 30
+_EMBEDDING_ATTEMPTS: Final = 100
 _METADATA: Final = {"labels": {"example.com/label": "kept"}, "annotations": {"example.com/annotation": "kept"}}
 
 
@@ -74,6 +75,19 @@ class _Builder(Generator):
             if name not in value and self._owner.avoids(child, ABSENT):
                 value = value | {name: self.minimal(child)}
         return value
+
+    @override
+    def embed(self, node: Node, path: SchemaPath, value: Json) -> Json:
+        """Build a small value for ``node`` around ``value``, or return `ABSENT` as soon as a part of it is invalid."""
+        if path:
+            child = node.child(path[0])
+            assert child is not None
+            inner = self.embed(child, path[1:], value)
+            if inner is ABSENT:
+                return ABSENT
+            parent = self._with_child(node, self.minimal(node), path[0], inner)
+            value = self.repair(node, parent, path, attempts=_EMBEDDING_ATTEMPTS)
+        return ABSENT if node.relates_children and not node.accepts(value) else value
 
 
 class ObjectGenerator:
@@ -145,6 +159,20 @@ class ObjectGenerator:
         values = self.values(node)
         return self._not_avoided(node, values.ordinary) or self._not_avoided(node, values.boundary)
 
+    def ordinary_value(self, part: Part) -> Json:
+        """Return an ordinary value in place of a generated boundary or unusual one, and any other as it is."""
+        if subfields(part.node):
+            return part.value
+        values = self.values(part.node)
+        if part.value in values.ordinary or part.value not in (*values.boundary, *values.unusual):
+            return part.value
+        return self.minimal(part.node)
+
+    def has_unusual_value(self, obj: JsonObject) -> bool:
+        """Return whether any field of an object has one of its unusual values."""
+        scalars = (part for part in whole(self.root, obj).walk() if not subfields(part.node))
+        return any(part.value in self.values(part.node).unusual for part in scalars)
+
     def _not_avoided(self, node: Node, values: list[Json]) -> list[Json]:
         return [value for value in values if not self.avoids(node, value)]
 
@@ -159,16 +187,16 @@ class ObjectGenerator:
         obj: JsonObject = self.draw(self.root, style)
         return obj | {"metadata": obj["metadata"] | _METADATA}
 
-    def around(self, node: Node, value: Json) -> JsonObject:
-        """Generate a small object in which the field ``node`` has ``value``."""
-        obj: JsonObject = self._builder.embed(self.root, self.paths[node], value)
-        return obj
+    def around(self, node: Node, value: Json) -> JsonObject | None:
+        """Generate a small object in which the field ``node`` has ``value``, or None if the rules seem to forbid it."""
+        obj = self._builder.embed(self.root, self.paths[node], value)
+        return obj if isinstance(obj, dict) else None
 
     def shallow(self, node: Node) -> Json:
         """Generate a value for a field with all its scalars, but without optional objects, lists and maps."""
         return self.draw(node, _SHALLOW)
 
-    def untested(self, node: Node) -> Iterator[Callable[[], JsonObject]]:
+    def untested(self, node: Node) -> Iterator[Callable[[], JsonObject | None]]:
         """Yield a function that generates a small object for each case that a field has not been tested with.
 
         The cases are its values or sizes, and the absence of each of its optional subfields.
@@ -182,7 +210,7 @@ class ObjectGenerator:
             if not self.has_tested(child, ABSENT) and not self.avoids(child, ABSENT):
                 yield partial(self._without, node, name)
 
-    def _without(self, node: Node, name: str) -> JsonObject:
+    def _without(self, node: Node, name: str) -> JsonObject | None:
         return self.around(node, {key: value for key, value in self.shallow(node).items() if key != name})
 
     def is_excluded(self, node: Node) -> bool:
@@ -213,10 +241,7 @@ class ObjectGenerator:
         """Generate a random value for a field. It is valid unless no valid one was found."""
         if node is not self.root and not subfields(node):
             return self._scalar(node, style)
-        if node.properties:
-            value = self._object(node, style)
-        else:
-            value = self._collection(node, style, self._size(node, style))
+        value = self._object(node, style) if node.properties else self._collection(node, style, self._size(node, style))
         is_constrained = node.relates_children or node.schema.list_type in ("set", "map")
         if is_constrained and not node.accepts(value):
             return self._valid_subset(node, value)

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import enum
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.samples.nodes import SchemaPath
+from crdkit.checkers.versions.tester.fields import Path
 
 
 class Rule(enum.Enum):
@@ -39,6 +40,11 @@ class Rule(enum.Enum):
         Severity.ERROR,
         "The server reports no error, and the value is gone for good.",
         "Convert the field in both directions. If the other version has no place for it, keep it in an annotation.",
+    )
+    ZERO_VALUE_LOST = (
+        Severity.ERROR,
+        "The conversion leaves the value out, so the server fills in the default, and no client can turn it off.",
+        "Keep false, 0 and empty values. In Go, use a pointer or remove omitempty.",
     )
     VALUE_CHANGED = (
         Severity.ERROR,
@@ -82,8 +88,8 @@ class Rule(enum.Enum):
     )
     DEFAULT_ADDED = (
         Severity.WARNING,
-        "The object gets a default that the version in which it was written does not have.",
-        "Give the field the same default in both versions.",
+        "The server applies the defaults of both versions, also in an empty section that the conversion adds.",
+        "Give the field the same default in both versions, and leave out the sections that the original lacks.",
     )
     AMBIGUOUS_VALUE = (
         Severity.WARNING,
@@ -102,6 +108,10 @@ class Rule(enum.Enum):
     )
 
 
+DIFFERENCES: Final = (Rule.VALUE_LOST, Rule.VALUE_CHANGED, Rule.VALUE_ADDED)
+"""The rules for values that do not survive a round trip."""
+ABOUT_THE_RESULT: Final = (Rule.RESULT_PRUNED, Rule.RESULT_REJECTED, Rule.STRICTER_SCHEMA)
+"""The rules whose field is in the converted object, and not in the original."""
 RULES: Final = {rule.id: rule for rule in Rule}
 
 
@@ -133,19 +143,25 @@ class Step(NamedTuple):
         return f"{self.verb.value.format(self.version)} {self.detail}".rstrip()
 
 
+Key: TypeAlias = tuple[Rule, SchemaPath, str]
+"""The rule, field and message that identify a `Problem`."""
+
+
 class Problem(NamedTuple):
     """Something that went wrong with one object.
 
     ``message`` is the same for all objects with the problem, and ``result`` has the values or the error of this one.
+    ``path`` leads to the value, if there is a single one.
     """
 
     rule: Rule
     field: SchemaPath
     message: str
     result: str
+    path: Path = ()
 
     @property
-    def key(self) -> tuple[Rule, SchemaPath, str]:
+    def key(self) -> Key:
         """The parts of the problem that do not depend on the object."""
         return self.rule, self.field, self.message
 
@@ -156,6 +172,8 @@ class Proof(NamedTuple):
     problem: Problem
     example: JsonObject
     steps: tuple[Step, ...]
+    others: frozenset[Key] = frozenset()
+    """The keys of all problems that the example has."""
 
 
 def show(value: Json) -> str:

@@ -5,18 +5,19 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
-from typing import Final, TypeAlias, TypeVar
+from typing import Final, TypeVar
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.samples.nodes import SchemaPath
 from crdkit.checkers.versions.tester.applies import Applies
 from crdkit.checkers.versions.tester.comparison import Outcome
 from crdkit.checkers.versions.tester.edits import Edits
 from crdkit.checkers.versions.tester.failures import Diagnosis
-from crdkit.checkers.versions.tester.fields import is_within, replaced, subfields, whole
+from crdkit.checkers.versions.tester.fields import is_within, subfields, whole
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
-from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule
+from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.routes import Failure, Route
 from crdkit.checkers.versions.tester.shrinking import shrink
 
@@ -29,10 +30,8 @@ _UNUSUAL_STYLES: Final = (Style(density=1.0, unusual=0.5, several=0.0),) * 8
 _EDITED_STYLES: Final = (*[Style(density=1.0, several=0.0)] * 2, *[Style(density=0.7, boundary=0.2, several=0.0)] * 4)
 _MAX_REPEATED_FAILURES: Final = 3
 """After so many failures without a new cause, the test goes on to its next object."""
-_DIFFERENCES: Final = (Rule.VALUE_LOST, Rule.VALUE_CHANGED, Rule.VALUE_ADDED)
 
 _Item = TypeVar("_Item")
-_Key: TypeAlias = tuple[Rule, SchemaPath, str]
 
 
 class RouteTest:
@@ -44,11 +43,14 @@ class RouteTest:
     def __init__(self, route: Route, samples: Sequence[JsonObject], seed: int, progress: Progress) -> None:
         self.route: Final = route
         self.generator: Final = ObjectGenerator(route.source, seed)
-        self.proofs: Final[dict[_Key, Proof]] = {}
+        self.proofs: Final[dict[Key, Proof]] = {}
         self.converted = 0
         """The number of objects that came back."""
         self.equivalent: Final[set[SchemaPath]] = set()
         """The fields in which a value came back in another form with the same meaning."""
+        self.filled: Final[set[SchemaPath]] = set()
+        """The fields that have had a value in a `Route.first_result`."""
+        self._has_unusual_values = False
         self._samples = samples
         self._progress = progress
         self._diagnosis = Diagnosis(route, self.generator, self._sample_values())
@@ -68,6 +70,7 @@ class RouteTest:
         for node in self._track("single fields", generator.paths):
             for generate in generator.untested(node):
                 await self._test_until_converted(generate)
+        self._has_unusual_values = True
         for style in self._track("unusual values", _UNUSUAL_STYLES):
             await self._test_until_converted(partial(generator.random, style))
 
@@ -84,13 +87,17 @@ class RouteTest:
 
     async def run_edits(self, reverse: RouteTest) -> None:
         """Test edits of the objects that ``reverse``, the test of the opposite route, generates."""
-        edits = Edits(self.route, self.generator, reverse.route)
+        edits = Edits(self.route, self.generator, reverse.route, reverse.generator)
         for style in self._track("edits", _EDITED_STYLES):
             obj = reverse.generator.random(style)
             if not reverse.route.accepts(obj):
                 continue
             for field in await edits.reverted_fields(obj):
-                reported = (other for rule, other, _ in self.proofs if rule in (*_DIFFERENCES, Rule.EDIT_REVERTED))
+                reported = (
+                    other
+                    for rule, other, _ in self.proofs
+                    if rule in (*DIFFERENCES, Rule.ZERO_VALUE_LOST, Rule.EDIT_REVERTED)
+                )
                 if not any(is_within(field, other) for other in reported) and (proof := await edits.prove(obj, field)):
                     self.proofs[proof.problem.key] = proof
 
@@ -101,21 +108,23 @@ class RouteTest:
             self._progress.advance()
 
     def _sample_values(self) -> dict[SchemaPath, list[Json]]:
-        values = defaultdict(list)
+        values: dict[SchemaPath, list[Json]] = defaultdict(list)
         for sample in self._samples:
             for part in whole(self.generator.root, sample).walk():
                 if part.value and not subfields(part.node) and part.value not in values[part.field]:
                     values[part.field].append(part.value)
         return values
 
-    async def _test_until_converted(self, generate: Callable[[], JsonObject]) -> None:
+    async def _test_until_converted(self, generate: Callable[[], JsonObject | None]) -> None:
         """Test a generated object. After a failure, test another, which the generator makes without the cause."""
         repeated = 0
         previous = None
         while repeated < _MAX_REPEATED_FAILURES:
             obj = generate()
             known = len(self.proofs)
-            if obj == previous or not self.route.accepts(obj) or await self._test(obj, is_generated=True):
+            if obj is None or obj == previous or not self.route.accepts(obj):
+                return
+            if await self._test(obj, is_generated=True):
                 return
             previous = obj
             if len(self.proofs) == known:
@@ -131,16 +140,14 @@ class RouteTest:
         self.generator.record(obj)
         differences = self.route.differences(obj, trip)
         self.equivalent.update(part.field for outcome, part, _ in differences if outcome is Outcome.EQUIVALENT)
-        new = {
-            problem.key: problem for problem in await self.route.problems(obj, trip) if problem.key not in self.proofs
-        }
+        problems = await self.route.losses(obj, trip, is_generated=is_generated) + self.route.invalid_results(obj, trip)
+        self.filled.update(part.field for part in self.route.first_result(trip).walk() if part.value)
+        new = {problem.key: problem for problem in problems if problem.key not in self.proofs}
         # The problems must be reported even if the test ends before their objects have shrunk.
-        is_unusual = bool(new) and any(self._unusual_values(obj))
         for key, problem in new.items():
-            provisional = _for_unusual_value(problem) if is_unusual else problem
-            self.proofs[key] = Proof(provisional, obj, self.route.steps(problem.rule))
+            self.proofs[key] = self._proof(problem, obj, problems)
         for key, problem in new.items():
-            self.proofs[key] = await self._smallest(problem, obj)
+            self.proofs[key] = await self._smallest(problem, obj, problems, is_generated=is_generated)
         return True
 
     async def _explain(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> None:
@@ -153,39 +160,38 @@ class RouteTest:
         for proof in proofs:
             self.proofs.setdefault(proof.problem.key, proof)
 
-    async def _smallest(self, problem: Problem, obj: JsonObject) -> Proof:
-        """Return a proof with a smallest object. The problem is only a warning if that needs an unusual value."""
-        steps = self.route.steps(problem.rule)
+    async def _smallest(
+        self, problem: Problem, obj: JsonObject, problems: list[Problem], *, is_generated: bool
+    ) -> Proof:
+        """Return the proof with a smallest object for one of the ``problems`` of ``obj``."""
 
         async def shows(candidate: JsonObject) -> bool:
-            nonlocal problem
+            nonlocal problems
             if not self.route.accepts(candidate):
                 return False
             trip = await self.route.run(candidate)
-            problems = [] if trip.failure else await self.route.problems(candidate, trip)
-            found = next((other for other in problems if other.key == problem.key), None)
-            problem = found or problem
-            return found is not None
-
-        obj = await shrink(self.generator.root, obj, shows, problem.field)
-        needs_unusual_value = False
-        for path, ordinary in list(self._unusual_values(obj)):
-            if await shows(replaced(obj, path, ordinary)):
-                obj = replaced(obj, path, ordinary)
+            if trip.failure:
+                return False
+            if problem.rule in ABOUT_THE_RESULT:
+                found = self.route.invalid_results(candidate, trip)
             else:
-                needs_unusual_value = True
-        if needs_unusual_value:
-            problem = _for_unusual_value(problem)
-        return Proof(problem, obj, steps)
+                found = await self.route.losses(candidate, trip, is_generated=is_generated)
+            if all(other.key != problem.key for other in found):
+                return False
+            problems = found
+            return True
 
-    def _unusual_values(self, obj: JsonObject) -> Iterator[tuple[tuple[str | int, ...], Json]]:
-        """Yield the path of each unusual value in an object, with an ordinary value to take its place."""
-        for part in whole(self.generator.root, obj).walk():
-            if not subfields(part.node) and part.value in self.generator.values(part.node).unusual:
-                yield part.path, self.generator.minimal(part.node)
+        smallest = await shrink(self.generator, obj, shows, problem.path)
+        return self._proof(next(other for other in problems if other.key == problem.key), smallest, problems)
 
-
-def _for_unusual_value(problem: Problem) -> Problem:
-    if problem.rule.severity is Rule.UNUSUAL_VALUE.severity:
-        return problem
-    return problem._replace(rule=Rule.UNUSUAL_VALUE, message=f"{problem.message}, but only with unusual values")
+    def _proof(self, problem: Problem, obj: JsonObject, problems: list[Problem]) -> Proof:
+        """Return the proof of one of the ``problems`` of an object. With an unusual value, it is only a warning."""
+        steps = self.route.steps(problem.rule)
+        if (
+            problem.rule.severity is Severity.ERROR
+            and self._has_unusual_values
+            and self.generator.has_unusual_value(obj)
+        ):
+            message = f"{problem.message}, but only with unusual values"
+            problem = problem._replace(rule=Rule.UNUSUAL_VALUE, message=message)
+        return Proof(problem, obj, steps, frozenset(other.key for other in problems))

@@ -15,10 +15,11 @@ from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.conversion.converter import convert_and_prune
 from crdkit.checkers.dry_run.result import ValidationError
 from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE
+from crdkit.checkers.samples.nodes import SchemaPath
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.comparison import Difference, Outcome, compare
+from crdkit.checkers.versions.tester.comparison import Difference, Outcome, compare, is_blank
 from crdkit.checkers.versions.tester.conversions import TimedConverter
-from crdkit.checkers.versions.tester.fields import Part, locate, whole
+from crdkit.checkers.versions.tester.fields import Part, Path, locate, whole
 from crdkit.checkers.versions.tester.problems import Problem, Rule, Step, Verb, show
 
 _DIFFERENCES: Final = {
@@ -26,6 +27,14 @@ _DIFFERENCES: Final = {
     Outcome.CHANGED: (Rule.VALUE_CHANGED, "changed in {}"),
     Outcome.ADDED: (Rule.VALUE_ADDED, "added in {}"),
     Outcome.AMBIGUOUS: (Rule.AMBIGUOUS_VALUE, "comes back from {} in a form that may or may not mean the same"),
+}
+_TYPES: Final[dict[str, type | tuple[type, ...]]] = {
+    "string": str,
+    "integer": int,
+    "number": (int, float),
+    "boolean": bool,
+    "array": list,
+    "object": dict,
 }
 
 
@@ -103,27 +112,43 @@ class Route:
         """Compare an object with the result of its trip, which must not have failed."""
         return list(compare(self.source.root, self.decode(obj), trip.views[-1]))
 
-    async def problems(self, obj: JsonObject, trip: Trip) -> list[Problem]:
-        """Return what is wrong with the results of a trip that has not failed."""
-        differences = self.differences(obj, trip)
-        added_by_conversion = set()
-        if any(difference.outcome is Outcome.ADDED for difference in differences):
-            plain = await self.run(obj, defaults=False)
-            plain_differences = differences if plain.failure else self.differences(obj, plain)
-            added_by_conversion = {other.part.field for other in plain_differences if other.outcome is Outcome.ADDED}
+    def invalid_results(self, obj: JsonObject, trip: Trip) -> list[Problem]:
+        """Return what the other version prunes or rejects, for a trip that has not failed."""
+        return [*self._pruned(trip), *self._rejected(obj, trip)]
+
+    async def losses(self, obj: JsonObject, trip: Trip, *, is_generated: bool) -> list[Problem]:
+        """Return the values that are lost, changed or added, for a trip that has not failed."""
+        differences = [other for other in self.differences(obj, trip) if other.outcome is not Outcome.EQUIVALENT]
+        defaulted = await self._defaulted(obj, differences)
         problems = []
         for outcome, part, after in differences:
-            if outcome is Outcome.EQUIVALENT:
-                continue
             rule, message = _DIFFERENCES[outcome]
-            if outcome is Outcome.ADDED and part.field not in added_by_conversion:
+            if part.path in defaulted and part.value is ABSENT:
                 rule = Rule.DEFAULT_ADDED
                 message = "gets a default in {}"
-            elif part.path[0] != "metadata" and len(part.path) > len(part.field):
+            elif part.path in defaulted:
+                rule = Rule.ZERO_VALUE_LOST
+                message = "the default replaces a zero or empty value in {}"
+            elif is_generated and part.path[0] != "metadata" and len(part.path) > len(part.field):
                 rule = Rule.UNUSUAL_VALUE
-                message = "unknown fields in it do not survive {}"
-            problems.append(Problem(rule, part.field, message.format(self.name), _describe(part, after)))
-        return [*problems, *self._pruned(trip), *self._rejected(obj, trip)]
+                message = "made-up fields in it do not survive {}"
+            problems.append(Problem(rule, part.field, message.format(self.name), _describe(part, after), part.path))
+        return problems
+
+    async def _defaulted(self, obj: JsonObject, differences: list[Difference]) -> set[Path]:
+        """Return the paths at which a default, and not the conversion, has replaced an absent, empty or zero value."""
+        blank = [other for other in differences if other.part.value is ABSENT or is_blank(other.part.value)]
+        paths = {part.path for outcome, part, _ in blank if outcome is Outcome.LOST and part.node.schema.has_default}
+        replaced = {part.path for outcome, part, _ in blank if outcome in (Outcome.ADDED, Outcome.CHANGED)}
+        if not replaced:
+            return paths
+        plain = await self.run(obj, defaults=False)
+        if plain.failure:
+            return paths
+        remaining = [
+            other for other in self.differences(obj, plain) if other.outcome in (Outcome.ADDED, Outcome.CHANGED)
+        ]
+        return paths | (replaced - {other.part.path for other in remaining})
 
     def _pruned(self, trip: Trip) -> Iterator[Problem]:
         target = self.samplers[1]
@@ -131,24 +156,38 @@ class Route:
         for path in trip.pruned:
             if not path.startswith("metadata."):
                 part = locate(whole(target.root, trip.views[0]), path)
-                yield Problem(Rule.RESULT_PRUNED, part.field, message, f".{path}: field not declared in schema")
+                yield Problem(
+                    Rule.RESULT_PRUNED, part.field, message, f".{path}: field not declared in schema", part.path
+                )
+
+    def first_result(self, trip: Trip) -> Part:
+        """Return the first result of a trip that a client can read."""
+        index = self._first_served()
+        return whole(self.samplers[index].root, trip.views[index - 1])
 
     def _rejected(self, obj: JsonObject, trip: Trip) -> Iterator[Problem]:
-        """Validate the first result that a client can read."""
-        index = self._first_served()
-        target = self.samplers[index]
-        view = trip.views[index - 1]
-        errors = write_errors(target, view)
-        original = [part.value for part in whole(self.source.root, self.decode(obj)).walk()] if errors else []
+        target = self.samplers[self._first_served()]
+        result = self.first_result(trip)
+        errors = [(locate(result, error.path), error) for error in write_errors(target, result.value)]
+        if not errors:
+            return
+        parts = whole(self.source.root, self.decode(obj)).walk()
+        arbitrary = [part.value for part in parts if not part.node.schema.enum]
         source_name = self.versions[0].name
-        for error in errors:
-            part = locate(whole(target.root, view), error.path)
-            if _is_passed_on(part, original):
+        for part, error in errors:
+            if not part.field and len(errors) > 1:
+                continue  # It only says that the other errors have kept the rules from running.
+            if _is_passed_on(part, arbitrary):
                 message = f"{target.version.name} rejects some objects that {source_name} allows"
-                yield Problem(Rule.STRICTER_SCHEMA, part.field, message, str(error))
+                yield Problem(Rule.STRICTER_SCHEMA, part.field, message, str(error), part.path)
             else:
-                message = f"the conversion from {source_name} returns a value that {target.version.name} rejects"
-                yield Problem(Rule.RESULT_REJECTED, part.field, message, str(error))
+                yield self.rejection(part.field, str(error))._replace(path=part.path)
+
+    def rejection(self, field: SchemaPath, error: str) -> Problem:
+        """Return the problem that the conversion is to blame for an invalid ``field`` in the `first_result`."""
+        target = self.versions[self._first_served()]
+        message = f"the conversion from {self.versions[0].name} returns an object that {target.name} rejects"
+        return Problem(Rule.RESULT_REJECTED, field, message, error)
 
     def _first_served(self) -> int:
         return next(index for index, version in enumerate(self.versions) if index and version.served)
@@ -180,6 +219,10 @@ def _describe(part: Part, after: Json) -> str:
     return result
 
 
-def _is_passed_on(part: Part, original: list[Json]) -> bool:
-    """Return whether a rejected value is not the conversion's own work. ``original`` has the values that it got."""
-    return part.value is ABSENT or not part.value or isinstance(part.value, dict | list) or part.value in original
+def _is_passed_on(part: Part, arbitrary: list[Json]) -> bool:
+    """Return whether a rejected value may come from the original object, in which ``arbitrary`` values were allowed."""
+    if part.value is ABSENT:
+        return True
+    if not isinstance(part.value, _TYPES.get(part.node.schema.type, object)):
+        return False
+    return not part.value or isinstance(part.value, dict | list) or part.value in arbitrary

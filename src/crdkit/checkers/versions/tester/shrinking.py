@@ -6,46 +6,51 @@ from collections.abc import Awaitable, Callable
 from typing import TypeAlias
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.checkers.samples.nodes import Element, Node, SchemaPath
+from crdkit.checkers.samples.nodes import Node
 from crdkit.checkers.versions.tester.fields import Part, Path, replaced, whole
+from crdkit.checkers.versions.tester.objects import ObjectGenerator
 
 Condition: TypeAlias = Callable[[JsonObject], Awaitable[bool]]
 """Says whether an object is valid and shows the problem."""
 
 
-async def shrink(root: Node, obj: JsonObject, shows: Condition, hint: SchemaPath = ()) -> JsonObject:
+async def shrink(generator: ObjectGenerator, obj: JsonObject, shows: Condition, hint: Path = ()) -> JsonObject:
     """Return a copy of ``obj`` from which no optional field, item or key can be removed without losing ``shows``.
 
-    ``root`` is the object's schema. ``hint`` is the field that probably matters, which only saves time.
+    Values that do not matter become ordinary ones from ``generator``. ``hint`` is the path of the value that probably
+    matters, which only saves time.
     """
+    root = generator.root
     shrinker = _Shrinker(root, obj, shows)
     metadata = {name: value for name, value in obj["metadata"].items() if name not in ("labels", "annotations")}
-    if hint:
-        await shrinker.attempt(_only(whole(root, obj), hint) | {"metadata": metadata})
+    # The value may depend on others nearby, so more and more of what is around it stays.
+    for length in range(len(hint), 0, -1):
+        if await shrinker.attempt(_only(whole(root, obj), hint[:length]) | {"metadata": metadata}):
+            break
     while True:  # Removing one field can make another unnecessary.
         previous = shrinker.obj
         await shrinker.attempt(previous | {"metadata": metadata})
         await shrinker.reduce(())
         if shrinker.obj is previous:
-            return previous
+            break
+    for part in whole(root, previous).walk():
+        ordinary = generator.ordinary_value(part)
+        if ordinary is not part.value:
+            await shrinker.attempt(replaced(shrinker.obj, part.path, ordinary))
+    return shrinker.obj
 
 
-def _only(part: Part, field: SchemaPath) -> Json:
-    """Return the value of a part without the optional fields beside the path ``field``, which is relative to it."""
+def _only(part: Part, path: Path) -> Json:
+    """Return the value of a part with only what the schema demands, and the value at ``path`` in the whole object."""
     children = part.children()
-    if isinstance(part.value, list):
-        return [_only(child, field[1:]) for child in children] if children else part.value
-    if not children:
+    if part.path == path or not children:
         return part.value
-    value = dict(part.value)
-    for child in children:
-        if child.field[-1] is Element.VALUE or child.field[-1:] == field[:1]:
-            value[child.path[-1]] = _only(child, field[1:]) if field[1:] else child.value
-        elif child.is_optional:
-            del value[child.path[-1]]
-        else:
-            value[child.path[-1]] = _only(child, ())
-    return value
+    kept = [child for child in children if child.path == path[: len(child.path)] or not child.is_optional]
+    if isinstance(part.value, list):
+        return [_only(child, path) for child in kept or children[: part.node.schema.min_items or 0]]
+    fields = {child.path[-1] for child in children}
+    others = {key: value for key, value in part.value.items() if key not in fields}
+    return others | {child.path[-1]: _only(child, path) for child in kept}
 
 
 class _Shrinker:
@@ -67,9 +72,14 @@ class _Shrinker:
 
     async def reduce(self, path: Path) -> None:
         """Remove as much as possible from the value at ``path``."""
-        await self._remove(path, [child.path[-1] for child in self._part(path).children() if child.is_optional])
+        optional = [child.path[-1] for child in self._part(path).children() if child.is_optional]
+        if len(optional) > 1:
+            await self._remove(path, optional)
         for child in self._part(path).children():
             await self.reduce(child.path)
+        # A part with something needed in it is needed too, which saves an attempt at each level of a deep object.
+        if len(optional) == 1 and not any(inner.is_optional for inner in self._part((*path, *optional)).walk()):
+            await self._remove(path, optional)
 
     async def _remove(self, path: Path, keys: list[str | int]) -> None:
         """Remove some keys or indexes from the value at ``path``: all at once if possible, or else in halves."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections import defaultdict
-from collections.abc import Hashable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from itertools import permutations
 from typing import Final, TypeAlias
 
@@ -14,19 +14,18 @@ from crdkit.apiserver.conversion.converter import Converter, NoneConverter
 from crdkit.apiserver.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.checkers.dry_run.crd import CRD, NeedsWebhook
 from crdkit.checkers.report.progress import NO_PROGRESS, Progress
-from crdkit.checkers.samples.nodes import Node, SchemaPath, format_path
+from crdkit.checkers.samples.nodes import format_path
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.conversions import OutOfTime, TimedConverter, Unreachable
-from crdkit.checkers.versions.tester.fields import all_fields, is_within, subfields
-from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule
+from crdkit.checkers.versions.tester.fields import all_fields, subfields
+from crdkit.checkers.versions.tester.grouping import group_by_cause
+from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, Proof, Rule
 from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport
 from crdkit.checkers.versions.tester.route_test import RouteTest
 from crdkit.checkers.versions.tester.routes import Route, write_errors
 
 TIME_LIMIT_SECONDS: Final = 300.0
 _SAMPLE_METADATA: Final = ("name", "generateName", "namespace", "labels", "annotations")
-_ABOUT_THE_RESULT: Final = (Rule.RESULT_PRUNED, Rule.RESULT_REJECTED, Rule.STRICTER_SCHEMA)
-"""The rules whose field is in the converted object, and not in the original."""
 
 _Tests: TypeAlias = dict[tuple[str, ...], RouteTest]
 """The test of each route, by the names of its versions."""
@@ -166,64 +165,24 @@ def _findings(tests: _Tests) -> Iterator[ConversionFinding]:
         # A route through the storage version has the problems of the direct routes too.
         direct = [tests[source, other, source] for other in others] if len(others) > 1 else []
         known = {(rule, field) for other in direct for rule, field, _ in other.proofs}
-        for proof in _distinct(test):
-            if (proof.problem.rule, proof.problem.field) not in known:
-                yield _finding(test, proof)
+        for cause, proofs in enumerate(group_by_cause(test)):
+            for proof in proofs:
+                if (proof.problem.rule, proof.problem.field) not in known:
+                    yield _finding(test, proof, cause)
 
 
-def _distinct(test: RouteTest) -> Iterator[Proof]:
-    """Yield the proofs of a test, apart from those that repeat a loss of the same field."""
-    lost = [field for rule, field, _ in test.proofs if rule is Rule.VALUE_LOST]
-    for (rule, field, _), proof in test.proofs.items():
-        if rule is Rule.RESULT_PRUNED and any(is_within(other, field) for other in lost):
-            continue
-        if rule is Rule.AMBIGUOUS_VALUE and field in lost:
-            continue
-        yield proof
-
-
-def _finding(test: RouteTest, proof: Proof) -> ConversionFinding:
+def _finding(test: RouteTest, proof: Proof, cause: int) -> ConversionFinding:
     problem = proof.problem
-    route = test.route
-    sampler = route.samplers[1] if problem.rule in _ABOUT_THE_RESULT else route.source
+    version = test.route.versions[1 if problem.rule in ABOUT_THE_RESULT else 0]
     field = format_path(problem.field) if problem.field else ""
-    cause = (problem.rule, problem.message, _shared_cause(test, sampler.root, problem))
     return ConversionFinding(
         problem.rule.id,
         problem.rule.severity,
-        sampler.version.name,
+        version.name,
         field,
         problem.message,
         proof.example,
         proof.steps,
         problem.result,
-        cause,
+        (test.route.name, cause),
     )
-
-
-def _shared_cause(test: RouteTest, root: Node, problem: Problem) -> Hashable:
-    """Return what the fields have in common whose problems with one message are probably fixed together.
-
-    For errors, that is the field's name and the type that has it, wherever that type is used. A section of which
-    nothing survives counts as one field.
-    """
-    if problem.rule in (Rule.AMBIGUOUS_VALUE, Rule.STRICTER_SCHEMA, Rule.UNPARSABLE_VALUE, Rule.UNUSUAL_VALUE):
-        return None
-    field = problem.field
-    if problem.rule is Rule.VALUE_LOST:
-        field = _lost_section(test, field)
-    parent = root.find(field[:-1])
-    if parent is None or not parent.properties:
-        return field
-    return field[-1:], tuple(parent.properties)
-
-
-def _lost_section(test: RouteTest, field: SchemaPath) -> SchemaPath:
-    """Return the outermost field around ``field`` of which every exercised subfield is lost."""
-    lost: Sequence[SchemaPath] = [other for rule, other, _ in test.proofs if rule is Rule.VALUE_LOST]
-    while len(field) > 1:
-        inside = (other for other in test.generator.exercised if is_within(other, field[:-1]))
-        if not all(any(is_within(other, parent) for parent in lost) for other in inside):
-            break
-        field = field[:-1]
-    return field

@@ -86,9 +86,9 @@ def is_made_up(node: Node, value: Json) -> bool:
     schema = node.schema
     if schema.enum or value is None or value in (schema.default, schema.example, schema.minimum, schema.maximum):
         return False
-    if isinstance(value, dict | list):
-        return is_free_form(node) and bool(value)
-    return value != 0 and not isinstance(value, bool)
+    if is_free_form(node):
+        return schema.type != "object" or bool(value)
+    return isinstance(value, str) or (type(value) in (int, float) and value != 0)
 
 
 class ValueSource:
@@ -101,22 +101,31 @@ class ValueSource:
     def values(self, node: Node, name: str) -> Values:
         """Return the values for a field without subfields. Its ``name`` only makes the strings readable."""
         schema = node.schema
-        ordinary = list(node.finite_values or schema.enum)
-        unusual: list[Json] = []
-        if not ordinary:
-            ordinary = self._ordinary(node, name)
-            unusual = [_UNUSUAL_TEXT, _LONG_TEXT, -self._next(), _BEYOND_32_BITS + self._next()]
-            unusual += [syntax.unusual for syntax in SYNTAXES if syntax.unusual and schema.pattern]
-        boundary = ["", 0, schema.default, schema.example, schema.minimum, schema.maximum]
-        if schema.type == "object" or is_free_form(node):
-            boundary.append({})
+        boundary = [schema.default, schema.example]
         if schema.nullable:
             boundary.append(None)
+        if node.finite_values or schema.enum:
+            return Values(_accepted(node, node.finite_values or schema.enum), _accepted(node, boundary), [])
+        if is_free_form(node):
+            others = [f"text{self._next()}", [self._next()]]
+            return Values(
+                _accepted(node, [self._content(node)]), _accepted(node, [{}, *boundary]), _accepted(node, others)
+            )
+        ordinary = []
+        unusual: list[Json] = []
+        if schema.type in ("integer", "number") or schema.int_or_string:
+            ordinary += self._numbers(node)
+            unusual.append(-self._next())
+        if schema.type == "string" or schema.int_or_string:
+            strings = self._strings(node, name)
+            ordinary += strings.ordinary
+            unusual += strings.unusual
         if schema.format == "int64":
             boundary.append(_BEYOND_32_BITS + self._next())
-        if is_free_form(node) or schema.format == "byte":
-            unusual = []
-        return Values(_accepted(node, ordinary), _accepted(node, boundary), _accepted(node, unusual))
+        elif schema.type == "integer":
+            unusual.append(_BEYOND_32_BITS + self._next())
+        boundary += ["", 0, {}, schema.minimum, schema.maximum]
+        return Values(ordinary or self._from_constraints(node), _accepted(node, boundary), _accepted(node, unusual))
 
     def in_syntax(self, node: Node, syntax: Syntax) -> Values:
         """Return the values of a string field in one syntax. There are none if the schema forbids that syntax."""
@@ -128,24 +137,13 @@ class ValueSource:
         self._counter += 1
         return self._counter
 
-    def _ordinary(self, node: Node, name: str) -> list[Json]:
-        schema = node.schema
-        values: list[Json] = []
-        if is_free_form(node):
-            return self._free_form(node)
-        if schema.type in ("integer", "number") or schema.int_or_string:
-            values += self._numbers(node)
-        if schema.type == "string" or schema.int_or_string:
-            values += self._strings(node, name)
-        return values or self._from_constraints(node)
-
-    def _free_form(self, node: Node) -> list[Json]:
+    def _content(self, node: Node) -> Json:
         content: dict[str, Json] = {
             f"key{self._next()}": {"text": f"text{self._next()}", "list": [self._next(), False]}
         }
         if node.schema.embedded_resource:
             content |= {"apiVersion": "example.com/v1", "kind": "Example", "metadata": {"name": f"name{self._next()}"}}
-        return [content, f"text{self._next()}", [self._next()]]
+        return content
 
     def _numbers(self, node: Node) -> list[Json]:
         schema = node.schema
@@ -160,19 +158,20 @@ class ValueSource:
             numbers.append(numbers[0] + 0.5)
         return _accepted(node, numbers)
 
-    def _strings(self, node: Node, name: str) -> list[Json]:
+    def _strings(self, node: Node, name: str) -> Values:
+        """Return words, or else strings in the first syntax that the schema allows."""
         for syntax in SYNTAXES:
             if syntax.format and syntax.format == node.schema.format:
-                return self.in_syntax(node, syntax).ordinary
+                return self.in_syntax(node, syntax)
         word = re.sub(r"[^a-z]", "", name.lower())[:12] or "text"
         for prefix in (word, word[0]):
             lower = [f"{prefix}{self._next()}" for _ in range(_VALUES_PER_FIELD)]
             if words := _accepted(node, [*lower, f"{prefix.title()}{self._next()}"]):
-                return words
+                return Values(words, [], [_UNUSUAL_TEXT, _LONG_TEXT])
         for syntax in SYNTAXES:
             if node.accepts(syntax.example(self._counter)):
-                return self.in_syntax(node, syntax).ordinary
-        return []
+                return self.in_syntax(node, syntax)
+        return Values([], [], [])
 
     def _from_constraints(self, node: Node) -> list[Json]:
         """Return values that fit a field whose pattern, format or rules the usual values do not satisfy."""

@@ -1,0 +1,81 @@
+"""Groups the problems of a route that are probably fixed together, so that each cause is reported once."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterator
+
+from crdkit.checkers.report.findings import Severity
+from crdkit.checkers.samples.nodes import SchemaPath
+from crdkit.checkers.versions.tester.fields import is_within
+from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, Proof, Rule
+from crdkit.checkers.versions.tester.route_test import RouteTest
+
+
+def group_by_cause(test: RouteTest) -> list[list[Proof]]:
+    """Return the proofs of a test in groups, each of which starts with a lost value if it has one."""
+    groups: list[tuple[set[Hashable], list[Proof]]] = []
+    for proof in _distinct(test):
+        marks = set(_marks(test, proof))
+        related = [group for group in groups if group[0] & marks]
+        groups = [group for group in groups if not group[0] & marks]
+        proofs = [other for _, others in related for other in others]
+        groups.append((marks.union(*(other for other, _ in related)), [*proofs, proof]))
+    order = list(Rule).index
+    return [sorted(proofs, key=lambda proof: order(proof.problem.rule)) for _, proofs in groups]
+
+
+def _distinct(test: RouteTest) -> Iterator[Proof]:
+    """Yield the proofs of a test, apart from those that only repeat the loss of a field."""
+    lost = _lost_fields(test)
+    for proof in test.proofs.values():
+        problem = proof.problem
+        if problem.rule is Rule.RESULT_PRUNED and any(is_within(other, problem.field) for other in lost):
+            continue
+        if problem.rule in (Rule.AMBIGUOUS_VALUE, Rule.ZERO_VALUE_LOST) and problem.field in lost:
+            continue
+        if problem.rule is Rule.STRICTER_SCHEMA and problem.field and problem.field not in test.filled:
+            # No original object would have helped, so it is the conversion that fails to set the field.
+            yield proof._replace(problem=test.route.rejection(problem.field, problem.result))
+        else:
+            yield proof
+
+
+def _lost_fields(test: RouteTest) -> list[SchemaPath]:
+    return [proof.problem.field for proof in test.proofs.values() if proof.problem.rule is Rule.VALUE_LOST]
+
+
+def _marks(test: RouteTest, proof: Proof) -> Iterator[Hashable]:
+    """Yield the marks of a problem's cause. Problems that have one in common are reported together."""
+    problem = proof.problem
+    if problem.rule.severity is Severity.WARNING or problem.rule is Rule.ZERO_VALUE_LOST:
+        yield problem.message
+    elif problem.rule not in DIFFERENCES:
+        yield problem.message, _declaration(test, problem, problem.field)
+    else:
+        yield _declaration(test, problem, problem.field)
+        if problem.rule is Rule.VALUE_LOST:
+            yield _declaration(test, problem, _lost_section(test, problem.field))
+        # A value that moves is lost in one field and added in another, and neither shows without the other.
+        for key in proof.others:
+            if key in test.proofs and problem.key in test.proofs[key].others:
+                yield frozenset((key, problem.key))
+
+
+def _declaration(test: RouteTest, problem: Problem, field: SchemaPath) -> Hashable:
+    """Return the name of a field and of those beside it, which are the same wherever a shared type is used."""
+    sampler = test.route.samplers[1 if problem.rule in ABOUT_THE_RESULT else 0]
+    parent = sampler.root.find(field[:-1])
+    if parent is None or not parent.properties:
+        return field
+    return field[-1:], tuple(parent.properties)
+
+
+def _lost_section(test: RouteTest, field: SchemaPath) -> SchemaPath:
+    """Return the outermost field around ``field`` of which every exercised subfield is lost."""
+    lost = set(_lost_fields(test))
+    while len(field) > 1:
+        inside = (other for other in test.generator.exercised if is_within(other, field[:-1]))
+        if not all(any(other[:length] in lost for length in range(len(other) + 1)) for other in inside):
+            break
+        field = field[:-1]
+    return field
