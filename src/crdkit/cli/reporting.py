@@ -95,12 +95,15 @@ def progress() -> closing[ProgressBar]:
     return closing(ProgressBar())
 
 
-def warn_about(manifests: Manifests) -> None:
-    """Print the warnings about objects that are missing from the input, for a command that has no report."""
+def warn_about(manifests: Manifests, *, includes_patches: bool = True) -> None:
+    """Print the warnings about objects that are missing from the input, for a command that has no report.
+
+    ``includes_patches`` says whether to warn about the patches that no kustomization uses.
+    """
     for finding in manifests.warnings:
         warn(f"{finding.file}: warning: {finding.message}")
     for file, cause in manifests.skipped.items():
-        if cause.reason in (Reason.UNUSED_PATCH, Reason.OUTSIDE):
+        if cause.reason is Reason.OUTSIDE or (includes_patches and cause.reason is Reason.UNUSED_PATCH):
             warn(f"{file}: warning: skipped: {cause}")
 
 

@@ -113,6 +113,11 @@ def json_fields(name: str, kube: KubeVersion) -> Mapping[str, Field]:
     return {field.name: field for field in _flatten(get_type(name, kube), kube)}
 
 
+def type_names() -> list[str]:
+    """Return the sorted names of the types in the generated tables. Each Kubernetes version has only some of them."""
+    return sorted(f"{package}.{name}" for package in _packages() for name in _read_blocks(f"types/{package}"))
+
+
 def split_container(expression: str) -> tuple[str, str]:
     """Split ``[]T`` into ``("[]", "T")`` and ``map[K]T`` into ``("map[K]", "T")``. Others give ``("", expression)``."""
     if expression in PRIMITIVES or "]" not in expression:

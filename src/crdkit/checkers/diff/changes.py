@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.checkers.diff.terms import Term
 from crdkit.checkers.samples.hints import Hints
 from crdkit.checkers.samples.nodes import SchemaPath
 
@@ -22,6 +23,18 @@ class Verdict(enum.StrEnum):
     def worst(cls, verdicts: Iterable[Verdict]) -> Verdict:
         """Return the worst verdict, or `COMPATIBLE` if there are none."""
         return min(verdicts, key=list(cls).index, default=cls.COMPATIBLE)
+
+
+class Aspect(enum.Enum):
+    """The part of a field's schema that a change is about. ``CONSTRAINT`` is any that has no other member."""
+
+    ADDITION = enum.auto()
+    REMOVAL = enum.auto()
+    REQUIRED = enum.auto()
+    DEFAULT = enum.auto()
+    TYPE = enum.auto()
+    TOPOLOGY = enum.auto()
+    CONSTRAINT = enum.auto()
 
 
 @dataclass(frozen=True)
@@ -54,6 +67,10 @@ class Change:
     proof: Proof | None = None
     undecided: bool = False
     """Whether the change needs review only because it was neither proven breaking nor shown to be safe."""
+    declaration: str = ""
+    """Identifies the field or type that changed, wherever it is used. It is empty if only ``path`` does."""
+    kubernetes_type: str = ""
+    """The embedded Kubernetes type that the change only follows, such as ``core.v1.Container``, if any."""
 
     @property
     def label(self) -> str:
@@ -71,6 +88,8 @@ class Change:
             "message": self.message,
             "example": self.proof and self.proof.example,
         }
+        if self.kubernetes_type:
+            result["kubernetesType"] = self.kubernetes_type
         if proof := self.proof:
             details = {"outcome": proof.outcome, "oldObject": proof.old_object, "subresource": proof.subresource}
             result |= {name: value for name, value in details.items() if value}
@@ -84,8 +103,9 @@ class Probe:
     ``violates(value, old_value)`` returns whether the change rejects a value. If it is None, the goal is instead a
     value that the new schema prunes.
 
-    The search tries ``values``, a value of length ``size``, and values generated from ``hints``, making at most
-    ``attempts`` tries. Set ``transition`` to try updates too, for CEL rules that use ``oldSelf``.
+    The search tries values built to violate the CEL ``rules``, then ``values``, a value of length ``size``, and values
+    generated from ``hints``, making at most ``attempts`` tries. Set ``transition`` to try updates too, for CEL rules
+    that use ``oldSelf``.
     """
 
     path: SchemaPath
@@ -95,6 +115,7 @@ class Probe:
     size: int | None = None
     transition: bool = False
     attempts: int = 500
+    rules: Sequence[Term] = ()
 
 
 @dataclass(frozen=True)
@@ -110,6 +131,7 @@ class Difference:
     probe: Probe | None = None
     affects_storage: bool = False
     """Whether the change needs review even if it breaks nothing, because it alters stored values or their managers."""
+    aspect: Aspect = Aspect.CONSTRAINT
 
 
 def compatible_if(safe: object) -> Verdict:

@@ -16,7 +16,6 @@ from crdkit.checkers.diff.changes import Difference, Probe, Verdict, compatible_
 from crdkit.checkers.diff.patterns import check_inclusion
 from crdkit.checkers.samples.hints import Hints
 from crdkit.checkers.samples.nodes import Node, SchemaPath
-from crdkit.checkers.samples.scalars import MAX_STRING_LENGTH, resized
 
 _SIZES: Final = {
     "min_length": ("minLength", "string"),
@@ -153,11 +152,11 @@ class Constraints:
     def _pattern(self, old: Structural, new: Structural) -> Iterator[Difference]:
         if old.pattern != new.pattern:
             proven, counterexample = check_inclusion(old.pattern, new.pattern)
+            if counterexample is not None and len(counterexample) < (length := old.min_length or 0):
+                proven, counterexample = check_inclusion(old.pattern, new.pattern, min_length=length)
             safe = proven or not new.pattern or old.type not in ("string", "")
             message = describe("pattern", old.pattern or None, new.pattern or None)
             values = [] if counterexample is None else [counterexample]
-            if counterexample and len(counterexample) < (length := old.min_length or 0) <= MAX_STRING_LENGTH:
-                values += resized(counterexample, length)
             yield self._difference(message, "pattern", safe=safe, values=values)
 
     def _format(self, old: Structural, new: Structural) -> Iterator[Difference]:

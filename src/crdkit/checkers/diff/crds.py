@@ -8,6 +8,7 @@ from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.checkers.diff.changes import Change, Proof, Verdict, compatible_if
+from crdkit.checkers.diff.coexistence import compare_with_others, defaults_that_break_apply
 from crdkit.checkers.diff.constraints import describe
 from crdkit.checkers.diff.versions import VersionComparison
 from crdkit.checkers.dry_run.crd import CRD
@@ -30,15 +31,16 @@ def diff_crds(
         if successor is None or (version.served and not successor.served):
             changes.append(_withdrawn(old, new, version, stored_versions, checks_objects))
         # Under another kind every example is rejected, and would prove nothing about the schema.
-        if successor and old.kind == new.kind and (successor.served or version.storage or not version.served):
-            comparison = VersionComparison(Sampler(old, version.name), Sampler(new, version.name))
+        if successor is None or old.kind != new.kind:
+            continue
+        may_be_stored = version.storage or not stored_versions or version.name in stored_versions
+        samplers = Sampler(old, version.name), Sampler(new, version.name)
+        comparison = VersionComparison(*samplers, may_be_stored=may_be_stored)
+        if successor.served or version.storage or not version.served:
             changes += (*comparison.changes(), *comparison.storage_losses())
-    for version in new.stored.versions:
-        is_new = old.stored.version(version.name) is None
-        if is_new or (version.served and version.name not in old.versions):
-            message = "version added" if is_new else "version is now served"
-            changes.append(Change(new.name, None, f"spec.versions[{version.name}]", Verdict.COMPATIBLE, message))
-    return changes
+        else:
+            changes += comparison.removed_fields()
+    return [*changes, *_added_versions(old, new), *defaults_that_break_apply(old, new)]
 
 
 def diff_versions(crd: CRD, old: str, new: str) -> list[Change]:
@@ -47,6 +49,18 @@ def diff_versions(crd: CRD, old: str, new: str) -> list[Change]:
     Raises `ValueError` if the CRD lacks one of the versions.
     """
     return list(VersionComparison(Sampler(crd, old), Sampler(crd, new)).changes())
+
+
+def _added_versions(old: CRD, new: CRD) -> Iterator[Change]:
+    """Yield the changes for each version that is added or starts to be served."""
+    for version in new.stored.versions:
+        is_new = old.stored.version(version.name) is None
+        is_newly_served = version.served and version.name not in old.versions
+        mismatches = list(compare_with_others(version.name, old, new)) if is_newly_served else []
+        yield from mismatches
+        if (is_new or is_newly_served) and not mismatches:
+            message = "version added" if is_new else "version is now served"
+            yield Change(new.name, None, f"spec.versions[{version.name}]", Verdict.COMPATIBLE, message)
 
 
 def _names(old: CRD, new: CRD) -> Iterator[Change]:
@@ -72,6 +86,12 @@ def _storage(old: CRD, new: CRD) -> Iterator[Change]:
     before, after = old.stored.storage_version.name, new.stored.storage_version.name
     if before != after:
         message = f"the storage version changed from {before} to {after}; existing objects need a migration"
+        yield Change(new.name, None, f"spec.versions[{after}].storage", Verdict.REVIEW, message)
+    if old.stored.version(after) is None:
+        message = (
+            f"this release cannot be rolled back: it adds {after} and stores objects in it, so a cluster then rejects "
+            f"the old CRD; add {after} in one release, and make it the storage version in the next"
+        )
         yield Change(new.name, None, f"spec.versions[{after}].storage", Verdict.REVIEW, message)
     if _conversion(old) != _conversion(new):
         before, after = old.stored.conversion["strategy"], new.stored.conversion["strategy"]

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from fnmatch import fnmatchcase
 from typing import Final
 
 from crdkit.checkers.diff.changes import Change, Verdict
+from crdkit.checkers.diff.declarations import Entry
 from crdkit.checkers.diff.objects import AffectedObject
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.report.findings import Finding, Severity, Subject
@@ -15,7 +17,7 @@ from crdkit.checkers.report.findings import Finding, Severity, Subject
 _NAMED_VERSION: Final = re.compile(r"spec\.versions\[([^\[\]]++)\]")
 _ADVICE: Final = {
     "breaking": "A request that worked with the old CRD is rejected or loses fields.",
-    "review": "Storage, defaults or field ownership change.",
+    "review": "Existing requests still work, but storage, defaults, field ownership or the upgrade need attention.",
     "undecided": "The change was neither proven breaking nor shown to be safe.",
 }
 
@@ -42,7 +44,21 @@ def change_finding(change: Change, document: Document) -> Finding:
     message = f"{change.message} (in {change.version})" if change.version else change.message
     line = document.line(_manifest_path(change, document))
     subject = crd_subject(change.crd, document)
-    return Finding(subject, line, severity, change.path, message, change.label, _ADVICE[change.label])
+    field = "" if change.path == "." else change.path
+    return Finding(subject, line, severity, field, message, change.label, _ADVICE[change.label])
+
+
+def entry_finding(entry: Entry, documents: Mapping[str, Document]) -> Finding:
+    """Return one finding for all places of a change, located at the first. ``documents`` has the CRDs by name."""
+    first, places = entry.first, entry.places
+    finding = change_finding(first, documents[first.crd])
+    if len(places) > 1:
+        message = f"{first.message}{entry.note} ({len(places)} places: {'; '.join(map(str, places))})"
+    elif places[0].versions:
+        message = f"{first.message}{entry.note} (in {', '.join(places[0].versions)})"
+    else:
+        message = first.message
+    return replace(finding, message=message)
 
 
 def object_finding(obj: AffectedObject) -> Finding:

@@ -10,13 +10,13 @@ from __future__ import annotations
 import enum
 import operator
 import re
-from collections.abc import Iterable, Iterator, Sequence
-from itertools import permutations
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import permutations, product
 from typing import Any, Final
 
 from crdkit.apimachinery.gocompat import regexp
 from crdkit.checkers.diff.patterns import check_inclusion
-from crdkit.checkers.diff.terms import LOOPS, OLD_SELF, SELF, Term, constant, substitute, subterms
+from crdkit.checkers.diff.terms import LOOPS, OLD_SELF, SELF, Term, constant, selection, substitute, subterms
 from crdkit.checkers.samples.nodes import Node
 
 _MAX_CASES: Final = 4000
@@ -50,7 +50,37 @@ def is_implied(rule: Term, premises: Sequence[Term], node: Node) -> bool:
 
     ``node`` is the schema and ``premises`` are the old rules. False means only that no proof was found.
     """
-    return _is_implied(rule, premises, node, iter(range(_MAX_CASES)))
+    names = {term[2] for term in subterms(rule) if term[0] == "field"}
+    expanded = [_expand_equalities(premise, node, names) for premise in premises]
+    # The old rules stay, since the new one may repeat a comparison within an expression that cannot be analyzed.
+    return _is_implied(rule, list(dict.fromkeys((*expanded, *premises))), node, iter(range(_MAX_CASES)))
+
+
+def _expand_equalities(term: Term, root: Node, names: set[str]) -> Term:
+    """Rewrite each comparison of two objects in a CEL condition, so that it also compares their fields in ``names``.
+
+    The meaning stays the same, but ``self.a == oldSelf.a`` then follows from ``self == oldSelf``.
+    """
+    match term:
+        case ("_&&_" | "_||_" | "!_" | "_?_:_" as function, *operands):
+            return function, *(_expand_equalities(operand, root, names) for operand in operands)
+        case ("_==_", left, right) if {selection(left)[0], selection(right)[0]} == {SELF, OLD_SELF}:
+            path = selection(left)[1]
+            node = root.find(path)
+            if node and path == selection(right)[1] and not node.schema.nullable:
+                return "_?_:_", term, _equal_fields(left, right, node, names), constant(False)
+    return term
+
+
+def _equal_fields(left: Term, right: Term, node: Node, names: set[str]) -> Term:
+    """Return a CEL condition that is true if two values of the schema ``node`` are equal, about the fields ``names``."""
+    conditions: list[Term] = [("_==_", left, right), ("_==_", right, left)]
+    for name, child in node.properties.items():
+        if name in names and not child.schema.nullable:
+            one, other = ("field", left, name), ("field", right, name)
+            both_equal = "_&&_", ("has", other), _equal_fields(one, other, child, names)
+            conditions.append(("_?_:_", ("has", one), both_equal, ("!_", ("has", other))))
+    return "_&&_", *conditions
 
 
 def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterator[int]) -> bool:
@@ -65,12 +95,13 @@ def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterat
     terms = set(subterms(rule))
     related_first = sorted(premises, key=lambda premise: -len(terms.intersection(subterms(premise))))
     literals = [term[2] for term in subterms(("list", rule, *premises)) if term[0] == "const" and term[1] in (int, str)]
+    stand_ins = _stand_ins(rule, premises, node, budget)
     pending: list[dict[Term, Any]] = [{}]
     for _ in budget:
         if not pending:
             return True
         assumptions = pending.pop()
-        case = _Case(node, literals, assumptions, budget)
+        case = _Case(node, literals, stand_ins, assumptions, budget)
         if not case.is_possible():
             continue
         try:
@@ -79,6 +110,33 @@ def _is_implied(rule: Term, premises: Sequence[Term], node: Node, budget: Iterat
         except _Undecided as undecided:
             pending += (assumptions | {undecided.term: option} for option in undecided.options)
     return False
+
+
+def _stand_ins(rule: Term, premises: Sequence[Term], node: Node, budget: Iterator[int]) -> dict[Term, Term]:
+    """Map loops in a new CEL rule to loops in the ``premises`` that have the same result, unless they fail.
+
+    For example, ``self.exists(x, x.a > 0)`` stands in for ``self.exists(x, has(x.a) && x.a > 0)``.
+    """
+    known = dict.fromkeys(loop for premise in premises for loop in _outer_loops(premise))
+    stand_ins = {}
+    for loop, other in product(_outer_loops(rule), known):
+        if loop in known or loop[0] == "filter" or loop[:3] != other[:3]:
+            continue
+        new, old = _for_any_item(loop), _for_any_item(other)
+        if _is_implied(new, [old], node, budget) and _is_implied(("!_", new), [("!_", old)], node, budget):
+            stand_ins[loop] = other
+    return stand_ins
+
+
+def _outer_loops(term: Term) -> Iterator[Term]:
+    """Yield the loops in a CEL expression that are not inside another loop."""
+    match term:
+        case (function, _, ("var", int()), _) if function in LOOPS:
+            yield term
+        case _:
+            for part in term:
+                if isinstance(part, tuple):
+                    yield from _outer_loops(part)
 
 
 def _for_any_item(loop: Term) -> Term:
@@ -92,9 +150,18 @@ class _Case:
 
     Its methods evaluate CEL expressions from those assumptions, without a real object. ``root`` is the schema of
     ``self``. ``literals`` are the constants in the rules, from which the values to assume are chosen.
+    ``stand_ins`` is the result of `_stand_ins`.
     """
 
-    def __init__(self, root: Node, literals: list[Any], assumptions: dict[Term, Any], budget: Iterator[int]) -> None:
+    def __init__(
+        self,
+        root: Node,
+        literals: list[Any],
+        stand_ins: dict[Term, Term],
+        assumptions: dict[Term, Any],
+        budget: Iterator[int],
+    ) -> None:
+        self._stand_ins = stand_ins
         self._budget = budget
         self._root = root
         self._literals = literals
@@ -106,6 +173,10 @@ class _Case:
         Returns True, False or `_ERROR`. Raises `_Undecided` if the result depends on a value that is not assumed
         yet.
         """
+        if term[0] == "_?_:_":
+            return self._choose(term[1], term[2], term[3], self.truth)
+        if term in self._stand_ins and (value := self.truth(self._stand_ins[term])) is not _ERROR:
+            return value
         value = self._evaluate(term)
         return self._assume(term, (True, False, _ERROR)) if value is _UNKNOWN else value
 
@@ -146,9 +217,9 @@ class _Case:
             case ("_&&_" | "_||_" as function, *operands):
                 return self._logical(operands, decisive=function == "_||_")
             case ("!_", operand):
-                return self._choose(operand, constant(False), constant(True))
+                return self._choose(operand, constant(False), constant(True), self._evaluate)
             case ("_?_:_", condition, if_true, if_false):
-                return self._choose(condition, if_true, if_false)
+                return self._choose(condition, if_true, if_false, self._evaluate)
             case ("has", ("field", parent, name)):
                 return self._has(parent, name)
             case ("@in", operand, ("list", *elements)) if elements and all(item[0] == "const" for item in elements):
@@ -182,11 +253,11 @@ class _Case:
                 result = _ERROR
         return result
 
-    def _choose(self, condition: Term, if_true: Term, if_false: Term) -> Any:
+    def _choose(self, condition: Term, if_true: Term, if_false: Term, evaluate: Callable[[Term], Any]) -> Any:
         value = self.truth(condition)
         if not isinstance(value, bool):
             return _ERROR
-        return self._evaluate(if_true if value else if_false)
+        return evaluate(if_true if value else if_false)
 
     def _search(self, operand: Term, regex: str) -> Any:
         """Return whether a string matches ``regex``, if its assumed value or its schema's ``pattern`` decides that."""

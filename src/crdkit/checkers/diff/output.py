@@ -5,33 +5,38 @@ from __future__ import annotations
 import json
 import textwrap
 from collections import Counter
-from collections.abc import Iterator
-from dataclasses import asdict, dataclass, replace
-from itertools import groupby
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import asdict, dataclass
+from itertools import groupby, takewhile
 from typing import Final
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.diff import findings
 from crdkit.checkers.diff.changes import Change, Proof, Verdict
+from crdkit.checkers.diff.declarations import Entry, Place, group
 from crdkit.checkers.diff.objects import AffectedObject, ObjectReport
-from crdkit.checkers.report.findings import Report
+from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.report.findings import Finding, Report
 from crdkit.checkers.report.formats import Output, counted, escape_markdown, finding_json, printable, render
 
 _MAX_EXAMPLE_LENGTH: Final = 1500
+_SEVERAL_CRDS: Final = "Several CRDs"
+"""A heading that sorts before the names of CRDs, which are in lower case."""
 
 
 @dataclass(frozen=True)
 class DiffReport:
-    """The result of ``crdkit diff``: the changes found, and the number of CRDs compared.
+    """The result of ``crdkit diff``: the manifests of the compared CRDs by name, and a change for each place.
 
     If the user supplied existing custom resources, ``objects`` says how the changes affect them.
     """
 
-    crd_count: int
+    documents: Mapping[str, Document]
     changes: list[Change]
     objects: ObjectReport | None = None
     ignored: int = 0
-    """The number of changes that filters or a baseline left out."""
+    """The number of places that filters or a baseline left out."""
 
     @property
     def verdict(self) -> Verdict:
@@ -42,37 +47,50 @@ class DiffReport:
     def _affected(self) -> list[AffectedObject]:
         return self.objects.affected if self.objects else []
 
-    def render(self, output: Output, findings: Report) -> str:
-        """Return the report in any format. ``findings`` has the same changes, for the formats that need locations."""
+    def render(self, output: Output) -> str:
+        """Return the report in any format."""
         if output is Output.TEXT:
             return "\n".join(map(printable, "\n".join(self._text()).split("\n")))
         if output is Output.MARKDOWN:
             return "\n".join(self._markdown())
         if output is not Output.JSON:
-            return render(findings, output)
-        result: JsonObject = {"verdict": self.verdict, "changes": [change.as_json() for change in self.changes]}
+            return render(self._report(self._entry_findings(output)), output)
+        result: JsonObject = {"verdict": self.verdict, "changes": [entry.as_json() for entry in group(self.changes)]}
         if self.objects:
             result["objects"] = asdict(self.objects)
-        return json.dumps(result | {"findings": [finding_json(it) for it in findings.ordered()]}, indent=2)
+        # These serve as a baseline, which accepts each place by itself.
+        located = [findings.change_finding(change, self.documents[change.crd]) for change in self._notable]
+        return json.dumps(result | {"findings": list(map(finding_json, self._report(located).ordered()))}, indent=2)
 
-    def _groups(self) -> Iterator[tuple[str, Iterator[Change]]]:
-        """Group the changes by CRD and versions, with the worst first. A change to several versions appears once."""
-        same: dict[tuple[str, ...], list[Change]] = {}
-        for change in self.changes:
-            same.setdefault((change.crd, change.path, change.label, change.message), []).append(change)
-        merged = [
-            replace(group[0], version=", ".join(dict.fromkeys(it.version or "" for it in group)))
-            for group in same.values()
-        ]
-        merged.sort(key=lambda change: (_heading(change), list(Verdict).index(change.verdict), change.undecided))
-        return groupby(merged, _heading)
+    @property
+    def _notable(self) -> list[Change]:
+        return [change for change in self.changes if change.verdict is not Verdict.COMPATIBLE]
+
+    def _entry_findings(self, output: Output) -> list[Finding]:
+        entries = group(self._notable)
+        if output is Output.JUNIT:  # Each CRD is a test case, which must fail if it has any of the places.
+            by_crd = ([change for change in self._notable if change.crd == name] for name in self.documents)
+            entries = [entry for changes in by_crd for entry in group(changes)]
+        return [findings.entry_finding(entry, self.documents) for entry in entries]
+
+    def _report(self, located: list[Finding]) -> Report:
+        checked = [findings.crd_subject(name, document) for name, document in self.documents.items()]
+        return Report([*located, *map(findings.object_finding, self._affected)], checked)
+
+    def _groups(self) -> Iterator[tuple[str, Iterator[Entry]]]:
+        """Group the entries by CRD and versions, with the worst first."""
+        entries = group(self.changes)
+        entries.sort(
+            key=lambda entry: (_heading(entry), list(Verdict).index(entry.first.verdict), entry.first.undecided)
+        )
+        return groupby(entries, _heading)
 
     def summary(self) -> str:
-        """Return a line with the numbers of CRDs, changes and affected objects."""
-        counts = Counter(change.label for change in self.changes)
+        """Return a line with the numbers of CRDs, entries and affected objects."""
+        counts = Counter(entry.first.label for entry in group(self.changes))
         labels = [it for it in ("breaking", "review", "undecided", "compatible") if it != "undecided" or counts[it]]
         totals = ", ".join(f"{counts[label]} {label}" for label in labels) if counts else "no changes"
-        summary = f"{counted(self.crd_count, 'CRD')} compared: {totals}"
+        summary = f"{counted(len(self.documents), 'CRD')} compared: {totals}"
         if self.ignored:
             summary += f" ({self.ignored} ignored)"
         if objects := self.objects:
@@ -82,12 +100,13 @@ class DiffReport:
         return summary
 
     def _text(self) -> Iterator[str]:
-        for heading, changes in self._groups():
+        for heading, entries in self._groups():
             yield heading
-            for change in changes:
-                yield f"  {change.label:<10}  {change.path}: {change.message}"
-                if change.proof:
-                    yield textwrap.indent(_example(change.proof), " " * 16)
+            for entry in entries:
+                yield f"  {entry.first.label:<10}  {_headline(entry)}"
+                yield from (f"{'':<16}at {place}" for place in _listed_places(entry))
+                if entry.first.proof:
+                    yield textwrap.indent(_example(entry.first.proof), " " * 16)
         for obj in self._affected:
             headline, *details = _describe_object(obj)
             yield from (headline, *(f"  {detail}" for detail in details))
@@ -95,15 +114,14 @@ class DiffReport:
 
     def _markdown(self) -> Iterator[str]:
         yield f"## CRD changes: {self.verdict}\n\n{self.summary()}"
-        for heading, changes in self._groups():
+        for heading, entries in self._groups():
             yield f"\n### {heading}\n"
-            for change in changes:
-                yield f"- **{change.label}** {escape_markdown(change.path)}: {escape_markdown(change.message)}"
-                if change.proof:
-                    block = (
-                        f"<details><summary>Example</summary>\n\n```yaml\n{_example(change.proof)}\n```\n\n</details>"
-                    )
-                    yield textwrap.indent(block, "  ")
+            for entry in entries:
+                yield f"- **{entry.first.label}** {escape_markdown(_headline(entry))}"
+                if places := _listed_places(entry):
+                    yield _details("Places", "\n".join(f"- {escape_markdown(place)}" for place in places))
+                if entry.first.proof:
+                    yield _details("Example", f"```yaml\n{_example(entry.first.proof)}\n```")
         if self._affected:
             yield "\n### Existing objects\n"
         for obj in self._affected:
@@ -111,8 +129,45 @@ class DiffReport:
             yield from (f"- {headline}", *(f"  - {detail}" for detail in details))
 
 
-def _heading(change: Change) -> str:
-    return f"{change.crd} {change.version}" if change.version else change.crd
+def _heading(entry: Entry) -> str:
+    """Return the CRD and the versions that contain all places of an entry."""
+    places = entry.places
+    if any(place.crd != places[0].crd for place in places):
+        return _SEVERAL_CRDS
+    versions = dict.fromkeys(version for place in places for version in place.versions)
+    return places[0]._replace(versions=tuple(versions)).heading
+
+
+def _headline(entry: Entry) -> str:
+    """Return an entry's field and message. The root of an object, or a CRD as a whole, has no field."""
+    places, message = entry.places, entry.first.message + entry.note
+    field = _common_path(places)
+    if len(places) > 1:
+        field = f"{field} ({len(places)} places)" if field else f"{len(places)} places"
+    return f"{field}: {message}" if field else message
+
+
+def _common_path(places: Sequence[Place]) -> str:
+    """Return the path of all places, or else a pattern for the end that they share, such as ``*.tls.name``, or ""."""
+    if all(place.path == places[0].path for place in places):
+        return "" if places[0].path == "." else places[0].path
+    columns = zip(*(reversed(place.path.split(".")) for place in places), strict=False)
+    shared = [names[0] for names in takewhile(lambda names: len(set(names)) == 1, columns)]
+    return ".".join(["*", *reversed(shared)]) if shared else ""
+
+
+def _listed_places(entry: Entry) -> list[str]:
+    """Return the places of an entry that has several, without what its heading says."""
+    places, heading = entry.places, _heading(entry)
+    if len(places) == 1:
+        return []
+    if all(place.heading == heading and place.path != "." for place in places):
+        return [place.path for place in places]
+    return list(map(str, places))
+
+
+def _details(summary: str, content: str) -> str:
+    return textwrap.indent(f"<details><summary>{summary}</summary>\n\n{content}\n\n</details>", "  ")
 
 
 def _example(proof: Proof) -> str:

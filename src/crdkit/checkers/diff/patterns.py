@@ -41,10 +41,11 @@ class _Unsupported(Exception):
 
 
 @functools.lru_cache(maxsize=128)
-def check_inclusion(old: str, new: str, *, negate: bool = False) -> Inclusion:
+def check_inclusion(old: str, new: str, *, negate: bool = False, min_length: int = 0) -> Inclusion:
     """Check whether the regex ``new`` matches every string that ``old`` does, or else find one that it does not.
 
-    With ``negate``, check whether it matches none of them, or else find one that it does.
+    With ``negate``, check whether it matches none of them, or else find one that it does. Strings that are shorter
+    than ``min_length`` are left out.
     """
     try:
         left, right = _Automaton(old), _Automaton(new)
@@ -60,12 +61,14 @@ def check_inclusion(old: str, new: str, *, negate: bool = False) -> Inclusion:
         prefix, old_states, new_states = pending.popleft()
         steps += len(old_states) + len(new_states)
         anchors = "$" if prefix else "^$"
-        if _MATCH in left.close(old_states, anchors) and (_MATCH in right.close(new_states, anchors)) is negate:
+        is_valid = len(prefix) >= min_length and _MATCH in left.close(old_states, anchors)
+        if is_valid and (_MATCH in right.close(new_states, anchors)) is negate:
             return Inclusion(False, prefix)
+        length = min(len(prefix) + 1, min_length)
         for character in representatives.values():
             states = left.advance(old_states, character), right.advance(new_states, character)
-            if states not in seen and (negate or _MATCH not in states[1]):
-                seen.add(states)
+            if (length, states) not in seen and (negate or _MATCH not in states[1]):
+                seen.add((length, states))
                 pending.append((prefix + character, *states))
     return Inclusion(not pending)
 

@@ -9,6 +9,7 @@ from typing import Final
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.diff.changes import Probe, Proof
+from crdkit.checkers.diff.violations import violating_values
 from crdkit.checkers.dry_run.result import ValidationResult
 from crdkit.checkers.samples.nodes import Node, format_path, value_at
 from crdkit.checkers.samples.sampler import Sampler
@@ -50,6 +51,11 @@ def _suspects(probe: Probe, node: Node, old: Sampler) -> Iterator[tuple[Json, Js
 
     Each is yielded as ``(value, None)`` to try it in a create, or ``(value, previous)`` to try it in an update.
     """
+    if probe.violates:
+        for rule in probe.rules:
+            for value, previous in violating_values(rule, node, old.generator):
+                if probe.violates(value, previous) and not node.count_errors(value, previous):
+                    yield value, previous
     sized = () if probe.size is None else (old.generator.sized(node, probe.size),)
     candidates = chain(probe.values, sized, old.generator.variants(node, probe.hints))
     valid, invalid = [], []
@@ -89,8 +95,8 @@ def _repaired(values: list[Json], violates: Callable[[Json, Json], bool], node: 
 def _writes(old: Sampler, example: JsonObject, previous: JsonObject | None) -> Iterator[tuple[JsonObject | None, str]]:
     """Decide whether to test the custom resource ``example`` with a create, an update or a status update.
 
-    Yields one ``(object to update, subresource)`` pair: ``(None, "")`` for a create, ``(previous, "")`` for an
-    update, or a pair with ``"status"`` if the example's status can only be set through /status. Yields nothing if
+    Yields ``(object to update, subresource)`` pairs: ``(None, "")`` for a create, ``(previous, "")`` for an
+    update, and a pair with ``"status"`` if the example's status can only be set through /status. Yields nothing if
     the old CRD rejects the object to update.
     """
     if previous is not None and not (old.root.accepts(previous) and old.write(previous).accepted):
@@ -99,6 +105,8 @@ def _writes(old: Sampler, example: JsonObject, previous: JsonObject | None) -> I
         created = {name: value for name, value in example.items() if name != "status"}
         if old.write(created).accepted:
             yield previous or created, "status"
+        if previous is not None and previous.get("status") == example["status"]:
+            yield previous, ""
     else:
         yield previous, ""
 

@@ -10,6 +10,7 @@ from pathlib import Path
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.diff.changes import Change, Verdict
+from crdkit.checkers.diff.charts import helm_changes
 from crdkit.checkers.diff.crds import diff_crds
 from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests import files, git, loading, sources
@@ -104,8 +105,8 @@ def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: b
     if name not in new.documents:
         known = {entry.cause for entry in old.manifests.unrendered}
         directory = old.documents[name].origin.overlay.path
-        added = [entry for entry in new.manifests.unrendered if entry.cause not in known]
-        unrendered = (Path(files.relative_path(entry.file)) for entry in added)
+        entries = [entry for entry in new.manifests.unrendered if entry.cause not in known]
+        unrendered = (Path(files.relative_path(entry.file)) for entry in entries)
         if directory and any(file.parent == Path(directory) for file in unrendered):
             return [Change(name, None, ".", Verdict.REVIEW, "CRD removed, or in a part that is not rendered")]
         return [Change(name, None, ".", Verdict.BREAKING, "CRD removed")]
@@ -113,7 +114,10 @@ def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: b
     manifest = old.documents[name].value if name in old.documents else {}
     if deep_equal(manifest.get("spec"), new.documents[name].value["spec"]):
         return []
+    document = new.documents[name]
     if not old.has_valid(name):
-        return [Change(name, None, ".", Verdict.COMPATIBLE, "CRD added")]
+        added = [Change(name, None, ".", Verdict.COMPATIBLE, "CRD added")]
+        return added + helm_changes(name, document, is_added=True) if old.documents or old.is_cluster else added
     stored_versions = manifest.get("status", {}).get("storedVersions") if old.is_cluster else None
-    return diff_crds(old.load(name), crd, stored_versions=stored_versions or (), checks_objects=checks_objects)
+    changes = diff_crds(old.load(name), crd, stored_versions=stored_versions or (), checks_objects=checks_objects)
+    return changes + helm_changes(name, document, is_added=False) if changes else []

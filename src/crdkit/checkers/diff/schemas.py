@@ -9,7 +9,7 @@ from typing import Final
 from crdkit.apiextensions.schema.structural import Structural
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import deep_equal
-from crdkit.checkers.diff.changes import Difference, Probe, Verdict, compatible_if
+from crdkit.checkers.diff.changes import Aspect, Difference, Probe, Verdict, compatible_if
 from crdkit.checkers.diff.constraints import Constraints, describe, show
 from crdkit.checkers.diff.rules import compare_rules
 from crdkit.checkers.diff.terms import OLD_SELF, SELF, Term, parse_term
@@ -25,6 +25,16 @@ _CEL_FORMATS: Final = frozenset({"byte", "date", "date-time", "duration"})
 def compare_schemas(old: Node, new: Node) -> list[Difference]:
     """Return the differences between the old and the new schema of a CRD version, ignoring descriptions."""
     return list(_Comparison(old, new, (), ()).differences())
+
+
+def is_set_of_objects(schema: Structural) -> bool:
+    """Return whether a list is a set of objects or of lists. A CRD may have one, but server-side apply rejects it."""
+    return schema.list_type == "set" and schema.items is not None and schema.items.type in ("object", "array")
+
+
+def type_name(schema: Structural) -> str:
+    """Return a schema's type for messages, which may also be ``int-or-string`` or ``any``."""
+    return "int-or-string" if schema.int_or_string else schema.type or "any"
 
 
 @dataclass
@@ -47,14 +57,15 @@ class _Comparison:
         old, new = self.old.schema, self.new.schema
         if old is new:
             return
-        if (before := _type_name(old)) != (after := _type_name(new)):
+        if (before := type_name(old)) != (after := type_name(new)):
             self._mark_altered()
             is_wider = after in ("any", *_WIDER_TYPES.get(before, ()))
             safe = is_wider and before not in ("object", "array") and not self._is_observed()
             # A wider type can only break the rules that stay, so a new constraint must not count against it.
             widened = _with_common_rules(self.old, self.new).replace(type=new.type, int_or_string=new.int_or_string)
             probe = self._probe(widened if is_wider and before not in ("object", "array") else None)
-            yield Difference(self.path, compatible_if(safe), f"type changed from {before} to {after}", probe)
+            message = f"type changed from {before} to {after}"
+            yield Difference(self.path, compatible_if(safe), message, probe, aspect=Aspect.TYPE)
             if not is_wider:
                 return
         yield from Constraints(self.old, self.new, self.path).differences()
@@ -172,13 +183,16 @@ class _Comparison:
             keyword = "list type" if old.type == "array" else "map type"
             changed = self.old.replace(list_type=new.list_type, list_map_keys=new.list_map_keys, validations=())
             probe = self._probe(changed, Hints({*old.list_map_keys, *new.list_map_keys}))
-            message = f"{keyword} changed from {before} to {after}, which affects server-side apply"
+            effect = "which affects server-side apply"
+            if is_set_of_objects(new):
+                effect = "but server-side apply supports only sets of scalars"
             yield Difference(
                 self.path,
                 Verdict.REVIEW,
-                message,
+                f"{keyword} changed from {before} to {after}, {effect}",
                 probe if new.list_type in ("set", "map") else None,
                 affects_storage=True,
+                aspect=Aspect.TOPOLOGY,
             )
 
     def _required(self) -> Iterator[Difference]:
@@ -186,10 +200,10 @@ class _Comparison:
         for name in new.required:
             if name not in old.required:
                 probe = Probe(self.path, _lacks(name), Hints({name, *old.hints.fields}, old.hints.constants))
-                yield Difference((*self.path, name), Verdict.REVIEW, "now required", probe)
+                yield Difference((*self.path, name), Verdict.REVIEW, "now required", probe, aspect=Aspect.REQUIRED)
         for name in old.required:
             if name not in new.required and new.child(name):
-                yield Difference((*self.path, name), Verdict.COMPATIBLE, "no longer required")
+                yield Difference((*self.path, name), Verdict.COMPATIBLE, "no longer required", aspect=Aspect.REQUIRED)
         if not self.path and "status" in set(new.schema.required) - {*old.schema.required, *new.required}:
             # The status subresource removes even a defaulted status from a create.
             yield Difference(("status",), Verdict.REVIEW, "now required", Probe((), _lacks("status")))
@@ -199,12 +213,12 @@ class _Comparison:
             old, new, path = self.old.child(name), self.new.child(name), (*self.path, name)
             if new is None:
                 self.altered.add(name)
-                yield Difference(path, Verdict.REVIEW, "field removed", Probe(path))
+                yield Difference(path, Verdict.REVIEW, "field removed", Probe(path), aspect=Aspect.REMOVAL)
                 continue
             if old is not None:
                 yield from self._descend(name, old, new)
             elif name not in self.new.required and not new.schema.has_default:
-                yield Difference(path, Verdict.COMPATIBLE, "field added")
+                yield Difference(path, Verdict.COMPATIBLE, "field added", aspect=Aspect.ADDITION)
             yield from self._default(name)
 
     def _default(self, name: str) -> Iterator[Difference]:
@@ -215,25 +229,25 @@ class _Comparison:
         if self.old.child(name) is None:
             message = f"field added with the default {show(new)}"
         if name in self.old.required:  # every valid object sets the field itself
-            yield Difference(path, Verdict.COMPATIBLE, message)
+            yield Difference(path, Verdict.COMPATIBLE, message, aspect=Aspect.DEFAULT)
         else:
             self.altered.add(name)
-            yield Difference(
-                path, Verdict.REVIEW, message, self._observer_probe({name}, path, "default"), affects_storage=True
-            )
+            probe = self._observer_probe({name}, path, "default")
+            yield Difference(path, Verdict.REVIEW, message, probe, affects_storage=True, aspect=Aspect.DEFAULT)
 
     def _elements(self) -> Iterator[Difference]:
         old, new = self.old, self.new
         if old.items and new.items:
             yield from self._descend(Element.ITEM, old.items, new.items)
-        elif new.items and _type_name(old.schema) == "any":
+        elif new.items and type_name(old.schema) == "any":
             yield Difference(self.path, Verdict.REVIEW, "a schema for list items was added")
         if old.values and new.values:
             yield from self._descend(Element.VALUE, old.values, new.values)
         elif old.values:
             self._mark_altered()
             probe = Probe((*self.path, _UNKNOWN_FIELD))
-            yield Difference(self.path, Verdict.REVIEW, "fields other than the properties are no longer kept", probe)
+            message = "fields other than the properties are no longer kept"
+            yield Difference(self.path, Verdict.REVIEW, message, probe, aspect=Aspect.REMOVAL)
         elif new.values and old.schema.type == "object":
             yield Difference(self.path, Verdict.COMPATIBLE, "fields other than the properties are now kept")
         elif new.schema.additional_properties is False and old.schema.additional_properties is None:
@@ -268,10 +282,6 @@ def _copy_keyword(target: Structural, source: Structural, path: SchemaPath, keyw
 
 def _lacks(name: str) -> Callable[[Json, Json], bool]:
     return lambda value, _: isinstance(value, dict) and name not in value
-
-
-def _type_name(schema: Structural) -> str:
-    return "int-or-string" if schema.int_or_string else schema.type or "any"
 
 
 def _merge_type(schema: Structural) -> str:

@@ -40,6 +40,22 @@ def subterms(term: Term) -> Iterator[Term]:
             yield from subterms(part)
 
 
+def selection(term: Term) -> tuple[Term, tuple[str, ...]]:
+    """Split a CEL expression such as ``self.a.b`` into its start and its field names: ``(SELF, ("a", "b"))``."""
+    if term[0] != "field":
+        return term, ()
+    start, names = selection(term[1])
+    return start, (*names, term[2])
+
+
+def read_paths(term: Term) -> set[tuple[str, ...]]:
+    """Return the fields of ``self`` or ``oldSelf`` that a CEL expression uses. The whole value has the empty path."""
+    start, names = selection(term)
+    if start in (SELF, OLD_SELF):
+        return {names}
+    return {path for part in start if isinstance(part, tuple) for path in read_paths(part)}
+
+
 def substitute(term: Term, variable: Term, replacement: Term) -> Term:
     """Return a copy of a parsed CEL expression with every occurrence of ``variable`` replaced."""
     if term == variable:

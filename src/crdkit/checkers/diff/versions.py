@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from crdkit.checkers.diff.changes import Change, Difference, Probe, Proof, Verdict, compatible_if
+from crdkit.checkers.diff import scenarios
+from crdkit.checkers.diff.changes import Aspect, Change, Difference, Probe, Proof, Verdict, compatible_if
+from crdkit.checkers.diff.declarations import declaration
+from crdkit.checkers.diff.embedded_types import followed_type
 from crdkit.checkers.diff.proofs import prove
-from crdkit.checkers.diff.schemas import compare_schemas
+from crdkit.checkers.diff.schemas import compare_schemas, is_set_of_objects
 from crdkit.checkers.samples.nodes import format_path
 from crdkit.checkers.samples.sampler import Sampler
 
@@ -14,9 +17,13 @@ _INVALID_REPLICAS = (-1, 2**31, "example")
 
 
 class VersionComparison:
-    """Finds and classifies the changes between an ``old`` and a ``new`` definition of a CRD version."""
+    """Finds and classifies the changes between an ``old`` and a ``new`` definition of a CRD version.
 
-    def __init__(self, old: Sampler, new: Sampler) -> None:
+    ``may_be_stored`` is False if a cluster is known to have no objects that are stored in the version.
+    """
+
+    def __init__(self, old: Sampler, new: Sampler, *, may_be_stored: bool = True) -> None:
+        self._may_be_stored = may_be_stored
         self._old = old
         self._new = new
 
@@ -26,6 +33,12 @@ class VersionComparison:
         yield from self._status()
         yield from self._scale()
         yield from map(self._classify, compare_schemas(self._old.root, self._new.root))
+
+    def removed_fields(self) -> Iterator[Change]:
+        """Yield only the changes that prune fields, which matter even to a version that is no longer served."""
+        for difference in compare_schemas(self._old.root, self._new.root):
+            if difference.aspect is Aspect.REMOVAL:
+                yield self._classify(difference)
 
     def storage_losses(self) -> Iterator[Change]:
         """Yield a breaking change for each field that clients can send in this version but that is no longer saved.
@@ -40,15 +53,38 @@ class VersionComparison:
             probe = difference.probe
             if probe and not probe.violates and (old.crd.uses_webhook or old_storage.root.find(probe.path)):
                 message = f"no longer kept by the storage version {storage.version.name}"
+                is_lost = difference.aspect is Aspect.REMOVAL and old.root.find(probe.path)
                 change = self._classify(Difference(difference.path, Verdict.REVIEW, message, probe))
-                if change.proof:
+                if change.proof or (is_lost and old.version.served and new.version.served):
                     yield change
 
     def _classify(self, difference: Difference) -> Change:
-        proof = prove(difference.probe, self._old, self._new) if difference.probe else None
+        old, new = self._old, self._new
+        proof = self._prove(difference)
         verdict = Verdict.BREAKING if proof else difference.verdict
-        path, undecided = format_path(difference.path), verdict is Verdict.REVIEW and not difference.affects_storage
-        return Change(self._new.crd.name, self._new.version.name, path, verdict, difference.message, proof, undecided)
+        return Change(
+            new.crd.name,
+            new.version.name,
+            format_path(difference.path),
+            verdict,
+            difference.message,
+            proof,
+            undecided=verdict is Verdict.REVIEW and not difference.affects_storage,
+            declaration=declaration(difference, old.root, new.root),
+            kubernetes_type=followed_type(difference, old.root, new.root),
+        )
+
+    def _prove(self, difference: Difference) -> Proof | None:
+        old, new, probe = self._old, self._new, difference.probe
+        if probe is None:
+            return None
+        if not (old.version.served and new.version.served):
+            prunes = difference.aspect in (Aspect.REMOVAL, Aspect.TYPE) and self._may_be_stored
+            return scenarios.read_stored(probe.path, old, new) if prunes else None
+        node = new.root.find(difference.path)
+        if difference.aspect is Aspect.TOPOLOGY and node and is_set_of_objects(node.schema):
+            return scenarios.apply_list(difference.path, old, new) or prove(probe, old, new)
+        return prove(probe, old, new)
 
     def _setting(self, name: str, verdict: Verdict, message: str, proof: Proof | None = None) -> Change:
         path = f"spec.versions[{self._new.version.name}].{name}"

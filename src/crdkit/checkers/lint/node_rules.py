@@ -116,6 +116,18 @@ def list_without_type(node: Node) -> Iterator[Violation]:
 
 
 @RULES.rule(
+    "set-of-objects",
+    why="The API server accepts the CRD, but server-side apply fails for every object that has an item in the list.",
+    fix="Use the list type map with x-kubernetes-list-map-keys, or atomic.",
+)
+def set_of_objects(node: Node) -> Iterator[Violation]:
+    """Report lists of the type ``set`` whose items are objects or lists."""
+    item_type = (node.schema.get("items") or {}).get("type")
+    if node.schema.get("x-kubernetes-list-type") == "set" and item_type in ("object", "array"):
+        yield Violation(f"{node.path}.x-kubernetes-list-type", f"{node.field} is a set of {item_type}s")
+
+
+@RULES.rule(
     "int-or-string-without-pattern",
     why="Only the type is validated, so 'banana' is accepted as well as '25%'.",
     fix="Add a pattern; it applies only to strings.",

@@ -94,6 +94,11 @@ def export(locations: Sequence[str], directory: Path, *, may_be_new: bool = Fals
     return places, directory / prefix
 
 
+def exists(source: str) -> bool:
+    """Return whether a ``REVISION:PATH`` names a file or directory."""
+    return bool(_object_id("rev-parse", "--verify", "--end-of-options", source))
+
+
 def lacks_merge_base(revision: str) -> bool:
     """Return whether a revision from `with_paths` stands for a merge base that is unknown, and so for itself."""
     return revision.endswith(_MERGE_BASE) and not _merge_base(revision.removesuffix(_MERGE_BASE))

@@ -38,7 +38,8 @@ SchemaPath: TypeAlias = tuple[Step, ...]
 
 def format_path(path: SchemaPath) -> str:
     """Return a path such as ``spec.ports[*].labels.*``; the root is ``.``."""
-    return "".join(step.value if isinstance(step, Element) else f".{step}" for step in path)[1:] or "."
+    steps = (step.value if isinstance(step, Element) else f".{step}" if step else '[""]' for step in path)
+    return "".join(steps).removeprefix(".") or "."
 
 
 def value_at(value: Json, path: SchemaPath) -> Json:

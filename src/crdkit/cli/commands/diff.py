@@ -13,8 +13,8 @@ from crdkit.checkers.diff.changes import Change, Verdict
 from crdkit.checkers.diff.objects import ObjectReport, check_objects
 from crdkit.checkers.diff.output import DiffReport
 from crdkit.checkers.diff.revisions import Revision, compared_names, diff_revisions
+from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.report.findings import Report
 from crdkit.checkers.report.formats import Output
 from crdkit.cli import inputs, options, reporting
 
@@ -70,6 +70,9 @@ def diff(
     For a breaking schema change, the report shows an object that OLD accepts and NEW rejects or prunes. If crdkit
     finds no such object but cannot prove that the change is safe, it reports it as undecided, which counts as review.
 
+    An added version is compared with the others. A change to a type that several fields share is listed once, with
+    its places.
+
     OLD and NEW are each a file, a directory, a URL, cluster:[CONTEXT] or a git REVISION:PATH. Kustomizations and Helm
     charts are rendered.
 
@@ -82,14 +85,16 @@ def diff(
     revisions = Revision(old, new, reading, is_old=True), Revision(new, old, reading)
     changes = _compare(*revisions, checks_objects=old in objects)
     for revision in revisions:
-        reporting.warn_about(revision.manifests)
+        reporting.warn_about(revision.manifests, includes_patches=False)
     affected = check_objects(objects, *revisions) if objects else None
     ignored_fields = values["ignore_field"]
     ignored_versions = values["ignore_version"]
     relevant = [change for change in changes if not findings.is_ignored(change, ignored_fields, ignored_versions)]
-    remaining, located = _apply_baseline(values["baseline"], relevant, affected, *revisions)
-    report = DiffReport(len(compared_names(*revisions)), remaining, affected, len(changes) - len(remaining))
-    if rendered := report.render(Output(output), located):
+    known = revisions[0].documents | revisions[1].documents
+    documents = {name: known[name] for name in compared_names(*revisions)}
+    remaining = _apply_baseline(values["baseline"], relevant, affected, documents)
+    report = DiffReport(documents, remaining, affected, len(changes) - len(remaining))
+    if rendered := report.render(Output(output)):
         click.echo(rendered)
     if output in ("github", "sarif"):
         click.echo(report.summary(), err=True)
@@ -108,15 +113,16 @@ def _compare(old: Revision, new: Revision, *, checks_objects: bool) -> list[Chan
 
 
 def _apply_baseline(
-    baseline: reporting.BaselineFiles, changes: list[Change], objects: ObjectReport | None, old: Revision, new: Revision
-) -> tuple[list[Change], Report]:
-    """Return the changes and findings that the baseline does not accept, and remove accepted ``objects`` in place."""
-    documents, objects = old.documents | new.documents, objects or ObjectReport()
+    baseline: reporting.BaselineFiles,
+    changes: list[Change],
+    objects: ObjectReport | None,
+    documents: dict[str, Document],
+) -> list[Change]:
+    """Return the changes that the baseline does not accept, and remove accepted ``objects`` in place."""
+    objects = objects or ObjectReport()
     notable = [change for change in changes if change.verdict is not Verdict.COMPATIBLE]
     found = [findings.change_finding(change, documents[change.crd]) for change in notable]
     found += map(findings.object_finding, objects.affected)
     is_new = [not accepted for accepted in baseline.accepted(found)]
     objects.affected = list(compress(objects.affected, is_new[len(notable) :]))
-    remaining = [*compress(notable, is_new), *(change for change in changes if change.verdict is Verdict.COMPATIBLE)]
-    checked = [findings.crd_subject(name, documents[name]) for name in compared_names(old, new)]
-    return remaining, Report(list(compress(found, is_new)), checked)
+    return [*compress(notable, is_new), *(change for change in changes if change.verdict is Verdict.COMPATIBLE)]
