@@ -144,11 +144,38 @@ def test_schema_guarantees_a_rule(guaranteed, not_guaranteed):
         ("self.s.matches('^a+$') && self.s.matches('a')", "self.s.matches('^a')", "self.flag"),
         ("self.s.startsWith('ab')", "self.s.contains('b')", "self.s.endsWith('b')"),
         ("self.s.matches(self.t)", "self.s.matches(self.t) || false", "self.s.matches('t')"),
+        (
+            "self.flag ? self.s.matches(self.t) : true",
+            "self.flag && self.n > 0 ? self.s.matches(self.t) : true",
+            "self.flag || self.n > 0 ? self.s.matches(self.t) : true",
+        ),
+        ("self.inner == oldSelf.inner", "self.inner.a == oldSelf.inner.a", "self.n == oldSelf.n"),
+        (
+            "self.digits.exists_one(x, x == self.optional)",
+            "self.digits.exists_one(x, has(self.optional) && x == self.optional)",
+            "self.digits.exists_one(x, self.flag || x == self.optional)",
+        ),
         ("self.digits.all(x, x != self.n)", "self.digits.all(y, y != self.n)", "self.digits.all(x, x == self.n)"),
     ],
 )
 def test_old_rule_guarantees_a_rule(premise, follows, does_not_follow):
     assert (is_implied(follows, premise), is_implied(does_not_follow, premise)) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("rule", "expected"),
+    [
+        ("self.flag || oldSelf.n == self.n", True),
+        ("self.flag || has(self.inner) == has(oldSelf.inner)", True),
+        ("self.flag || !has(self.inner) || self.inner.a == oldSelf.inner.a", True),
+        ("self.flag || self.inner == oldSelf.inner", False),
+        ("self.n == oldSelf.n", False),
+    ],
+)
+def test_equal_objects_have_equal_fields(rule, expected):
+    fields = {"n": integer(), "flag": boolean(), "inner": OPTIONAL["inner"]}
+    node = Node(build(struct(fields, required=["n", "flag"])), DEFAULT)
+    assert implication.is_implied(parse_term(rule), [parse_term("self.flag || self == oldSelf")], node) is expected
 
 
 @pytest.mark.parametrize(("premise", "expected"), [("self.all(y, y > 1)", True), ("self.exists(y, y > 1)", False)])

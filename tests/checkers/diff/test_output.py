@@ -12,7 +12,6 @@ from crdkit.checkers.diff.findings import change_finding, is_ignored
 from crdkit.checkers.diff.objects import AffectedObject, ObjectReport
 from crdkit.checkers.diff.output import DiffReport
 from crdkit.checkers.manifests import documents
-from crdkit.checkers.report.findings import Report
 from crdkit.checkers.report.formats import Output
 
 REVIEW = Change("widgets", "v1", "spec.a", Verdict.REVIEW, "changed")
@@ -38,7 +37,8 @@ spec:
 
 
 def render(output, *changes, objects=None):
-    return DiffReport(1, list(changes), objects).render(output, Report())
+    (document,) = documents.scan_bytes(MANIFEST, "a.yaml")
+    return DiffReport({change.crd: document for change in changes}, list(changes), objects).render(output)
 
 
 @pytest.mark.parametrize(
@@ -118,11 +118,41 @@ def test_affected_object_makes_a_compatible_change_breaking():
 def test_json():
     common = {"crd": "widgets", "version": "v1", "path": "spec.a", "message": "changed", "undecided": False}
     proof = {"example": {"a": 2}, "outcome": "rejected", "oldObject": {"status": 1}, "subresource": "status"}
-    assert json.loads(render(Output.JSON, UNDECIDED, BREAKING)) == {
+    common["places"] = [{"crd": "widgets", "version": "v1", "path": "spec.a"}]
+    report = json.loads(render(Output.JSON, UNDECIDED, BREAKING))
+    assert [finding["rule"] for finding in report.pop("findings")] == ["undecided", "breaking"]
+    assert report == {
         "verdict": "breaking",
         "changes": [
             common | {"verdict": "review", "undecided": True, "example": None},
             common | {"verdict": "breaking"} | proof,
         ],
-        "findings": [],
     }
+
+
+def test_root_has_no_path():
+    changes = replace(REVIEW, path="."), replace(REVIEW, version=None, path=".", message="CRD removed")
+    assert render(Output.TEXT, *changes).splitlines()[:-1] == [
+        "widgets",
+        "  review      CRD removed",
+        "widgets v1",
+        "  review      changed",
+    ]
+    assert "::changed (in v1) [review]" in render(Output.GITHUB, *changes)
+
+
+def test_places_are_listed_without_what_the_heading_says():
+    first, second = (replace(REVIEW, path=f"spec.{name}.tls.a", declaration="a") for name in "xy")
+    assert render(Output.TEXT, first, second).splitlines()[:-1] == [
+        "widgets v1",
+        "  review      *.tls.a (2 places): changed",
+        "                at spec.x.tls.a",
+        "                at spec.y.tls.a",
+    ]
+    assert render(Output.TEXT, first, replace(first, version="v2"), replace(second, crd="gadgets")).splitlines() == [
+        "Several CRDs",
+        "  review      *.tls.a (2 places): changed",
+        "                at widgets v1, v2: spec.x.tls.a",
+        "                at gadgets v1: spec.y.tls.a",
+        "2 CRDs compared: 0 breaking, 1 review, 0 compatible",
+    ]

@@ -117,7 +117,39 @@ def with_rule(schema, rule, **details):
         (
             integer(FIXED),
             with_rule(integer(), FIXED, optionalOldSelf=True),
-            [f"review .: rule added: {FIXED}", f"compatible .: rule removed: {FIXED}"],
+            [f"review .: rule changed from `{FIXED}` to `{FIXED}` with optionalOldSelf"],
+        ),
+        (integer("self > 5"), integer("self > 3"), ["compatible .: rule changed from `self > 5` to `self > 3`"]),
+        (
+            integer("self > 0 && self < 9"),
+            integer("self > 0", "self != 5", "self < 9"),
+            ["review .: rule changed from `self > 0 && self < 9` to `self > 0` and `self != 5` and `self < 9`"],
+        ),
+        (
+            integer("self > 0", "self < 9"),
+            integer("self > 0 && self < 9"),
+            ["compatible .: rules changed from `self > 0` and `self < 9` to `self > 0 && self < 9`"],
+        ),
+        (
+            struct(AB, "self.a > 5", "self.b > 5"),
+            struct(AB, "self.b > 6", "self.a > 4"),
+            [
+                "review .: rule changed from `self.b > 5` to `self.b > 6`",
+                "compatible .: rule changed from `self.a > 5` to `self.a > 4`",
+            ],
+        ),
+        (
+            struct(AB, "self.a > 5"),
+            struct(AB, "self.b > 5"),
+            ["review .: rule added: self.b > 5", "compatible .: rule removed: self.a > 5"],
+        ),
+        (
+            struct({"x": struct({"a": array(integer(), **SET)})}, FIXED, required=["x"]),
+            struct({"x": struct({"a": array(integer())})}, "self.x == oldSelf.x", required=["x"]),
+            [
+                f"review .: rule changed from `{FIXED}` to `self.x == oldSelf.x`",
+                f"storage x.a: list type changed from set to atomic, {APPLY}",
+            ],
         ),
         (integer("{1: 2}[self] == 2"), integer("{1: 2}[self] == 2", "true"), ["compatible .: rule added: true"]),
     ],

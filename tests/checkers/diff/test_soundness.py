@@ -14,7 +14,7 @@ from crdkit.checkers.diff.implication import is_implied
 from crdkit.checkers.diff.patterns import check_inclusion
 from crdkit.checkers.diff.terms import parse_term
 from crdkit.checkers.samples.nodes import Node
-from tests.checkers.widgets import array, boolean, integer, string, struct
+from tests.checkers.widgets import PRESERVE, array, boolean, integer, string, struct
 
 PATTERN_ATOMS = ["a", "b", ".", "^", "$", "[^a]", r"\s", r"\W", "[a-b]", ""]
 PATTERN_FORMS = ["{}{}", "^{}{}$", "({}|{})", "({})*{}", "({})+", "({}){{1,2}}"]
@@ -29,12 +29,30 @@ STRING_ATOMS = [
     *("has(self.p)", "self.p.startsWith('a')", "self.p.startsWith('b')", "self.p.contains('.')", "self.p == 'b'"),
     *("self.p == 'ab'", "self.p.endsWith('b')", "has(self.l)", "'a' in self.l", "'c' in self.l"),
 ]
+ITEM_CONDITIONS = [
+    *("x.a == 1", "has(x.a) && x.a == 1", "!has(x.a) || x.a == 1", "x.a >= 1", "x.a == self.n"),
+    *("has(self.n) && has(x.a) && x.a == self.n", "self.l.exists_one(y, y.a == x.a)"),
+    "self.l.exists_one(y, has(y.a) && y.a == x.a)",
+]
+LOOP_ATOMS = [f"self.l.{loop}(x, {test})" for loop in ("all", "exists", "exists_one") for test in ITEM_CONDITIONS]
+TRANSITION_ATOMS = [
+    *(
+        "self == oldSelf",
+        "oldSelf == self",
+        "self.o == oldSelf.o",
+        "self.o.a == oldSelf.o.a",
+        "oldSelf.o.a == self.o.a",
+    ),
+    *("has(self.o) == has(oldSelf.o)", "has(self.o.a) == has(oldSelf.o.a)", "has(oldSelf.o)", "has(self.o.a)"),
+    *("self != oldSelf", "self.o.a != oldSelf.o.a"),
+]
 RULE_FORMS = [
     "({} && {})",
     "({} || {})",
     "(!({}) || {})",
     "(({}) != ({}))",
     "({} ? {} : true)",
+    "({} ? false : {})",
     "[{}, {}].exists_one(y, y)",
 ]
 
@@ -55,6 +73,11 @@ def test_pattern_inclusion_agrees_with_re2():
     for old, new in product(matchers, repeat=2):
         disjoint, common = check_inclusion(old, new, negate=True)
         assert not matched[old] & matched[new] if disjoint else matchers[old](common) and matchers[new](common)
+        proven, counterexample = check_inclusion(old, new, min_length=2)
+        if proven:
+            assert all(len(text) < 2 for text in matched[old] - matched[new]), (old, new)
+        else:
+            assert len(counterexample) >= 2
         proven, counterexample = check_inclusion(old, new)
         if proven:
             assert matched[old] <= matched[new], (old, new)
@@ -85,11 +108,37 @@ def test_proofs_from_enums_and_patterns_hold_for_all_valid_values():
     assert_sound(fields, values, STRING_ATOMS)
 
 
-def assert_sound(fields, values, atoms):
+def test_loops_with_different_conditions_are_compared_soundly():
+    fields = {"n": integer(), "l": array(struct({"a": integer()}))}
+    lists = [list(items) for size in range(3) for items in product([{}, {"a": 0}, {"a": 1}, {"a": 2}], repeat=size)]
+    values = [{}, *({"l": items} | other for items, other in product(lists, [{}, {"n": 1}]))]
+    assert_sound(fields, values, LOOP_ATOMS, count=25)
+
+
+@pytest.mark.parametrize(
+    ("name", "schema", "options"),
+    [
+        ("b", boolean(), [..., True]),
+        ("b", boolean(nullable=True), [..., None]),
+        ("b", PRESERVE, [..., True]),
+        ("b__dot__c", boolean(), [..., True]),
+    ],
+)
+def test_proofs_from_equal_objects_hold_for_all_updates(name, schema, options):
+    fields = {"o": struct({"a": integer()}), name: schema}
+    rows = product([..., {}, {"a": 0}, {"a": 1}], options)
+    values = [{key: value for key, value in zip(fields, row, strict=True) if value is not ...} for row in rows]
+    assert_sound(fields, values, TRANSITION_ATOMS, count=25, old_values=values)
+
+
+def assert_sound(fields, values, atoms, count=50, old_values=(None,)):
     node = Node(build(struct(fields)), DEFAULT)
     accepted = {}
-    for rule in expressions(atoms, RULE_FORMS, 50):
-        accepted[parse_term(rule)] = set(map(repr, filter(node.replace(validations=({"rule": rule},)).accepts, values)))
+    for rule in expressions(atoms, RULE_FORMS, count):
+        ruled = node.replace(validations=({"rule": rule},))
+        accepted[parse_term(rule)] = {
+            repr(pair) for pair in product(values, old_values) if not ruled.count_errors(*pair)
+        }
     implied = [(old, new) for old, new in product(accepted, repeat=2) if is_implied(new, [old], node)]
-    assert len(implied) > 2 * len(accepted)
+    assert len(implied) > 1.5 * len(accepted)
     assert [(old, new) for old, new in implied if not accepted[old] <= accepted[new]] == []

@@ -73,17 +73,17 @@ def selectable(*names, **settings):
         (
             manifest(version(), version(struct(A), "v2")),
             manifest(version(), UNSERVED),
-            [f"breaking {V2}: version is no longer served"],
+            [f"breaking {V2}: version is no longer served", "breaking spec.a: field removed"],
         ),
         (
             manifest(version(struct(A))),
             manifest(version(served=False)),
-            [f"breaking {V1}: version is no longer served", "undecided spec.a: field removed"],
+            [f"breaking {V1}: version is no longer served", "breaking spec.a: field removed"],
         ),
         (
             manifest(version(), version(struct(A), "v2", served=False)),
             manifest(version(), UNSERVED),
-            ["undecided spec.a: field removed"],
+            ["breaking spec.a: field removed"],
         ),
         (
             manifest(version(served=False), version(name="v2")),
@@ -260,7 +260,7 @@ def test_different_crds_are_not_compared():
         (integer("self != 0"), string(), ["rejected: spec"]),
         (integer("self > 5"), {"type": "number"}, [None, None]),
         (struct(A, "!has(self.a)"), struct({"a": integer(maximum=5)}), [None, None]),
-        (integer("self == oldSelf"), integer("self >= oldSelf"), [None, None]),
+        (integer("self == oldSelf"), integer("self >= oldSelf"), [None]),
     ],
     ids=str,
 )

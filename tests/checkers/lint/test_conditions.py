@@ -274,7 +274,7 @@ def test_only_likely_bugs_are_reported_by_default():
     assert sorted(DEFAULT_RULES) == [
         *("column-path", "column-type", "conversion-loses-fields", "default-under-optional", "empty-range"),
         *("enum-type", "ignored-keyword", "immutable-but-optional", "pattern-alternation", "required-but-undefined"),
-        *("rule-reads-optional-field", "scale-path", "short-name-taken"),
+        *("rule-reads-optional-field", "scale-path", "set-of-objects", "short-name-taken"),
     ]
 
 

@@ -13,6 +13,7 @@ from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.report.findings import Report
 from tests.checkers.crontabs import make_crd, schema, version
+from tests.checkers.widgets import SET
 
 ROOT = "spec.versions[0].schema.openAPIV3Schema"
 SPEC = f"{ROOT}.properties[spec]"
@@ -202,6 +203,11 @@ CASES: dict[str, tuple[dict[str, Any], list[tuple[str, str]], dict[str, Any]]] =
         make_crd(version_with("a"), version_with("b", "v2", storage=False)),
         [("spec.versions[1].schema", "writing through v2 drops these v1 fields: .spec.a")],
         make_crd(version_with("a"), version_with("a", "v2", storage=False)),
+    ),
+    "set-of-objects": (
+        field(type="array", items={"type": "object", "x-kubernetes-map-type": "atomic"}, **SET),
+        [(f"{SPEC}.properties[a].x-kubernetes-list-type", ".spec.a is a set of objects")],
+        field(type="array", items=STRING, **SET),
     ),
     "short-name-taken": (
         make_crd(names={"shortNames": ["po", "ct"]}),

@@ -5,6 +5,7 @@ Helm creates the CRDs in a chart's ``crds`` directory when it installs the chart
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import PurePosixPath
 
 from crdkit.apimachinery.meta.values import string_at
@@ -14,18 +15,25 @@ from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.renderers.helm.charts import CHART
 
 
-def helm_changes(name: str, document: Document, *, is_added: bool) -> list[Change]:
-    """Return a change to review if an added or changed CRD does not reach the existing installations of its chart."""
-    if not _is_install_only(document):
+def helm_changes(name: str, copies: Sequence[Document], *, is_added: bool) -> list[Change]:
+    """Return a change to review if an added or changed CRD does not reach the existing installations of a chart.
+
+    ``copies`` are the CRD's manifests in the new release.
+    """
+    skipped = [document for document in copies if _is_install_only(document)]
+    if not skipped or (is_added and all(map(_is_created_by_flux, skipped))):
         return []
-    if is_added and document.owner and string_at(document.owner.value, "spec", "upgrade", "crds") == "Create":
-        return []  # Flux creates the missing CRDs.
     effect = "do not get this CRD" if is_added else "keep the old CRD, which prunes any new fields"
     message = (
         f"helm upgrade skips the chart's crds/ directory, so existing installations {effect}; "
         "have users apply the CRDs first, or ship them as templates"
     )
     return [Change(name, None, ".", Verdict.REVIEW, message)]
+
+
+def _is_created_by_flux(document: Document) -> bool:
+    """Return whether a CRD comes from a HelmRelease that creates missing CRDs on an upgrade."""
+    return document.owner is not None and string_at(document.owner.value, "spec", "upgrade", "crds") == "Create"
 
 
 def _is_install_only(document: Document) -> bool:

@@ -134,11 +134,10 @@ def defaults_that_break_apply(old: CRD, new: CRD) -> Iterator[Change]:
         proof = next(filter(None, proofs), None)
         message = (
             f"{name} lacks this field, and the storage version gives it a default, so server-side apply through a "
-            f"version that has it fails for objects whose managedFields name {name}"
+            f"version that has it fails for the objects stored as {storage} whose managedFields name {name}"
         )
-        yield Change(
-            new.name, storage, format_path(path), Verdict.BREAKING if proof else Verdict.REVIEW, message, proof
-        )
+        verdict = Verdict.BREAKING if proof else Verdict.REVIEW
+        yield Change(new.name, storage, format_path(path), verdict, message, proof)
 
 
 def _undeclared_defaults(crd: CRD, previous: CRD) -> Iterator[tuple[str, SchemaPath]]:

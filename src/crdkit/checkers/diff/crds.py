@@ -48,7 +48,7 @@ def diff_versions(crd: CRD, old: str, new: str) -> list[Change]:
 
     Raises `ValueError` if the CRD lacks one of the versions.
     """
-    return list(VersionComparison(Sampler(crd, old), Sampler(crd, new)).changes())
+    return list(VersionComparison(Sampler(crd, old), Sampler(crd, new), may_be_stored=False).changes())
 
 
 def _added_versions(old: CRD, new: CRD) -> Iterator[Change]:

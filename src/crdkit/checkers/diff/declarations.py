@@ -23,12 +23,10 @@ def declaration(difference: Difference, old: Node, new: Node) -> str:
     """
     path = difference.path
     node = new.find(path) or old.find(path)
-    if node is None:
-        return ""
-    if node.properties and difference.aspect not in _FIELD_ASPECTS:
+    if node and node.properties and difference.aspect not in _FIELD_ASPECTS:
         return repr(sorted(node.properties))
     last_field = max((index for index, step in enumerate(path) if isinstance(step, str)), default=0)
-    return f"{format_path(path[last_field:])} {type_name(node.schema)}"
+    return f"{format_path(path[last_field:])} {type_name(node.schema) if node else 'undeclared'}"
 
 
 class Place(NamedTuple):

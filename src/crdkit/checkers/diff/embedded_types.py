@@ -21,7 +21,7 @@ _JSON_TYPES: Final = {"bool": "boolean", "int32": "integer", "int64": "integer",
 _MIN_EXACT_FEATURES: Final = 3
 """The number of fields, defaults and markers from which an exact match is unlikely to be a coincidence."""
 _MIN_PARTIAL_FIELDS: Final = 8
-"""The number of matching fields that identifies an older release of a type, or one that is inlined among other fields."""
+"""The number of matching fields that identifies an older release of a type, or one inlined among other fields."""
 
 
 class _Struct(NamedTuple):
@@ -81,7 +81,7 @@ def _agrees(difference: Difference, struct: _Struct, parent: Node, name: str, no
     """
     field = struct.fields.get(name)
     if field is None or node is None:
-        return field is None and node is None
+        return field is None and difference.aspect is Aspect.REMOVAL
     if not _conforms(parent.schema.properties.get(name), field.type, struct.kube):
         return False
     schema = node.schema
@@ -112,15 +112,17 @@ def _structs_at(root: Node, path: SchemaPath) -> Iterator[_Struct]:
                 yield struct
 
 
-def _recognize(node: Node) -> Iterator[_Struct]:
-    """Yield the built-in structs that an object's schema matches."""
+def _recognize(node: Node) -> list[_Struct]:
+    """Return the built-in structs that an object's schema matches, starting with those that explain most of it."""
     schema = node.schema
+    matches = {}
     for struct in _candidates(frozenset(schema.properties)):
         fields = struct.fields
         matching = sum(_conforms(schema.properties.get(name), fields[name].type, struct.kube) for name in fields)
         is_large = matching >= _MIN_PARTIAL_FIELDS and 2 * matching > len(fields)
         if is_large or (matching == len(fields) == len(schema.properties) and _is_exact_match(schema, struct)):
-            yield struct
+            matches[struct] = matching
+    return sorted(matches, key=lambda struct: -matches[struct])
 
 
 @lru_cache(maxsize=1024)

@@ -67,16 +67,28 @@ def _expand_equalities(term: Term, root: Node, names: set[str]) -> Term:
         case ("_==_", left, right) if {selection(left)[0], selection(right)[0]} == {SELF, OLD_SELF}:
             path = selection(left)[1]
             node = root.find(path)
-            if node and path == selection(right)[1] and not node.schema.nullable:
+            if node and path == selection(right)[1] and _has_exact_equality(node):
                 return "_?_:_", term, _equal_fields(left, right, node, names), constant(False)
     return term
 
 
+def _has_exact_equality(node: Node) -> bool:
+    """Return whether two values of a schema that are equal in CEL have the same fields throughout.
+
+    kube-apiserver counts the fields of both objects, but does not compare a null, an unknown field or one whose name
+    looks escaped. So ``{a: null}`` equals ``{b: 1}``.
+    """
+    schema = node.schema
+    if schema.nullable or schema.preserve_unknown_fields or schema.additional_properties is True:
+        return False
+    return not any("__" in name for name in node.properties) and all(map(_has_exact_equality, node.children.values()))
+
+
 def _equal_fields(left: Term, right: Term, node: Node, names: set[str]) -> Term:
-    """Return a CEL condition that is true if two values of the schema ``node`` are equal, about the fields ``names``."""
+    """Return a CEL condition on the fields ``names`` that holds if two values of the schema ``node`` are equal."""
     conditions: list[Term] = [("_==_", left, right), ("_==_", right, left)]
     for name, child in node.properties.items():
-        if name in names and not child.schema.nullable:
+        if name in names:
             one, other = ("field", left, name), ("field", right, name)
             both_equal = "_&&_", ("has", other), _equal_fields(one, other, child, names)
             conditions.append(("_?_:_", ("has", one), both_equal, ("!_", ("has", other))))

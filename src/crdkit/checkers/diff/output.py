@@ -21,6 +21,7 @@ from crdkit.checkers.report.findings import Finding, Report
 from crdkit.checkers.report.formats import Output, counted, escape_markdown, finding_json, printable, render
 
 _MAX_EXAMPLE_LENGTH: Final = 1500
+_LABELS: Final = ("breaking", "review", "undecided", "compatible")
 _SEVERAL_CRDS: Final = "Several CRDs"
 """A heading that sorts before the names of CRDs, which are in lower case."""
 
@@ -79,16 +80,13 @@ class DiffReport:
 
     def _groups(self) -> Iterator[tuple[str, Iterator[Entry]]]:
         """Group the entries by CRD and versions, with the worst first."""
-        entries = group(self.changes)
-        entries.sort(
-            key=lambda entry: (_heading(entry), list(Verdict).index(entry.first.verdict), entry.first.undecided)
-        )
+        entries = sorted(group(self.changes), key=lambda entry: (_heading(entry), _LABELS.index(entry.first.label)))
         return groupby(entries, _heading)
 
     def summary(self) -> str:
         """Return a line with the numbers of CRDs, entries and affected objects."""
         counts = Counter(entry.first.label for entry in group(self.changes))
-        labels = [it for it in ("breaking", "review", "undecided", "compatible") if it != "undecided" or counts[it]]
+        labels = [label for label in _LABELS if label != "undecided" or counts[label]]
         totals = ", ".join(f"{counts[label]} {label}" for label in labels) if counts else "no changes"
         summary = f"{counted(len(self.documents), 'CRD')} compared: {totals}"
         if self.ignored:

@@ -29,6 +29,8 @@ class Revision:
     def __init__(self, source: str, other: str, options: ReadOptions, *, is_old: bool = False) -> None:
         self.is_cluster = source.startswith(sources.CLUSTER)
         self.documents: dict[str, Document] = {}
+        self.copies: dict[str, list[Document]] = {}
+        """All manifests of each CRD, such as one in ``config/crd`` and one in a chart. `documents` has the first."""
         self.options = options
         locations = git.with_paths(source, [other], is_base=is_old)
         self._is_base = is_old and git.is_revision_path(locations[0])
@@ -63,6 +65,7 @@ class Revision:
         match document.value:
             case {"metadata": {"name": str(name)}}:
                 first = self.documents.setdefault(name, document)
+                self.copies.setdefault(name, []).append(document)
                 if not deep_equal(_without_webhook_address(first.value), _without_webhook_address(document.value)):
                     places = [it.origin.label or it.file for it in (first, document)]
                     raise NoInput(f"{' and '.join(places)} define {name} differently")
@@ -114,10 +117,10 @@ def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: b
     manifest = old.documents[name].value if name in old.documents else {}
     if deep_equal(manifest.get("spec"), new.documents[name].value["spec"]):
         return []
-    document = new.documents[name]
+    copies = new.copies[name]
     if not old.has_valid(name):
         added = [Change(name, None, ".", Verdict.COMPATIBLE, "CRD added")]
-        return added + helm_changes(name, document, is_added=True) if old.documents or old.is_cluster else added
+        return added + helm_changes(name, copies, is_added=True) if old.documents or old.is_cluster else added
     stored_versions = manifest.get("status", {}).get("storedVersions") if old.is_cluster else None
     changes = diff_crds(old.load(name), crd, stored_versions=stored_versions or (), checks_objects=checks_objects)
-    return changes + helm_changes(name, document, is_added=False) if changes else []
+    return changes + helm_changes(name, copies, is_added=False) if changes else []

@@ -110,8 +110,12 @@ def _describe(removed: Sequence[JsonObject], added: Sequence[JsonObject]) -> str
         return f"rule added: {_source(added[0])}"
     if not added:
         return f"rule removed: {_source(removed[0])}"
-    before, after = (" and ".join(f"`{_source(spec)}`" for spec in specs) for specs in (removed, added))
+    before, after = (" and ".join(map(_quoted, specs)) for specs in (removed, added))
     return f"{'rule' if len(removed) == 1 else 'rules'} changed from {before} to {after}"
+
+
+def _quoted(spec: JsonObject) -> str:
+    return f"`{_source(spec)}`" + (" with optionalOldSelf" if spec.get("optionalOldSelf") else "")
 
 
 def _source(spec: JsonObject) -> str:

@@ -26,7 +26,7 @@ _TIME: Final = "2000-01-01T00:00:00Z"
 def read_stored(path: SchemaPath, old: Sampler, new: Sampler) -> Proof | None:
     """Prove that an object which is stored in a version loses the field at ``path``, or a part of it, when it is read.
 
-    The server prunes a stored object with the schema of the version that it is stored in, whether that is served or not.
+    The server prunes a stored object with the schema of the version that it is stored in, even if that is unserved.
     """
     node = old.root.find(path)
     if node is None:

@@ -19,7 +19,7 @@ _INVALID_REPLICAS = (-1, 2**31, "example")
 class VersionComparison:
     """Finds and classifies the changes between an ``old`` and a ``new`` definition of a CRD version.
 
-    ``may_be_stored`` is False if a cluster is known to have no objects that are stored in the version.
+    ``may_be_stored`` says whether objects that are stored under ``old`` may be read under ``new``.
     """
 
     def __init__(self, old: Sampler, new: Sampler, *, may_be_stored: bool = True) -> None:

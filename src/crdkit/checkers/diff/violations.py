@@ -134,7 +134,7 @@ class _Builder:
     def _append(self, loop: Term, collection: Term, count: int, values: _Values, *, result: bool) -> Iterator[_Values]:
         """Yield values in which a list has ``count`` more items for which the condition of ``loop`` has ``result``."""
         node = self._node(collection)
-        if node is None or node.items is None:
+        if node is None or node.items is None or node.schema.type != "array":
             yield values
             return
         _, _, variable, predicate = loop
@@ -164,5 +164,7 @@ class _Builder:
         _, parent, name = field
         node, fields = self._node(parent), self._value(parent, values)
         assert node is not None
+        if not isinstance(fields, dict):  # A field without a type may have been given a scalar.
+            fields = {}
         edited = {key: item for key, item in (fields | {name: value}).items() if item is not ABSENT}
         return self._assign(parent, self._generator.repair(node, edited, (name,), _REPAIR_ATTEMPTS), values)

@@ -1,0 +1,142 @@
+"""The diff command on shared types, charts and kustomizations."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from tests.checkers.manifests.repository import commit, obj, write
+from tests.checkers.widgets import integer, manifest, string, struct, version
+from tests.cli.commands.test_diff import run
+from tests.support.programs import needs_helm
+
+CHART = {"apiVersion": "v2", "name": "chart", "version": "1.0.0"}
+OLD = manifest(version(struct({"a": integer()})))
+NEW = manifest(version(struct({"a": integer(), "b": integer()})))
+SKIPPED = "helm upgrade skips the chart's crds/ directory"
+
+
+@pytest.fixture(autouse=True)
+def directory(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def release(name, url, users=("x", "y")):
+    """Write two CRDs that use one type in the fields ``users``, and have one other field with the same schema."""
+    spec = struct(dict.fromkeys(users, struct({"oauth": struct({"url": url})})) | {"other": url})
+    write({f"{name}/{plural}.yaml": manifest(version(spec), plural=plural) for plural in ("widgets", "gadgets")})
+
+
+@pytest.fixture
+def shared_type():
+    release("old", string())
+    release("new", string(pattern="^http"))
+
+
+@pytest.mark.usefixtures("shared_type")
+@pytest.mark.parametrize(
+    ("output", "mark", "count"),
+    [
+        ("text", "\n  breaking ", 2),
+        ("text", "# Accepted before", 2),
+        ("markdown", "- **breaking**", 2),
+        ("github", "::error ", 2),
+        ("sarif", '"ruleId"', 2),
+        ("json", '"outcome"', 2),
+        ("junit", "<failure ", 4),
+    ],
+)
+def test_change_to_a_shared_type_is_one_entry_with_its_places(output, mark, count):
+    report = run(f"diff old new -o {output}").stdout
+    assert report.count(mark) == count
+    assert all(text in report for text in ("spec.x.oauth.url", "spec.y.oauth.url", "widgets", "gadgets"))
+
+
+def places(options):
+    entries = json.loads(run(f"diff old new -o json {options}").stdout)["changes"]
+    return [([place["path"] for place in entry["places"]], list(entry["example"]["spec"])) for entry in entries]
+
+
+@pytest.mark.usefixtures("shared_type")
+def test_ignored_place_is_left_out_of_the_entry_and_its_proof():
+    assert places("--ignore-field spec.x --ignore-field spec.other") == [(["spec.y.oauth.url"] * 2, ["y"])]
+
+
+@pytest.mark.usefixtures("shared_type")
+@pytest.mark.parametrize("baseline", ["known.json", "report.json"])
+def test_baseline_does_not_hide_a_new_place(baseline):
+    Path("report.json").write_text(run("diff old new -o json").stdout)
+    run("diff old new --write-baseline known.json")
+    assert places(f"--baseline {baseline}") == []
+    release("old", string(), "xyz")
+    release("new", string(pattern="^http"), "xyz")
+    assert places(f"--baseline {baseline}") == [(["spec.z.oauth.url"] * 2, ["z"])]
+
+
+def test_rule_on_a_type_is_one_entry_whatever_its_fields_are_called():
+    for name, rules in (("old", []), ("new", ["has(self.a)"])):
+        shared, other = struct({"a": integer()}, *rules), struct({"a": integer(), "b": integer()}, *rules)
+        write({name: manifest(version(struct({"x": shared, "y": shared, "z": other})))})
+    assert [paths for paths, _ in places("")] == [["spec.x", "spec.y"], ["spec.z"]]
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        pytest.param("HEAD chart", marks=needs_helm),
+        "HEAD chart/crds",
+        "HEAD chart/crds/widgets.yaml",
+        "chart/crds HEAD:chart/crds",
+        "chart/crds HEAD:./chart/crds",
+    ],
+)
+def test_change_in_the_crds_of_a_chart_needs_review(arguments):
+    write({"chart/Chart.yaml": CHART, "chart/crds/widgets.yaml": OLD})
+    commit()
+    assert SKIPPED not in run(f"diff {arguments}").stdout
+    write({"chart/crds/widgets.yaml": NEW})
+    assert f"review      {SKIPPED}, so existing installations keep the old CRD" in run(f"diff {arguments}").stdout
+
+
+def test_crd_that_is_added_to_a_chart_needs_review():
+    write({"old.yaml": OLD, "Chart.yaml": CHART, "crds/a.yaml": OLD, "crds/b.yaml": manifest(plural="gadgets")})
+    assert run("diff old.yaml crds").stdout.count(f"{SKIPPED}, so existing installations do not get this CRD") == 1
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"new/crds/a.yaml": NEW},
+        pytest.param({"new/Chart.yaml": CHART, "new/templates/crds/a.yaml": NEW}, marks=needs_helm),
+    ],
+)
+def test_other_directories_are_upgraded(files):
+    write({"old.yaml": OLD, **files})
+    assert run("diff old.yaml new --fail-on review").exit_code == 0
+
+
+@needs_helm
+def test_chart_is_noticed_beside_another_copy_of_the_crd():
+    write({"old.yaml": OLD, "new/a/crd.yaml": NEW, "new/b/Chart.yaml": CHART, "new/b/crds/crd.yaml": NEW})
+    assert SKIPPED in run("diff old.yaml new").stdout
+
+
+@needs_helm
+@pytest.mark.parametrize(("policy", "count"), [("Skip", 2), ("Create", 1), ("CreateReplace", 0)])
+def test_flux_may_upgrade_the_crds_of_a_chart(policy, count):
+    chart = {"spec": {"chart": "./chart", "sourceRef": {"kind": "GitRepository", "name": "flux-system"}}}
+    spec = {"interval": "1h", "chart": chart, "upgrade": {"crds": policy}}
+    write({"chart/Chart.yaml": CHART, "chart/crds/a.yaml": OLD})
+    write({"release.yaml": obj("HelmRelease", "a", "helm.toolkit.fluxcd.io/v2", spec=spec)})
+    commit()
+    write({"chart/crds/a.yaml": NEW, "chart/crds/b.yaml": manifest(plural="gadgets")})
+    assert run("diff HEAD .").stdout.count(SKIPPED) == count
+
+
+def test_unused_patches_are_not_mentioned():
+    patch = {key: OLD[key] for key in ("apiVersion", "kind", "metadata")}
+    write({"crd/kustomization.yaml": {"resources": ["a.yaml"]}, "crd/a.yaml": OLD, "crd/patches/b.yaml": patch})
+    assert "patch that no kustomization uses" in run("cost crd").stderr
+    assert run("diff crd crd").output == "1 CRD compared: no changes\n"
