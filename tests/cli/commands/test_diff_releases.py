@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.checkers.manifests.repository import commit, obj, write
+from tests.checkers.manifests.repository import commit, write
 from tests.checkers.widgets import integer, manifest, string, struct, version
 from tests.cli.commands.test_diff import run
 from tests.support.programs import needs_helm
@@ -121,18 +121,6 @@ def test_other_directories_are_upgraded(files):
 def test_chart_is_noticed_beside_another_copy_of_the_crd():
     write({"old.yaml": OLD, "new/a/crd.yaml": NEW, "new/b/Chart.yaml": CHART, "new/b/crds/crd.yaml": NEW})
     assert SKIPPED in run("diff old.yaml new").stdout
-
-
-@needs_helm
-@pytest.mark.parametrize(("policy", "count"), [("Skip", 2), ("Create", 1), ("CreateReplace", 0)])
-def test_flux_may_upgrade_the_crds_of_a_chart(policy, count):
-    chart = {"spec": {"chart": "./chart", "sourceRef": {"kind": "GitRepository", "name": "flux-system"}}}
-    spec = {"interval": "1h", "chart": chart, "upgrade": {"crds": policy}}
-    write({"chart/Chart.yaml": CHART, "chart/crds/a.yaml": OLD})
-    write({"release.yaml": obj("HelmRelease", "a", "helm.toolkit.fluxcd.io/v2", spec=spec)})
-    commit()
-    write({"chart/crds/a.yaml": NEW, "chart/crds/b.yaml": manifest(plural="gadgets")})
-    assert run("diff HEAD .").stdout.count(SKIPPED) == count
 
 
 def test_unused_patches_are_not_mentioned():

@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import PurePosixPath
 
-from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.diff.changes import Change, Verdict
 from crdkit.checkers.manifests import files, git, sources
 from crdkit.checkers.manifests.documents import Document
@@ -20,8 +19,7 @@ def helm_changes(name: str, copies: Sequence[Document], *, is_added: bool) -> li
 
     ``copies`` are the CRD's manifests in the new release.
     """
-    skipped = [document for document in copies if _is_install_only(document)]
-    if not skipped or (is_added and all(map(_is_created_by_flux, skipped))):
+    if not any(map(_is_install_only, copies)):
         return []
     effect = "do not get this CRD" if is_added else "keep the old CRD, which prunes any new fields"
     message = (
@@ -31,15 +29,10 @@ def helm_changes(name: str, copies: Sequence[Document], *, is_added: bool) -> li
     return [Change(name, None, ".", Verdict.REVIEW, message)]
 
 
-def _is_created_by_flux(document: Document) -> bool:
-    """Return whether a CRD comes from a HelmRelease that creates missing CRDs on an upgrade."""
-    return document.owner is not None and string_at(document.owner.value, "spec", "upgrade", "crds") == "Create"
-
-
 def _is_install_only(document: Document) -> bool:
-    """Return whether a CRD is in a chart's ``crds`` directory, and no other tool is known to upgrade it."""
+    """Return whether a CRD is in a chart's ``crds`` directory."""
     if document.template:
-        return document.is_in_crds_directory and document.is_kept
+        return document.is_in_crds_directory
     # The user may have named the directory or the file instead of the chart.
     if sources.is_remote(document.file):
         return False
