@@ -59,17 +59,3 @@ def test_cost_names_the_unbounded_string():
 )
 def test_sample_exceeds_a_constant(rule, value):
     assert f"steps: {value}" in run("generate sample crd.json --full", string(maxLength=20), {"rule": rule}).stdout
-
-
-def test_round_trip_shows_both_values(monkeypatch):
-    schema = struct({"broker": string()})
-    Path("crd.json").write_text(json.dumps(manifest(version(schema), version(schema, "v2"))))
-    Path("shouting.py").write_text(
-        "def convert(obj, api_version):\n"
-        "    return obj | {'apiVersion': api_version, 'spec': {'broker': obj['spec']['broker'].upper()}}\n"
-    )
-    monkeypatch.syspath_prepend(Path.cwd())
-    result = CliRunner().invoke(
-        main, "versions convert crd.json --round-trip --using shouting:convert", catch_exceptions=False
-    )
-    assert 'spec.broker: changed from "example" to "EXAMPLE"' in result.output

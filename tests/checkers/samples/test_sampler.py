@@ -6,7 +6,7 @@ import pytest
 
 import crdkit
 from crdkit.apiextensions.schema.formats.strings import FORMATS
-from crdkit.checkers.samples.sampler import SampleError, Sampler, sample
+from crdkit.checkers.samples.sampler import SampleError, sample
 from tests.checkers import public_crds
 from tests.checkers.widgets import (
     INT_OR_STRING,
@@ -96,13 +96,6 @@ def test_version_must_be_served():
 def test_name_follows_root_rules():
     crd = crdkit.load(manifest(version(root=struct({}, "self.metadata.name == 'cluster'"))))
     assert sample(crd)["metadata"] == {"name": "cluster"}
-
-
-def test_covering_samples_include_exclusive_fields_and_name_impossible_ones():
-    crd = load(struct({**AB, "never": integer("false")}, "has(self.a) != has(self.b)"))
-    objects, missing = Sampler(crd, "v1").covering_samples()
-    assert sorted(name for obj in objects for name in obj["spec"]) == ["a", "b"]
-    assert missing == [("spec", "never")]
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""The diff and sample commands, and convert --round-trip."""
+"""The diff and sample commands."""
 
 from __future__ import annotations
 
@@ -66,16 +66,6 @@ def test_json_and_markdown():
         ("generate sample old.json --version v9", 1, "serves v1, not 'v9'"),
         ("generate sample invalid.json", 1, "is invalid"),
         ("generate sample object.json", 2, "no CRDs found"),
-        ("versions convert renamed.json --round-trip", 1, "v2 -> v1 -> v2:\n  spec.count: lost"),
-        (
-            "versions convert renamed.json object.json --round-trip",
-            1,
-            "object.json:1 v1 -> v2 -> v1:\n  spec.size: lost",
-        ),
-        (f"versions convert renamed.json --round-trip --using {__name__}:rename", 0, "v1 -> v2 -> v1: ok"),
-        (f"versions convert renamed.json object.json --round-trip --using {__name__}:rename", 1, "spec.size: changed"),
-        ("versions convert renamed.json --round-trip --to v9", 2, "not 'v9'"),
-        ("versions convert old.json --round-trip", 2, "two versions"),
     ],
 )
 def test_exit_codes(command, code, message):
@@ -84,12 +74,6 @@ def test_exit_codes(command, code, message):
     result = run(command)
     assert message in result.output
     assert result.exit_code == code
-
-
-def rename(obj, api_version):
-    """Convert between size and count, which is capped at 5."""
-    (value,) = obj["spec"].values()
-    return obj | {"apiVersion": api_version, "spec": {"count" if api_version.endswith("v2") else "size": min(value, 5)}}
 
 
 def affected(command):

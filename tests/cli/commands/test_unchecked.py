@@ -168,7 +168,13 @@ EXAMPLES = {
         arguments=[".", "--against=ok.yaml"],
     ),
 }
-OF_OTHER_COMMANDS = {Reason.NOT_A_CRD, Reason.WEBHOOK_NOT_RUNNING, Reason.INCONCLUSIVE}
+OF_OTHER_COMMANDS = {
+    Reason.NOT_A_CRD,
+    Reason.WEBHOOK_NOT_RUNNING,
+    Reason.INCONCLUSIVE,
+    Reason.NOTHING_TO_CONVERT,
+    Reason.NOT_EXERCISED,
+}
 """These are tested with ``lint``, the applier and ``explore``."""
 
 

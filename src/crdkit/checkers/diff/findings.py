@@ -12,6 +12,7 @@ from crdkit.checkers.diff.changes import Change, Verdict
 from crdkit.checkers.diff.declarations import Entry
 from crdkit.checkers.diff.objects import AffectedObject
 from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.report.fields import manifest_path, matches_any
 from crdkit.checkers.report.findings import Finding, Severity, Subject
 
 _NAMED_VERSION: Final = re.compile(r"spec\.versions\[([^\[\]]++)\]")
@@ -29,8 +30,7 @@ def is_ignored(change: Change, paths: Sequence[str], versions: Sequence[str]) ->
     """
     if (version := _version(change)) and any(fnmatchcase(version, pattern) for pattern in versions):
         return True
-    patterns = (path.removeprefix(".").replace("[", "[[]") + below for path in paths for below in ("", "[.[]*"))
-    return bool(change.version) and any(fnmatchcase(change.path, pattern) for pattern in patterns)
+    return bool(change.version) and matches_any(change.path, paths)
 
 
 def crd_subject(name: str, document: Document) -> Subject:
@@ -73,12 +73,12 @@ def _version(change: Change) -> str | None:
 
 
 def _manifest_path(change: Change, document: Document) -> str:
-    names, version = [it.get("name") for it in document.value.get("spec", {}).get("versions", ())], _version(change)
+    if change.version:
+        return manifest_path(document.value, change.version, change.path)
+    version = _version(change)
+    if version is None:
+        return change.path
+    names = [entry.get("name") for entry in document.value.get("spec", {}).get("versions", ())]
     if version not in names:
-        return "spec.versions" if version else change.path
-    prefix = f"spec.versions[{names.index(version)}]"
-    if not change.version:
-        return _NAMED_VERSION.sub(prefix, change.path)
-    keywords = {"[*]": ".items", "*": ".additionalProperties"}
-    steps = (keywords.get(step, f".properties[{step}]") for step in re.findall(r"\[\*\]|[^.\[]+", change.path))
-    return f"{prefix}.schema.openAPIV3Schema{''.join(steps)}"
+        return "spec.versions"
+    return _NAMED_VERSION.sub(f"spec.versions[{names.index(version)}]", change.path)

@@ -1,8 +1,9 @@
-"""Groups the problems of a route that are probably fixed together, so that each cause is reported once."""
+"""Groups the problems of a conversion that are probably fixed together, so that each cause is reported once."""
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterator
+from collections.abc import Hashable, Iterable, Iterator
+from typing import NamedTuple
 
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.samples.nodes import SchemaPath
@@ -11,17 +12,30 @@ from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENC
 from crdkit.checkers.versions.tester.route_test import RouteTest
 
 
-def group_by_cause(test: RouteTest) -> list[list[Proof]]:
-    """Return the proofs of a test in groups, each of which starts with a lost value if it has one."""
-    groups: list[tuple[set[Hashable], list[Proof]]] = []
-    for proof in _distinct(test):
-        marks = set(_marks(test, proof))
-        related = [group for group in groups if group[0] & marks]
-        groups = [group for group in groups if not group[0] & marks]
-        proofs = [other for _, others in related for other in others]
-        groups.append((marks.union(*(other for other, _ in related)), [*proofs, proof]))
+class Proven(NamedTuple):
+    """A ``proof`` and the ``test`` that found it."""
+
+    test: RouteTest
+    proof: Proof
+
+
+def group_by_cause(tests: Iterable[RouteTest]) -> list[list[Proven]]:
+    """Return the proofs of a CRD's tests in groups, each of which starts with the earliest `Rule`."""
+    groups: list[tuple[set[Hashable], list[Proven]]] = []
+    for test in tests:
+        for proof in _distinct(test):
+            marks: set[Hashable] = {(test.route.name, mark) for mark in _marks(test, proof)}
+            # A bug in one direction shows on the routes from both versions.
+            marks.add((proof.problem.rule, proof.problem.field))
+            members = []
+            for other_marks, others in groups:
+                if other_marks & marks:
+                    members += others
+                    marks |= other_marks
+            groups = [group for group in groups if not group[0] & marks]
+            groups.append((marks, [*members, Proven(test, proof)]))
     order = list(Rule).index
-    return [sorted(proofs, key=lambda proof: order(proof.problem.rule)) for _, proofs in groups]
+    return [sorted(members, key=lambda member: order(member.proof.problem.rule)) for _, members in groups]
 
 
 def _distinct(test: RouteTest) -> Iterator[Proof]:

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections import defaultdict
-from collections.abc import Callable, Hashable, Iterable, Sequence
-from dataclasses import replace
+from collections.abc import Callable, Iterable, Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.version import KubeVersion
@@ -110,7 +108,7 @@ class Results:
         It leaves out the findings at or below ``ignored_fields``, and those for which ``accepted`` returns True.
         """
         report = self._report
-        entries = []
+        relevant = []
         for target, tested in self._tested:
             report.checked.append(target.subject)
             _add_gaps(report, target, tested, ignored_fields)
@@ -118,26 +116,16 @@ class Results:
                 if RULES[finding.rule] in (Rule.NOT_TESTED, Rule.TIME_LIMIT):  # A baseline must not hide these.
                     report.findings.append(_finding(target, finding))
                 elif not (finding.field and matches_any(finding.field, ignored_fields)):
-                    entries.append((finding.cause, _finding(target, finding)))
-        groups: dict[Hashable, list[Finding]] = defaultdict(list)
-        for (cause, located), is_accepted in zip(entries, accepted([entry[1] for entry in entries]), strict=True):
-            if not is_accepted:
-                groups[located.subject, cause].append(located)
-        for first, *others in groups.values():
-            report.findings.append(_with_others(first, others))
+                    relevant.append((target, finding))
+        is_accepted = accepted([_finding(target, finding) for target, finding in relevant])
+        remaining = [entry for entry, is_known in zip(relevant, is_accepted, strict=True) if not is_known]
+        for target, _ in self._tested:
+            own = (finding for owner, finding in remaining if owner is target)
+            report.findings += [_finding(target, finding) for finding in results.one_per_cause(own)]
         reports = [tested for _, tested in self._tested]
         report.statistics = results.statistics(reports)
         report.hints.insert(0, results.summary(reports))
         return report
-
-
-def _with_others(first: Finding, others: list[Finding]) -> Finding:
-    """Return a finding with the list of the other fields whose findings have the same cause."""
-    rules = {first.field: first.rule}
-    for other in others:
-        rules.setdefault(other.field, other.rule)
-    _, *also = (field if rule == first.rule else f"{field} [{rule}]" for field, rule in rules.items())
-    return replace(first, details={"also": also} | first.details) if also else first
 
 
 def _add_gaps(report: Report, target: _Target, tested: ConversionReport, ignored_fields: Sequence[str]) -> None:

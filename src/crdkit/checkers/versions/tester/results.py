@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-import dataclasses
-from collections.abc import Hashable, Iterable
+from collections import defaultdict
+from collections.abc import Iterable
+from dataclasses import replace
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
@@ -19,6 +20,7 @@ class ConversionFinding:
     ``rule`` is its sort, such as ``value-lost``, and ``severity`` is ``"error"`` or ``"warning"``. ``field`` is a path
     such as ``spec.ports[*].name`` in the schema of ``version``, or "" for the whole object. ``example`` is a smallest
     object that shows the problem. A client that takes the ``steps`` with it gets the ``result``.
+    Findings that are probably fixed together have the same number as their ``cause``.
     """
 
     rule: str
@@ -29,13 +31,19 @@ class ConversionFinding:
     example: JsonObject
     steps: tuple[Step, ...]
     result: str
-    cause: Hashable = dataclasses.field(repr=False, default=None)
-    """The same for findings that are reported together. Not part of the public API."""
+    cause: int = -1
+    also: tuple[str, ...] = ()
+    """The other fields with the same cause, where one finding stands for all. Not part of the public API."""
 
     @property
     def details(self) -> JsonObject:
         """The example, the steps and the result, as ``-o json`` prints them."""
-        details = {"example": self.example, "steps": list(map(str, self.steps)), "result": self.result}
+        details = {
+            "also": list(self.also),
+            "example": self.example,
+            "steps": list(map(str, self.steps)),
+            "result": self.result,
+        }
         return {name: value for name, value in details.items() if value}
 
     def __str__(self) -> str:
@@ -64,10 +72,29 @@ class ConversionReport:
         return [finding for finding in self.findings if finding.severity is Severity.ERROR]
 
     def __str__(self) -> str:
-        lines = [*map(str, self.findings), summary([self])]
+        lines = list(map(str, one_per_cause(self.findings)))
+        lines.append(summary([self]))
         if self.not_exercised:
             lines.append(f"not exercised: {', '.join(self.not_exercised)}")
         return "\n".join(lines)
+
+
+def one_per_cause(findings: Iterable[ConversionFinding]) -> list[ConversionFinding]:
+    """Return the first finding of each cause, with the fields of the others in ``also``."""
+    groups: dict[int, list[ConversionFinding]] = defaultdict(list)
+    for finding in findings:
+        groups[finding.cause].append(finding)
+    return [_with_others(first, others) for first, *others in groups.values()]
+
+
+def _with_others(first: ConversionFinding, others: list[ConversionFinding]) -> ConversionFinding:
+    labels = {(first.version, first.field): ""}
+    for other in others:
+        label = other.field if other.version == first.version else f"{other.version} {other.field}".rstrip()
+        if other.rule != first.rule:
+            label += f" [{other.rule}]"
+        labels.setdefault((other.version, other.field), label)
+    return replace(first, also=tuple(filter(None, labels.values())))
 
 
 def statistics(reports: Iterable[ConversionReport]) -> dict[str, int]:

@@ -157,8 +157,10 @@ class RouteTest:
         proofs = await self._diagnosis.explain(obj, failure, is_generated=is_generated)
         if is_first:
             del self.proofs[unexplained.problem.key]
+        unparsable = {field for rule, field, _ in self.proofs if rule is Rule.UNPARSABLE_VALUE}
         for proof in proofs:
-            self.proofs.setdefault(proof.problem.key, proof)
+            if proof.problem.rule is not Rule.UNPARSABLE_VALUE or proof.problem.field not in unparsable:
+                self.proofs.setdefault(proof.problem.key, proof)
 
     async def _smallest(
         self, problem: Problem, obj: JsonObject, problems: list[Problem], *, is_generated: bool

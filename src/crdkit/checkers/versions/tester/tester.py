@@ -161,14 +161,9 @@ def _gap(rule: Rule, message: str, result: str = "") -> ConversionFinding:
 
 
 def _findings(tests: _Tests) -> Iterator[ConversionFinding]:
-    for (source, *others, _), test in tests.items():
-        # A route through the storage version has the problems of the direct routes too.
-        direct = [tests[source, other, source] for other in others] if len(others) > 1 else []
-        known = {(rule, field) for other in direct for rule, field, _ in other.proofs}
-        for cause, proofs in enumerate(group_by_cause(test)):
-            for proof in proofs:
-                if (proof.problem.rule, proof.problem.field) not in known:
-                    yield _finding(test, proof, cause)
+    for cause, group in enumerate(group_by_cause(tests.values())):
+        for test, proof in group:
+            yield _finding(test, proof, cause)
 
 
 def _finding(test: RouteTest, proof: Proof, cause: int) -> ConversionFinding:
@@ -184,5 +179,5 @@ def _finding(test: RouteTest, proof: Proof, cause: int) -> ConversionFinding:
         proof.example,
         proof.steps,
         problem.result,
-        (test.route.name, cause),
+        cause,
     )

@@ -1,0 +1,96 @@
+"""Which differences between an object and its round trip count."""
+
+import pytest
+
+import crdkit
+from crdkit.apiextensions.schema.structural import ABSENT
+from crdkit.checkers.samples.nodes import format_path
+from crdkit.checkers.samples.sampler import Sampler
+from crdkit.checkers.versions.tester.comparison import compare
+from tests.checkers.versions.tester.conversions import QUANTITY
+from tests.checkers.widgets import (
+    INT_OR_STRING,
+    PRESERVE,
+    SET,
+    array,
+    boolean,
+    integer,
+    keyed,
+    manifest,
+    mapping,
+    number,
+    string,
+    struct,
+    version,
+    widget,
+)
+
+ITEM = struct({"name": string(), "port": integer()}, required=["name"])
+
+
+def differences(schema, before, after):
+    root = Sampler(crdkit.load(manifest(version(struct({"x": schema})))), "v1").root
+    objects = [widget({} if value is ABSENT else {"x": value}) for value in (before, after)]
+    return [(outcome.name, format_path(part.field)) for outcome, part, _ in compare(root, *objects)]
+
+
+@pytest.mark.parametrize(
+    ("schema", "before", "after", "outcome"),
+    [
+        (string(), "60s", "1m0s", "EQUIVALENT"),
+        (string(), "61s", "1m0s", "CHANGED"),
+        (string(), "1024Mi", "1Gi", "EQUIVALENT"),
+        (string(), "1.10", "1.1", "AMBIGUOUS"),
+        (string(), "m", "k", "CHANGED"),
+        (string(), "2025-01-01T01:00:00+01:00", "2025-01-01T00:00:00.000Z", "EQUIVALENT"),
+        (string(), "2025-01-01T00:00:00.5Z", "2025-01-01T00:00:00Z", "CHANGED"),
+        (string(), "", ABSENT, "EQUIVALENT"),
+        (string(), "a", "", "LOST"),
+        (string(), "", "a", "ADDED"),
+        (string(), ABSENT, "0s", "AMBIGUOUS"),
+        (string(default="a"), "", ABSENT, "LOST"),
+        (string(default="a"), "b", "a", "LOST"),
+        (string(default="a"), "a", ABSENT, "EQUIVALENT"),
+        (QUANTITY, 1, "1", "EQUIVALENT"),
+        (QUANTITY, "1000m", "1", "EQUIVALENT"),
+        (QUANTITY, "1Gi", "1G", "CHANGED"),
+        (INT_OR_STRING, 80, "80", "AMBIGUOUS"),
+        (number(), 1, 1.0, "EQUIVALENT"),
+        (integer(), 0, ABSENT, "AMBIGUOUS"),
+        (integer(), 1, 0, "CHANGED"),
+        (boolean(), ABSENT, False, "AMBIGUOUS"),
+        (boolean(default=True), False, ABSENT, "LOST"),
+        (boolean(default=False), False, ABSENT, "EQUIVALENT"),
+        (PRESERVE, True, 1, "CHANGED"),
+        (array(string()), [], ABSENT, "EQUIVALENT"),
+        (array(string()), [""], [], "LOST"),
+        (array(string()), ["a", "b"], ["a"], "CHANGED"),
+        (array(string()), ["a", "b"], ["b", "a"], "CHANGED"),
+        (array(string(), **SET), ["a", "b"], ["b", "a"], "EQUIVALENT"),
+        (mapping(string()), {"a": ""}, {}, "LOST"),
+        (mapping(string()), {"a": "x"}, {"a": "x", "b": "y"}, "ADDED"),
+        (ITEM, ABSENT, {}, "EQUIVALENT"),
+    ],
+)
+def test_outcome(schema, before, after, outcome):
+    assert differences(schema, before, after) == [(outcome, "spec.x")]
+
+
+def test_the_items_of_a_map_list_are_matched_by_key():
+    before = [{"name": "a", "port": 1}, {"name": "b", "port": 2}]
+    after = [{"name": "b"}, {"name": "a", "port": 1}]
+    assert differences(array(ITEM, **keyed("name")), before, after) == [
+        ("EQUIVALENT", "spec.x"),
+        ("LOST", "spec.x[*].port"),
+    ]
+
+
+def test_a_lost_section_is_reported_by_its_fields():
+    assert differences(ITEM, {"name": "a", "port": 0}, ABSENT) == [
+        ("LOST", "spec.x.name"),
+        ("AMBIGUOUS", "spec.x.port"),
+    ]
+
+
+def test_unknown_fields_belong_to_the_field_that_holds_them():
+    assert differences(PRESERVE, {"a": {"b": [1, 2]}}, {"a": {"b": [1, 3]}}) == [("CHANGED", "spec.x")]

@@ -1,0 +1,77 @@
+"""The variety of the generated objects."""
+
+import pytest
+
+import crdkit
+from crdkit.apiextensions.schema.structural import ABSENT
+from crdkit.checkers.samples.sampler import Sampler
+from crdkit.checkers.versions.tester.fields import locate, subfields, whole
+from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator
+from crdkit.checkers.versions.tester.routes import write_errors
+from tests.checkers.widgets import array, boolean, integer, manifest, mapping, string, struct, version, widget
+
+SPEC = struct(
+    {
+        "host": string(),
+        "user": string(),
+        "size": integer(),
+        "limit": integer(),
+        "metrics": boolean(default=True),
+        "ports": array(integer()),
+        "labels": mapping(string()),
+        "tls": struct({"secret": string()}),
+    }
+)
+
+
+@pytest.fixture
+def generator():
+    return ObjectGenerator(Sampler(crdkit.load(manifest(version(SPEC))), "v1"), 0)
+
+
+def test_no_two_values_in_a_full_object_are_equal(generator):
+    obj = generator.random(FULL._replace(several=1.0))
+    values = [part.value for part in whole(generator.root, obj).walk() if not subfields(part.node)]
+    assert write_errors(generator.sampler, obj) == []
+    assert len(values) == len(set(values)) >= 10
+
+
+def test_single_fields_complete_what_random_objects_have_missed(generator):
+    specs = []
+    for node in generator.paths:
+        for generate in generator.untested(node):
+            obj = generate()
+            generator.record(obj)
+            specs.append(obj.get("spec", {}))
+
+    def values(name):
+        return [spec.get(name, ABSENT) for spec in specs]
+
+    assert {"", ABSENT} < set(values("host"))
+    assert {0, ABSENT} < set(values("size"))
+    assert set(values("metrics")) == {True, False, ABSENT}
+    assert {len(value) for value in values("ports") if value is not ABSENT} == {0, 1, 2}
+    assert {len(value) for value in values("labels") if value is not ABSENT} == {0, 1, 2}
+    assert {} in values("tls")
+    assert [generate for node in generator.paths for generate in generator.untested(node)] == []
+
+
+def test_an_avoided_absence_makes_a_field_required(generator):
+    generator.avoid(generator.root.find(("spec",)), ABSENT)
+    generator.avoid(generator.root.find(("spec", "tls")), ABSENT)
+    assert generator.minimal(generator.root)["spec"] == {"tls": {}}
+
+
+@pytest.mark.parametrize(
+    ("text", "path", "value"),
+    [
+        ("spec.ports[1]", ("spec", "ports", 1), 2),
+        ("spec.labels.a.b", ("spec", "labels", "a.b"), "y"),
+        ("spec.labels[a]", ("spec", "labels", "a"), "x"),
+        ("spec.host", ("spec", "host"), ABSENT),
+        ("spec.hostname", ("spec", "hostname"), ABSENT),
+    ],
+)
+def test_locate(generator, text, path, value):
+    part = locate(whole(generator.root, widget({"ports": [1, 2], "labels": {"a": "x", "a.b": "y"}})), text)
+    assert (part.path, part.value) == (path, value)

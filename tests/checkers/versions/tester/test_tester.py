@@ -1,0 +1,216 @@
+"""What `crdkit.check_conversion` finds in whole conversions."""
+
+import time
+
+import pytest
+
+import crdkit
+from tests.checkers.versions.tester.conversions import (
+    BROKEN,
+    CORRECT,
+    LOGIN,
+    QUESTIONABLE,
+    SIZE,
+    TIMEOUT,
+    WEBHOOK,
+    Case,
+    by_spec,
+    crd_with,
+    seconds,
+)
+from tests.checkers.widgets import PRESERVE, array, integer, manifest, string, struct, version, widget
+
+
+def found(report, severity=None):
+    return {(finding.rule, finding.field) for finding in report.findings if severity in (None, finding.severity)}
+
+
+def first(report, rule):
+    return next(finding for finding in report.findings if finding.rule == rule)
+
+
+@pytest.mark.parametrize("seed", [0, 1])
+@pytest.mark.parametrize("name", BROKEN)
+def test_a_broken_conversion_has_an_error(name, seed):
+    case = BROKEN[name]
+    assert (case.rule, case.field) in found(case.check(seed=seed), "error")
+
+
+@pytest.mark.parametrize("name", QUESTIONABLE)
+def test_a_questionable_conversion_has_only_warnings(name):
+    case = QUESTIONABLE[name]
+    report = case.check()
+    assert (case.rule, case.field) in found(report, "warning")
+    assert (report.errors, report.not_exercised) == ([], [])
+
+
+@pytest.mark.parametrize("name", CORRECT)
+def test_a_correct_conversion_has_no_finding(name):
+    report = CORRECT[name].check()
+    assert (report.findings, report.not_exercised) == ([], [])
+
+
+def test_values_with_the_same_meaning_are_counted():
+    equivalent = CORRECT["normalizes"].check().equivalent
+    assert {"v1 spec.memory", "v1 spec.timeout", "v1 spec.started", "v1 spec.ports", "v1 spec.labels"} <= {*equivalent}
+
+
+@pytest.mark.parametrize(
+    ("name", "keys"),
+    [("omits false", {"metrics"}), ("copies the wrong string", {"host", "user"}), ("expects a status", set())],
+)
+def test_the_example_has_only_what_is_needed(name, keys):
+    example = first(BROKEN[name].check(), BROKEN[name].rule).example
+    assert (example.pop("spec", {}).keys(), example["metadata"]) == (keys, {"name": "example"})
+    assert example.keys() == {"apiVersion", "kind", "metadata"}
+
+
+def test_the_example_of_a_split_item_has_one_item_with_two_ports():
+    (rule,) = first(BROKEN["splits list items"].check(), "value-changed").example["spec"]["rules"]
+    assert len(rule["ports"]) == 2
+
+
+def test_a_finding_describes_the_path_of_a_client():
+    assert str(BROKEN["omits false"].check().findings[0]).splitlines() == [
+        "error: spec.metrics: the default replaces a zero or empty value in v1 -> v2 -> v1 [zero-value-lost]",
+        '    example: {"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"example"},"spec":{"metrics":false}}',
+        "    steps: create the object in v1; read it in v2 and write it back; read it in v1",
+        "    result: false comes back as true",
+    ]
+
+
+def test_the_same_seed_gives_the_same_report():
+    case = BROKEN["copies the wrong string"]
+    assert case.check(seed=5) == case.check(seed=5) != case.check(seed=6)
+
+
+def test_a_failure_does_not_hide_other_problems():
+    def convert(obj, api_version):
+        spec = obj["spec"]
+        seconds(spec.get("timeout", "1s"))
+        spec.pop("size", None)
+        return obj | {"apiVersion": api_version, "status": obj["status"]}
+
+    report = Case((TIMEOUT, TIMEOUT), convert).check()
+    assert found(report) == {
+        ("conversion-fails", "spec"),
+        ("conversion-fails", "status"),
+        ("unparsable-value", "spec.timeout"),
+        ("value-lost", "spec.size"),
+    }
+    assert report.not_exercised == []
+
+
+def test_an_unparsable_value_is_one_warning_with_a_constraint():
+    (finding,) = QUESTIONABLE["parses a duration"].check().findings
+    assert finding.message.endswith("it expects a duration, so add the rule duration(self) >= duration('0s')")
+
+
+@pytest.mark.parametrize("message", ["{!r} is invalid", "invalid", "invalid in {1}"])
+def test_several_required_values_cannot_be_parsed(message):
+    def parse(spec):
+        for name in ("interval", "timeout"):
+            if not spec.get(name, "1s")[:-1].isdecimal():
+                raise ValueError(message.format(spec[name], spec))
+
+    schema = struct({"interval": string(), "timeout": string(), "name": string()}, required=["interval", "timeout"])
+    report = Case((schema, schema), by_spec(parse), required=("spec",)).check()
+    assert found(report) == {("unparsable-value", "spec.interval"), ("unparsable-value", "spec.timeout")}
+    assert report.not_exercised == []
+
+
+def test_required_values_need_different_syntaxes():
+    def parse(spec):
+        seconds(spec.get("timeout", "1s"))
+        int(spec.get("count", "1"))
+
+    schema = struct({"count": string(), "timeout": string()}, required=["count", "timeout"])
+    report = Case((schema, schema), by_spec(parse), required=("spec",)).check()
+    assert found(report) == {("unparsable-value", "spec.count"), ("unparsable-value", "spec.timeout")}
+
+
+def _only_known_hosts(spec):
+    if spec.get("host", "db") != "db":
+        raise ValueError("unknown host")
+
+
+def test_the_test_goes_on_without_a_field_for_which_no_value_works():
+    report = Case((LOGIN, LOGIN), by_spec(_only_known_hosts)).check()
+    assert found(report) == {("unparsable-value", "spec.host")}
+    assert report.not_exercised == ["v1 spec.host", "v2 spec.host"]
+
+
+def test_an_object_of_the_user_supplies_a_value_and_does_not_replace_the_generated_ones():
+    case = Case((LOGIN, LOGIN), by_spec(_only_known_hosts, lambda spec: spec.pop("user", 0)))
+    report = case.check(objects=[widget({"host": "db"})])
+    assert "v1 spec.host" in report.exercised
+    assert found(report, "error") == {("value-lost", "spec.user")}
+
+
+def test_a_failure_with_a_value_of_the_user_is_an_error():
+    report = QUESTIONABLE["parses a duration"].check(objects=[widget({"timeout": "1d", "size": 1})])
+    (error,) = report.errors
+    assert (error.rule, error.field, error.example["spec"]) == ("conversion-fails", "spec.timeout", {"timeout": "1d"})
+
+
+def test_the_loss_of_free_form_content_is_an_error_only_for_the_users_own():
+    schema = struct({"config": PRESERVE | {"type": "object"}})
+    case = Case((schema, schema), by_spec(lambda spec: spec.get("config", {}).clear()))
+    assert found(case.check()) == {("unusual-value", "spec.config")}
+    assert found(case.check(objects=[widget({"config": {"a": 1}})]), "error") == {("value-lost", "spec.config")}
+
+
+def test_a_conversion_that_always_fails_does_not_pass():
+    report = Case((SIZE, SIZE), lambda obj, _: obj).check()
+    assert found(report, "error") == {("conversion-fails", ""), ("not-tested", "")}
+    assert report.exercised == []
+
+
+def test_a_required_value_that_never_works_does_not_pass():
+    schema = struct({"host": string()}, required=["host"])
+    report = Case((schema, schema), by_spec(_only_known_hosts), required=("spec",)).check()
+    assert ("not-tested", "") in found(report, "error")
+
+
+def test_fields_that_no_valid_object_has_are_listed():
+    schema = struct({"a": integer(), "b": integer(), "never": integer("false")}, "has(self.a) != has(self.b)")
+    assert Case((schema, schema), None).check().not_exercised == ["v1 spec.never", "v2 spec.never"]
+
+
+def test_one_cause_is_one_group():
+    reference = struct({"name": string(), "uid": string()})
+    old = struct({"owner": reference, "peers": array(reference), "tls": LOGIN, "size": integer(), "zone": string()})
+    new = struct({"owner": struct({"name": string()}), "peers": array(struct({"name": string()})), "size": integer()})
+    groups = {}
+    for finding in Case((old, new), None).check().findings:
+        groups.setdefault(finding.cause, set()).add(finding.field)
+    assert sorted(map(sorted, groups.values())) == [
+        ["spec.owner.uid", "spec.peers[*].uid"],
+        ["spec.tls.host", "spec.tls.user"],
+        ["spec.zone"],
+    ]
+
+
+def test_the_time_limit_keeps_what_was_found(monkeypatch):
+    clock = iter(range(10**6))
+    monkeypatch.setattr(time, "monotonic", lambda: next(clock))
+    report = BROKEN["forgets a field"].check(time_limit=12)
+    assert found(report) == {("value-lost", "spec.zone"), ("time-limit", "")}
+
+
+def test_a_time_limit_before_the_first_object_is_an_error():
+    assert found(CORRECT["renames"].check(time_limit=0), "error") == {("not-tested", "")}
+
+
+def test_an_unserved_storage_version_is_on_the_route():
+    crd = crdkit.load(manifest(version(SIZE, served=False), version(LOGIN, "v2")))
+    assert found(crdkit.check_conversion(crd)) == {("value-lost", "spec.host"), ("value-lost", "spec.user")}
+
+
+def test_bad_arguments():
+    with pytest.raises(crdkit.NeedsWebhook):
+        crdkit.check_conversion(crdkit.load(crd_with(SIZE, SIZE, conversion=WEBHOOK)))
+    with pytest.raises(ValueError, match="has no two versions"):
+        crdkit.check_conversion(crdkit.load(crd_with(SIZE)))
+    with pytest.raises(ValueError, match=r"not valid in v1: spec\.size: Invalid value"):
+        CORRECT["renames"].check(objects=[widget({"size": "large"})])

@@ -1,0 +1,145 @@
+"""``crdkit versions test``: its inputs, its reports and its exit status."""
+
+import json
+import socket
+import subprocess
+import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+
+from tests.checkers.versions.tester.conversions import (
+    BROKEN,
+    LOGIN,
+    QUESTIONABLE,
+    SIZE,
+    WEBHOOK,
+    ZONED,
+    by_spec,
+    crd_with,
+)
+from tests.checkers.widgets import integer, struct, widget
+from tests.cli.commands.test_diff import run, write
+from tests.support.conversion_webhook import conversion_webhook
+
+parse_duration = QUESTIONABLE["parses a duration"].function
+LOSSY = struct({"size": integer(), "tls": LOGIN})
+
+
+@pytest.fixture(autouse=True)
+def files(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    write("good.json", crd_with(SIZE, SIZE))
+    write("lossy.json", crd_with(LOSSY, SIZE))
+    write("durations.json", QUESTIONABLE["parses a duration"].manifest(conversion=WEBHOOK))
+    write("one.json", crd_with(SIZE, plural="gadgets"))
+    write("gap.json", crd_with(*[struct({"never": integer("false")})] * 2))
+    write("invalid.json", widget({"size": "large"}))
+
+
+@pytest.mark.parametrize(
+    ("arguments", "code", "text"),
+    [
+        ("good.json", 0, "1 CRD checked, 0 errors, 0 warnings\n6 of 6 fields exercised"),
+        ("good.json", 0, "widgets.example.com has no webhook"),
+        ("good.json one.json --fail-on unchecked", 0, "1 skipped (no conversion to test: 1)"),
+        ("lossy.json", 1, "spec.tls.host: lost in v1 -> v2 -> v1 [value-lost]\n    also: spec.tls.user\n    example: "),
+        ("lossy.json --ignore-field spec.tls", 0, "0 errors"),
+        ("lossy.json --ignore-field *.host", 1, "spec.tls.user: lost"),
+        (f"durations.json --using {__name__}:parse_duration", 0, "0 errors, 1 warning"),
+        (f"durations.json --using {__name__}:parse_duration --fail-on warning", 1, "0 errors, 1 warning"),
+        ("gap.json", 0, "not exercised in widgets.example.com: v1 spec.never, v2 spec.never"),
+        ("gap.json --fail-on unchecked", 1, "not checked: field not exercised: v1 spec.never"),
+        ("gap.json --fail-on unchecked --ignore-field spec.never", 0, "0 errors"),
+        ("good.json --time-limit 1ns", 1, "no object came back within the time limit"),
+        ("durations.json", 2, "give one with --service-resolver hook.ns=HOST:PORT"),
+        ("one.json", 2, "nothing was checked: the input has no CRD with two versions"),
+        ("good.json invalid.json", 2, "invalid.json:1: not valid in v1: spec.size"),
+        ("good.json lossy.json invalid.json --using nowhere:convert", 2, "ModuleNotFoundError"),
+    ],
+)
+def test_exit_status(arguments, code, text):
+    result = run(f"versions test {arguments}")
+    assert text in result.output
+    assert result.exit_code == code
+
+
+def test_json():
+    report = json.loads(run("versions test lossy.json -o json").stdout)
+    (finding,) = report["findings"]
+    assert (finding["rule"], finding["field"], finding["also"]) == ("value-lost", "spec.tls.host", ["spec.tls.user"])
+    assert list(finding["example"]["spec"]["tls"]) == ["host"]
+    assert finding["steps"] == ["create the object in v1", "read it in v2 and write it back", "read it in v1"]
+    assert (report["fields"], report["exercised"]) == (8, 8)
+
+
+@pytest.mark.parametrize("output", ["markdown", "junit", "github", "sarif"])
+def test_every_format_has_the_example_and_the_steps(output):
+    result = run(f"versions test lossy.json -o {output}")
+    assert result.exit_code == 1
+    assert "example: {" in result.stdout
+    assert "steps: create the object in v1; " in result.stdout
+
+
+def test_a_baseline_accepts_each_field_by_itself_with_any_seed():
+    assert run("versions test lossy.json --write-baseline known.json").exit_code == 0
+    assert run("versions test lossy.json --baseline known.json --seed 7").exit_code == 0
+    write("lossy.json", crd_with(struct({"tls": struct(LOGIN["properties"] | ZONED["properties"])}), struct({})))
+    result = run("versions test lossy.json --baseline known.json")
+    assert (result.exit_code, "spec.tls.zone" in result.stdout, "spec.tls.host" in result.stdout) == (1, True, False)
+
+
+def test_a_baseline_does_not_accept_that_nothing_was_tested():
+    assert run("versions test good.json --time-limit 1ns --write-baseline known.json").exit_code == 1
+
+
+def test_the_configuration_file_has_a_section_of_its_own():
+    Path(".crdkit.yaml").write_text("versions-test: {ignore-field: spec.tls}\ntest: {}")
+    assert run("versions test lossy.json").exit_code == 0
+
+
+def run_process(arguments):
+    """Run the command in a process of its own, whose TLS connections end with it."""
+    command = [sys.executable, "-m", "crdkit", "versions", "test", *arguments.split()]
+    return subprocess.run(command, capture_output=True, text=True, check=False)
+
+
+def test_a_real_webhook_is_called():
+    case = BROKEN["expects a status"]
+    with conversion_webhook(case.function) as conversion:
+        write("crd.json", case.manifest(conversion=conversion))
+        result = run_process("crd.json")
+    assert "status: the conversion v1 -> v2 fails if this field is absent" in result.stdout
+    assert "Kind=Widget failed: KeyError('status')" in result.stdout
+
+
+def test_a_webhook_that_does_not_listen_is_no_finding():
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))
+        result = run(f"versions test durations.json --service-resolver hook.ns=127.0.0.1:{unused.getsockname()[1]}")
+    assert (result.exit_code, result.stdout) == (2, "")
+    assert "connection refused" in result.stderr
+
+
+def test_a_webhook_that_stops_is_an_error():
+    called = threading.Event()
+    with ThreadPoolExecutor() as pool:
+        with conversion_webhook(by_spec(lambda _: called.set())) as conversion:
+            write("crd.json", crd_with(SIZE, SIZE, conversion=conversion))
+            running = pool.submit(run_process, "crd.json")
+            assert called.wait(60)
+        result = running.result()
+    assert result.returncode == 1
+    assert "the webhook stopped responding [not-tested]" in result.stdout
+
+
+def test_the_time_limit_ends_a_call_that_hangs():
+    finished = threading.Event()
+    with conversion_webhook(by_spec(lambda _: finished.wait(60))) as conversion:
+        write("crd.json", crd_with(SIZE, SIZE, conversion=conversion))
+        result = run_process("crd.json --time-limit 1s --fail-on unchecked")
+        finished.set()
+    assert result.returncode == 1
+    assert "time limit" in result.stdout
