@@ -148,6 +148,13 @@ class Resource(ABC):
         """
         return {}
 
+    async def refresh(self, entries: Sequence[Entry]) -> None:  # noqa: B027 (most resources have no webhook)
+        """Call the conversion webhook for stored objects, even if they are cached. Raises `StatusError`.
+
+        kube-apiserver's watch cache holds converted objects, but it converts those that it reads from etcd every
+        time. Requests that it serves from etcd call this before they read, if the resource `uses_webhook`.
+        """
+
     # Reading
 
     async def read(self, entry: Entry, revision: int | None = None) -> JsonObject:

@@ -9,6 +9,8 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import V1_36
+from crdkit.apiserver.controllers import namespaces
+from crdkit.apiserver.controllers.garbage_collection.collector import GarbageCollector
 from crdkit.apiserver.controllers.manager import CRDControllers
 from crdkit.apiserver.conversion.factory import ConverterFactory
 from crdkit.apiserver.resources.registry import Registry
@@ -29,6 +31,7 @@ from tests.support.waiting import TIMEOUT, eventually
 
 Json = Any
 APPLY = "application/apply-patch+yaml"
+CACHED = "resourceVersion=0"
 FAILED = "conversion webhook for example.com/v1beta1, Kind=Kiln failed: "
 
 
@@ -80,16 +83,73 @@ async def create_objects(api: Api, *names: str) -> None:
         assert response.code == 201
 
 
-async def test_conversion_is_cached_across_readers_and_formats(api, webhook):
+async def test_reads_from_the_watch_cache_share_one_conversion(api, webhook):
     await create_objects(api, "a", "b")
-    assert (await api.request("get", "a")).body["spec"] == {"host": "a", "port": "1"}
-    items = (await api.request("list")).body["items"]
+    assert (await api.request("get", "a", query=CACHED)).body["spec"] == {"host": "a", "port": "1"}
+    items = (await api.request("list", query=CACHED)).body["items"]
     assert [item["spec"] for item in items] == [{"host": "a", "port": "1"}, {"host": "b", "port": "1"}]
-    table = (await api.request("list", form=("Table", "v1"))).body
+    table = (await api.request("list", query=CACHED, form=("Table", "v1"))).body
     assert [row["cells"] for row in table["rows"]] == [["a", "a"], ["b", "b"]]
-    assert (await api.request("list", query="fieldSelector=spec.host=b")).body["items"] == items[1:]
+    assert (await api.request("list", query=f"{CACHED}&fieldSelector=spec.host=b")).body["items"] == items[1:]
     assert [event["object"] for event in await api.watch(count=2)] == items
     assert webhook.converted == ["a", "b"]
+
+
+async def test_each_read_from_storage_converts_its_objects_once(api, webhook):
+    await create_objects(api, "a", "b", "c")
+    page = (await api.request("list", query="limit=1")).body["metadata"]
+    revision = f"resourceVersion={page['resourceVersion']}"
+    expected = {
+        "": "abc",
+        f"limit=1&continue={page['continue']}": "b",
+        f"{revision}&resourceVersionMatch=Exact": "abc",
+        f"{revision}&resourceVersionMatch=NotOlderThan&limit=2": "",
+        f"{revision}&limit=2": "ab",
+        "fieldSelector=metadata.name=c": "c",
+        "fieldSelector=spec.host=b&limit=1": "ab",
+    }
+    for query, names in expected.items():
+        webhook.reviews.clear()
+        assert (await api.request("list", query=query)).code == 200
+        assert webhook.converted == list(names), query
+
+
+async def test_namespace_stays_terminating_while_the_webhook_fails(api, webhook, monkeypatch):
+    monkeypatch.setattr(namespaces, "RETRY_SECONDS", 0.01)
+    of = ("", "v1", "namespaces")
+    await api.request("create", body={"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "n"}}, of=of)
+    assert (await api.request("create", body=kiln("bad", spec={"host": "a", "port": "1"}), namespace="n")).code == 201
+    webhook.change = corrupt
+
+    async def reports_failure() -> bool:
+        return FAILED in str((await api.request("get", "n", of=of)).body["status"])
+
+    controller = namespaces.NamespaceController(api.registry, grace=0)
+    await controller.start()
+    try:
+        await api.request("delete", "n", of=of)
+        await eventually(reports_failure)
+        webhook.change = lambda review: review
+        await eventually(lambda: api.registry.cache.get("/registry/namespaces/n") is None)
+    finally:
+        await controller.stop()
+
+
+async def test_garbage_is_collected_only_when_the_webhook_works(api, webhook):
+    owner = {"apiVersion": "example.com/v1", "kind": "Kiln", "name": "gone", "uid": "1"}
+    orphan = kiln("bad", spec={"host": "a", "port": "1"}, metadata={"ownerReferences": [owner]})
+    assert (await api.request("create", body=orphan)).code == 201
+    webhook.change = corrupt
+    webhook.reviews.clear()
+    collector = GarbageCollector(api.registry)
+    await collector.start()
+    try:
+        await eventually(lambda: len(webhook.reviews) > 1)
+        assert (await api.request("get", "bad", version="v1beta1")).code == 200
+        webhook.change = lambda review: review
+        await eventually(lambda: not api.registry.cache.has_prefix("/registry/example.com/kilns/"))
+    finally:
+        await collector.stop()
 
 
 async def test_concurrent_lists_convert_each_object_once(api, webhook):
@@ -216,7 +276,7 @@ async def test_cancelled_list_starts_no_more_calls(api, webhook):
     webhook.held["k000"].set()
     await eventually(lambda: webhook.in_flight == 0)
     assert len(webhook.converted) == 32
-    assert len((await api.request("list")).body["items"]) == 100
+    assert len((await api.request("list", query=CACHED)).body["items"]) == 100
     assert len(webhook.converted) == 100
 
 

@@ -44,14 +44,14 @@ class KindMapper:
     def resource(self, key: str) -> Resource | None:
         """Return the API resource through which to modify the object stored at ``key``, or None if none is served.
 
-        For a custom resource, the storage version is preferred. Raises `StatusError` if its CRD cannot be served.
+        For a custom resource, that is its preferred version, as in kube-controller-manager, so the request may need a
+        conversion webhook. Raises `StatusError` if its CRD cannot be served.
         """
         group, plural = key.split("/")[2:4]
         crd = self._crds.get(f"{plural}.{group}")
         if crd is None or not crd.served_versions:
             return next((resource for resource in self._builtin if key.startswith(resource.info.prefix)), None)
-        version = crd.storage_version if crd.storage_version.served else crd.served_versions[0]
-        return self._crds.resource(group, version.name, plural)
+        return self._crds.resource(group, crd.served_versions[0].name, plural)
 
 
 def group_of(key: str) -> str:

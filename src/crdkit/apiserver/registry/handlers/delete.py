@@ -102,6 +102,8 @@ async def _attempt(
     store: Store, resource: Resource, entry: Entry, options: DeleteOptions, request: Request | None
 ) -> Deletion:
     strategy = resource.main.strategy
+    if resource.uses_webhook:
+        await resource.refresh([entry])
     obj = await resource.read(entry)
     strategy.check_delete_preconditions(obj["metadata"], options)
     graceful = _mark_for_grace_period(strategy, obj, options)

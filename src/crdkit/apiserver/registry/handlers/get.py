@@ -19,7 +19,8 @@ async def get(store: Store, endpoint: Endpoint, request: Request) -> Response:
     if flag(request.query, "export"):
         raise bad_request("the export parameter, deprecated since v1.14, is no longer supported")
     metadata.check_path_segment(request.name)
-    if request.query and (version := request.query.first("resourceVersion")):
+    version = request.query and request.query.first("resourceVersion")
+    if version:
         try:
             revision = resource_version.parse(version, store.kube)
         except InvalidResourceVersion as error:
@@ -28,4 +29,6 @@ async def get(store: Store, endpoint: Endpoint, request: Request) -> Response:
     entry = store.cache.get(resource.info.key(request.namespace, request.name))
     if entry is None:
         raise not_found(resource.info.group_resource, request.name)
+    if resource.uses_webhook and not version:
+        await resource.refresh([entry])
     return Response(200, await response_formats.render_entry(endpoint, request, entry))

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
+from collections.abc import Sequence
 from typing import Final
 
 from crdkit.apimachinery.meta.features import Feature
@@ -39,7 +40,7 @@ _SCAN_SIZE: Final = 1_000
 async def list_(store: Store, resource: Resource, request: Request) -> Response:
     """Return one page of the objects that match the request's selectors."""
     options = await parse_options(store, resource, request)
-    if not (request.response_format.kind or options.labels or options.fields):
+    if not (request.response_format.kind or options.labels or options.fields or _calls_webhook(resource, options)):
         return Response(200, await _render_unfiltered(store, resource, request, options))
     entries, meta = await select(store, resource, request, options)
     return Response(200, await response_formats.render_list(resource.main, request, entries, meta))
@@ -70,6 +71,26 @@ async def _render_unfiltered(
         else ListMeta(snapshot.revision)
     )
     return response_formats.wrap_items(resource, meta, await list_cache.items(resource, page.entries))
+
+
+def _calls_webhook(resource: Resource, options: ListOptions) -> bool:
+    """Return whether a list must convert its objects by webhook again, because kube-apiserver may read it from etcd.
+
+    A list that accepts any sufficiently new resourceVersion always comes from the watch cache. For the others, that
+    depends on the versions of Kubernetes and etcd, so a client cannot rely on it.
+    """
+    if not resource.uses_webhook:
+        return False
+    if options.continue_token or not options.resource_version:
+        return True
+    return options.match == EXACT if options.match else _limit(options) > 0
+
+
+async def _refresh(resource: Resource, options: ListOptions, entries: Sequence[Entry]) -> None:
+    """Convert the objects that kube-apiserver reads for a list, whether or not they match its selectors."""
+    if name := options.fields.exact("metadata.name"):
+        entries = [entry for entry in entries if resource.info.split_key(entry.key)[1] == name]
+    await resource.refresh(entries)
 
 
 def _limit(options: ListOptions) -> int:
@@ -120,9 +141,12 @@ async def select(
     selection = Selection(resource, options)
     snapshot = await _Snapshot.resolve(store, prefix, options)
     limit = _limit(options)
+    calls_webhook = _calls_webhook(resource, options)
     entries: list[Entry] = []
     page = await snapshot.page(limit)
     while True:
+        if calls_webhook:
+            await _refresh(resource, options, page.entries)
         matching = await selection.filter(page.entries) if selection else page.entries
         if limit and len(entries) + len(matching) > limit:
             matching = matching[: limit - len(entries)]
@@ -135,7 +159,7 @@ async def select(
         if limit and len(entries) == limit:
             return entries, _continue_meta(snapshot, prefix, last, None if selection else page.remaining)
         await asyncio.sleep(0)
-        page = await snapshot.page(max(limit, _SCAN_SIZE), last)
+        page = await snapshot.page(limit if calls_webhook else max(limit, _SCAN_SIZE), last)
 
 
 def _continue_meta(snapshot: _Snapshot, prefix: str, last: str, remaining: int | None = None) -> ListMeta:

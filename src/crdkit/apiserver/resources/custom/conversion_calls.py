@@ -16,19 +16,20 @@ MAX_CONCURRENT_CALLS: Final = 32
 
 
 class ConversionCalls:
-    """Converts stored custom resources to the requested API version with as few webhook calls as possible.
+    """Converts stored custom resources to the requested API version by webhook.
 
-    ``serialize`` calls the webhook for one object, and its result is kept in ``cache``. Requests that need the same
-    object at the same time share one call, so canceling a request does not cancel the call.
+    ``serialize`` calls the webhook for one object, and its result is kept in ``cache``. The methods use that result
+    unless they are given ``refresh=True``. Requests that need the same object at the same time share one call, so
+    canceling a request does not cancel the call.
     """
 
     def __init__(self, serialize: Callable[[Entry], Awaitable[Encoded]], cache: SerializationCache) -> None:
         self._serialize, self._cache = serialize, cache
         self._in_flight: dict[tuple[str, int], asyncio.Task[Serialization | StatusError]] = {}
 
-    async def convert(self, entry: Entry) -> Serialization:
+    async def convert(self, entry: Entry, *, refresh: bool = False) -> Serialization:
         """Convert one stored object to the served API version and return its JSON. Raises `StatusError` on failure."""
-        if cached := self._cache.get(entry):
+        if not refresh and (cached := self._cache.get(entry)):
             return cached
         if (call := self._in_flight.get((entry.key, entry.revision))) is None:
             call = self._in_flight[entry.key, entry.revision] = asyncio.create_task(self._call(entry))
@@ -37,7 +38,7 @@ class ConversionCalls:
             raise outcome
         return outcome
 
-    async def convert_all(self, entries: Sequence[Entry]) -> dict[str, Serialization]:
+    async def convert_all(self, entries: Sequence[Entry], *, refresh: bool = False) -> dict[str, Serialization]:
         """Convert stored objects to the served API version concurrently, and return their JSON by storage key.
 
         Raises the `StatusError` of the first object that fails.
@@ -50,7 +51,7 @@ class ConversionCalls:
             while pending and not failures:
                 index, entry = pending.popleft()
                 try:
-                    results[entry.key] = await self.convert(entry)
+                    results[entry.key] = await self.convert(entry, refresh=refresh)
                 except StatusError as error:
                     failures[index] = error
 

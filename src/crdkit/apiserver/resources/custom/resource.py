@@ -129,6 +129,10 @@ class CustomResource(Resource):
         return await self._calls.convert_all(pending)
 
     @override
+    async def refresh(self, entries: Sequence[Entry]) -> None:
+        await self._calls.convert_all([entry for entry in entries if self.needs_webhook(entry)], refresh=True)
+
+    @override
     async def serialize(self, entry: Entry) -> Serialization:
         return await (self._calls.convert(entry) if self.needs_webhook(entry) else super().serialize(entry))
 

@@ -1,0 +1,118 @@
+"""Which requests need the conversion webhook, and which are served from the watch cache while it is down."""
+
+from __future__ import annotations
+
+import itertools
+import json
+from collections.abc import Iterator
+from contextlib import closing
+from typing import Any
+
+import pytest
+
+from tests.compat.client import Client, Response
+from tests.differential.servers import Server
+from tests.support.conversion_webhook import conversion_webhook
+from tests.support.crds import CRDS, MERGE, build_crd
+from tests.support.waiting import wait_until
+
+_numbers = itertools.count()
+
+
+class Kilns:
+    """A CRD with a webhook that can be turned off, and two objects that are stored as v1."""
+
+    def __init__(self, client: Client) -> None:
+        self.client = client
+        self.singular = f"kiln{next(_numbers)}"
+        self.crd_path = f"{CRDS}/{self.singular}s.example.com"
+        self.is_down = False
+        self.revision = ""
+
+    def convert(self, obj: Any, api_version: str) -> Any:
+        if self.is_down:
+            raise ConnectionError
+        return obj | {"apiVersion": api_version}
+
+    def install(self, conversion: Any) -> None:
+        crd = build_crd(self.singular, {}, versions=("v1", "v2"))
+        crd["spec"]["conversion"] = conversion
+        assert self.send("POST", CRDS, crd).status == 201
+        wait_until(lambda: self.request("GET", "v1").status == 200)
+        for name in ("a", "b"):
+            body = {"apiVersion": "example.com/v1", "kind": self.singular.title(), "metadata": {"name": name}}
+            self.revision = self.request("POST", "v1", body=body).body["metadata"]["resourceVersion"]
+        self.wait_for_cache("v2")
+
+    def wait_for_cache(self, version: str) -> None:
+        wait_until(lambda: len(self.request("GET", version, "?resourceVersion=0").body.get("items", ())) == 2)
+
+    def path(self, version: str) -> str:
+        return f"/apis/example.com/{version}/namespaces/default/{self.singular}s"
+
+    def request(self, method: str, version: str, suffix: str = "", body: Any = None) -> Response:
+        return self.send(method, self.path(version) + suffix, body)
+
+    def send(self, method: str, path: str, body: Any = None) -> Response:
+        headers = {"Content-Type": MERGE if method == "PATCH" else "application/json"}
+        return self.client.request(method, path, body and json.dumps(body).encode(), headers)
+
+
+@pytest.fixture
+def kilns(server: Server) -> Iterator[Kilns]:
+    with closing(server.connect()) as client:
+        kilns = Kilns(client)
+        with conversion_webhook(kilns.convert) as conversion:
+            kilns.install(conversion)
+            yield kilns
+
+
+def assert_fails_only_while_down(kilns: Kilns, method: str, suffix: str) -> None:
+    kilns.is_down = True
+    response = kilns.request(method, "v2", suffix)
+    assert response.status == 500
+    assert "conversion webhook for example.com/v1" in response.body["message"]
+    assert len(kilns.request("GET", "v1").body["items"]) == 2
+    kilns.is_down = False
+    assert kilns.request(method, "v2", suffix).status == 200
+
+
+@pytest.mark.parametrize(("method", "suffix"), [("GET", "/a"), ("DELETE", "/a"), ("DELETE", "")])
+def test_gets_and_deletes_call_the_webhook(kilns: Kilns, method: str, suffix: str) -> None:
+    assert_fails_only_while_down(kilns, method, suffix)
+
+
+def test_lists_that_may_be_read_from_etcd_call_the_webhook(kilns: Kilns) -> None:
+    """The etcd of ``make tools`` is too old for kube-apiserver to serve these from its watch cache."""
+    for query in ("", "limit=1", "labelSelector=none", "fieldSelector=metadata.name=a"):
+        assert_fails_only_while_down(kilns, "GET", f"?{query}")
+
+
+def test_reads_from_the_watch_cache_succeed_while_the_webhook_is_down(kilns: Kilns) -> None:
+    kilns.is_down = True
+    assert kilns.request("GET", "v2", "/a").status == 500
+    for revision in ("0", kilns.revision):
+        assert kilns.request("GET", "v2", f"/a?resourceVersion={revision}").body["apiVersion"] == "example.com/v2"
+        assert len(kilns.request("GET", "v2", f"?resourceVersion={revision}").body["items"]) == 2
+    assert len(kilns.request("GET", "v2", "?resourceVersion=0&limit=500").body["items"]) == 2
+    assert kilns.request("GET", "v2", "?fieldSelector=metadata.name=none").body["items"] == []
+    assert len(kilns.client.watch(f"{kilns.path('v2')}?watch=true", {}, 2, 30)["events"]) == 2
+
+
+def test_requests_in_the_stored_version_need_no_webhook(kilns: Kilns) -> None:
+    kilns.is_down = True
+    assert kilns.request("GET", "v1", "/a").status == 200
+    assert kilns.request("DELETE", "v1", "/a").status == 200
+    assert len(kilns.request("DELETE", "v1").body["items"]) == 1
+
+
+def test_crd_with_objects_in_an_old_version_stays_until_the_webhook_is_back(kilns: Kilns) -> None:
+    versions = build_crd(kilns.singular, {}, versions=("v1", "v2"), storage="v2")["spec"]["versions"]
+    assert kilns.send("PATCH", kilns.crd_path, {"spec": {"versions": versions}}).status == 200
+    kilns.wait_for_cache("v2")
+    kilns.is_down = True
+    assert kilns.send("DELETE", kilns.crd_path).status == 200
+    wait_until(lambda: "conversion webhook for" in str(kilns.send("GET", kilns.crd_path).body["status"]["conditions"]))
+    assert len(kilns.request("GET", "v1").body["items"]) == 2
+    kilns.is_down = False
+    wait_until(lambda: kilns.send("GET", kilns.crd_path).status == 404)
