@@ -8,7 +8,7 @@ PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check
 # less, so three workers keep both cores busy.
 PYTEST := pytest -n 4 --dist worksteal
 PASSED := build/passed-tests.txt
-EXTRAS := cluster,etcd,upgrade
+EXTRAS := etcd,upgrade
 SHARED ?= ../shared
 TOOLS  ?= $(CURDIR)/.tools
 export PATH := $(TOOLS)/bin:$(PATH)

@@ -18,7 +18,7 @@ runs:
       PYTHON: ${{ steps.python.outputs.python-path }}
     run: |
       "$PYTHON" -m venv "$RUNNER_TEMP/crdkit"
-      "$RUNNER_TEMP/crdkit/bin/pip" install --quiet "${GITHUB_ACTION_PATH}[cluster]"
+      "$RUNNER_TEMP/crdkit/bin/pip" install --quiet "${GITHUB_ACTION_PATH}"
   - name: Validate
     shell: bash
     env:

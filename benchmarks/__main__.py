@@ -9,12 +9,13 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Final
 
-from benchmarks import exploration, gateway, programs, releases, simulation, startup, tools
+from benchmarks import conversion, exploration, gateway, programs, releases, simulation, startup, tools
 from benchmarks.results import Row, Skipped
 
 BENCHMARKS: Final[dict[str, Callable[[float], Iterator[Row]]]] = {
     "startup": startup.measure,
     "gateway": gateway.measure,
+    "conversion": conversion.measure,
     "validate": tools.measure_validate,
     "crds": tools.measure_crd_library,
     "releases": releases.measure,

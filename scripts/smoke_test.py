@@ -42,7 +42,7 @@ def main() -> None:
             "pip",
             "install",
             *options,
-            f"{wheels[0]}[cluster,upgrade]",
+            f"{wheels[0]}[upgrade]",
             "pytest",
             "pytest-timeout",
         )

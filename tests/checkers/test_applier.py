@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 from pathlib import Path
 from typing import Any
 
@@ -9,6 +10,7 @@ import pytest
 
 from crdkit.checkers.applier import Applier
 from crdkit.checkers.dry_run.write import FieldValidation
+from crdkit.checkers.remote.kubeconfig import load_context
 from crdkit.testing import Server
 from tests.checkers.crontabs import crontab, make_crd, schema, version
 from tests.checkers.manifests.repository import config_map, obj
@@ -43,9 +45,8 @@ def test_webhook_configuration_is_applied_last_or_not_at_all(kind: str, apiserve
 def test_ca_bundle_of_a_conversion_webhook_is_kept_unless_it_is_a_placeholder(
     apiserver: Server, *, is_certificate: bool
 ) -> None:
-    from crdkit.checkers.remote.kubeconfig import load_context
-
-    bundle = load_context([Path(apiserver.kubeconfig)]).cluster.certificate_auth_data if is_certificate else "Cg=="
+    authority = load_context([Path(apiserver.kubeconfig)]).cluster.certificate_authority
+    bundle = base64.b64encode(authority).decode() if is_certificate else "Cg=="
     webhook = {"clientConfig": {"url": "https://127.0.0.1:1", "caBundle": bundle}, "conversionReviewVersions": ["v1"]}
     assert Files(apiserver).apply(make_crd(conversion={"strategy": "Webhook", "webhook": webhook})) == []
     stored = apiserver.get("crd", "crontabs.example.com")["spec"]["conversion"]["webhook"]["clientConfig"]

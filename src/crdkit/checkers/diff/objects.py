@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apiserver.conversion.losses import find_losses
+from crdkit.apiserver.conversion.losses import find_losses, find_pruned_fields
 from crdkit.checkers.diff.revisions import Revision, compared_names
 from crdkit.checkers.dry_run.crd import CRD
 from crdkit.checkers.dry_run.result import ValidationResult
@@ -32,6 +32,8 @@ class AffectedObject:
     updatable: bool
     stale_versions: list[str] = field(default_factory=list)
     """The removed versions that its managedFields name, which make server-side apply fail."""
+    unconverted_versions: list[str] = field(default_factory=list)
+    """The other versions that its managedFields name, if their fields differ and the conversion webhook is removed."""
 
     def describe(self) -> Iterator[str]:
         """Yield the effect on the object, and then each of its causes."""
@@ -42,9 +44,11 @@ class AffectedObject:
             yield "loses fields" if self.pruned else "can no longer be changed with server-side apply"
         yield from self.errors
         yield from (f"{path}: pruned" for path in self.pruned)
+        remedy = "run crdkit versions migrate-storage first"
         for version in self.stale_versions:
-            remedy = "run crdkit versions migrate-storage first"
             yield f"metadata.managedFields: names the removed version {version}; {remedy}"
+        for version in self.unconverted_versions:
+            yield f"metadata.managedFields: names {version}, which needs the removed conversion webhook; {remedy}"
 
 
 @dataclass
@@ -115,8 +119,21 @@ def _check(document: Document, old: CRD, new: CRD | None) -> AffectedObject | No
     dropped = [loss.path for loss in find_losses(before[-1].object, after[-1].object) if loss.removed]
     pruned = sorted({*after[0].unknown_fields, *dropped})
     stale = sorted(it for it in entry_versions(document.value) if old.stored.version(it) and not new.stored.version(it))
-    affected = AffectedObject(source, old.kind, name, errors, pruned, updatable, stale)
-    return affected if errors or pruned or stale else None
+    unconverted = _unconverted_versions(document.value, old, new)
+    affected = AffectedObject(source, old.kind, name, errors, pruned, updatable, stale, unconverted)
+    return affected if errors or pruned or stale or unconverted else None
+
+
+def _unconverted_versions(obj: JsonObject, old: CRD, new: CRD) -> list[str]:
+    """Return the versions in an object's managedFields to which only a removed webhook could convert it."""
+    if new.uses_webhook or not old.uses_webhook:
+        return []
+    named, storage = entry_versions(obj), new.stored.storage_version.compiled.structural
+    return [
+        version.name
+        for version in new.stored.versions
+        if version.name in named and any(find_pruned_fields(storage, version.compiled.structural))
+    ]
 
 
 def _write(crd: CRD, obj: JsonObject, existing: JsonObject | None) -> list[ValidationResult]:

@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.checkers import remote
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import Input, NoInput
 
@@ -86,15 +85,11 @@ def fetch_objects(source: str, api_version: str, kind: str, plural: str) -> Iter
 @contextlib.contextmanager
 def connect(source: str, wanted: str) -> Iterator[Client]:
     """Provide a client for ``cluster:[CONTEXT]``, and turn its errors into a `NoInput` about listing ``wanted``."""
-    if hint := remote.missing_requirement():
-        raise NoInput(hint)
-    from lightkube import ConfigError  # noqa: PLC0415 (most runs read only files)
-
-    from crdkit.checkers.remote import client, kubeconfig  # noqa: PLC0415
+    from crdkit.checkers.remote import client, kubeconfig  # noqa: PLC0415 (most runs read only files)
 
     try:
         config = kubeconfig.load_context(kubeconfig.default_paths(), source.removeprefix(CLUSTER))
         with contextlib.closing(client.Client(config)) as cluster:
             yield cluster
-    except (ConfigError, client.ApiError, client.Unreachable) as error:
+    except (kubeconfig.ConfigError, client.ApiError, client.Unreachable) as error:
         raise NoInput(f"cannot list the cluster's {wanted}: {error}") from error

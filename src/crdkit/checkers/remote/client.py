@@ -1,28 +1,26 @@
-"""A JSON client for any Kubernetes API server, using lightkube's connection and credential handling."""
+"""A JSON client for any Kubernetes API server."""
 
 from __future__ import annotations
 
-# ruff: noqa: PLC0415 (lightkube is optional)
-import base64
-import copy
-import ssl
-import tempfile
+import threading
+import time
 from collections.abc import Iterator
 from http import HTTPStatus
-from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from urllib.parse import urlencode
 
 import httpx2
+from socksio import SOCKSError
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.types import JsonObject
-
-if TYPE_CHECKING:
-    from lightkube import SingleConfig
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.checkers.remote import connection, credentials
+from crdkit.checkers.remote.credentials import Credentials
+from crdkit.checkers.remote.kubeconfig import Context
 
 PAGE_SIZE: Final = 500
-_TIMEOUT_SECONDS: Final = 60.0
+_THROTTLED_RETRIES: Final = 10
+_MAX_RETRY_SECONDS: Final = 30
 
 
 class ApiError(Exception):
@@ -37,48 +35,33 @@ class Unreachable(Exception):
     """The server did not send a response."""
 
 
-def _http_client(config: SingleConfig) -> httpx2.Client:
-    """Return an HTTP client with the server address, certificates and credentials of a kubeconfig context."""
-    cluster, user = copy.copy(config.cluster), copy.copy(config.user)
-    from lightkube.config import client_adapter
-
-    params = client_adapter.ConnectionParams(timeout=httpx2.Timeout(_TIMEOUT_SECONDS))
-    # lightkube would put embedded certificates in temporary files that it keeps open, which Windows cannot read.
-    with tempfile.TemporaryDirectory() as directory:
-        for entry, field in ((cluster, "certificate_auth"), (user, "client_cert"), (user, "client_key")):
-            if data := getattr(entry, f"{field}_data", None):
-                path = Path(directory, field)
-                path.write_bytes(base64.b64decode(data))
-                setattr(entry, field, str(path))
-                setattr(entry, f"{field}_data", None)
-        arguments = params.httpx_params(config._replace(cluster=cluster, user=user))
-    # From Python 3.13 the default is to reject certificates that kubectl accepts, such as those without key IDs.
-    arguments["verify"].verify_flags &= ~ssl.VERIFY_X509_STRICT
-    return httpx2.Client(**arguments)
-
-
 class Client:
-    """A thread-safe client for one cluster. Raises lightkube's `ConfigError` if the credentials are unusable."""
+    """A thread-safe client for one cluster. It obtains credentials on first use, and again when they expire."""
 
-    def __init__(self, config: SingleConfig) -> None:
-        self._config = config
-        try:
-            self._http = _http_client(config)
-        except (OSError, TypeError, ValueError, httpx2.InvalidURL) as error:
-            from lightkube import ConfigError
-
-            raise ConfigError(f"cannot use context {config.context_name!r}: {error}") from error
+    def __init__(self, context: Context) -> None:
+        self._context = context
+        self._lock = threading.Lock()
+        self._credentials: Credentials | None = None
+        self._http: dict[bytes, httpx2.Client] = {}
+        """An HTTP client for each client certificate, since requests may still use one that has been replaced."""
 
     def close(self) -> None:
         """Close all connections."""
-        self._http.close()
+        for http in self._http.values():
+            http.close()
 
-    def call(
-        self, method: str, path: str, body: JsonObject | None = None, *, content_type: str = "application/json"
-    ) -> JsonObject:
-        """Send a request and return the decoded response. Raises `ApiError`, `Unreachable` or `ConfigError`."""
-        headers = {"Accept": "application/json", "Content-Type": content_type, "User-Agent": "crdkit"}
-        response = self._send(self._http.build_request(method, path, json=body, headers=headers))
+    def call(self, method: str, path: str, body: Json = None, *, content_type: str = "application/json") -> JsonObject:
+        """Send a request and return the decoded response. Raises `ApiError`, `Unreachable` or `ConfigError`.
+
+        A request that the server throttles is repeated after the delay in its Retry-After header.
+        """
+        response = self._send(method, path, body, content_type)
+        for _ in range(_THROTTLED_RETRIES):
+            delay = response.headers.get("Retry-After", "")
+            if response.status_code != HTTPStatus.TOO_MANY_REQUESTS or not delay.isdecimal():
+                break
+            time.sleep(min(int(delay), _MAX_RETRY_SECONDS))
+            response = self._send(method, path, body, content_type)
         try:
             decoded = json.decode(response.content)
         except json.JsonError:
@@ -107,17 +90,28 @@ class Client:
             if not token:
                 return
 
-    def _send(self, request: httpx2.Request) -> httpx2.Response:
-        try:
-            return self._http.send(request)
-        except httpx2.RequestError as error:
-            raise Unreachable(f"cannot reach {self._config.cluster.server}: {error}") from error
-        # lightkube runs credential plugins during the request and does not wrap their errors.
-        except OSError as error:
-            from lightkube import ConfigError
+    def _send(self, method: str, path: str, body: Json, content_type: str) -> httpx2.Response:
+        """Send a request, and send it once more with new credentials if the server does not accept the present ones."""
+        rejected = None
+        while True:
+            current, http = self._authenticate(rejected)
+            headers = {"Accept": "application/json", "Content-Type": content_type, "User-Agent": "crdkit"}
+            if current.authorization:
+                headers["Authorization"] = current.authorization
+            try:
+                response = http.request(method, path, json=body, headers=headers)
+            except (httpx2.RequestError, SOCKSError, OSError, UnicodeError) as error:
+                raise Unreachable(f"cannot reach {self._context.cluster.server}: {error}") from error
+            if response.status_code != HTTPStatus.UNAUTHORIZED or rejected:
+                return response
+            rejected = current
 
-            raise ConfigError(f"cannot get credentials: {error}") from error
-        except (KeyError, TypeError, ValueError) as error:
-            from lightkube import ConfigError
-
-            raise ConfigError("cannot get credentials: the plugin did not return a bearer token") from error
+    def _authenticate(self, rejected: Credentials | None) -> tuple[Credentials, httpx2.Client]:
+        """Return unexpired credentials other than ``rejected``, and the HTTP client that has their certificate."""
+        with self._lock:
+            if self._credentials is None or self._credentials is rejected or self._credentials.is_expired:
+                self._credentials = credentials.obtain(self._context)
+            certificate = self._credentials.certificate
+            if certificate not in self._http:
+                self._http[certificate] = connection.http_client(self._context, certificate)
+            return self._credentials, self._http[certificate]

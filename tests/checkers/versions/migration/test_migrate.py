@@ -1,12 +1,7 @@
-"""`crdkit versions migrate-storage` against a running server, and the kubeconfigs it accepts."""
+"""`crdkit versions migrate-storage` against a running server."""
 
 from __future__ import annotations
 
-import base64
-import json
-import ssl
-import sys
-import tempfile
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -14,14 +9,12 @@ from typing import Any
 
 import pytest
 from click.testing import CliRunner
-from lightkube import ConfigError
 
-from crdkit.apiserver.directories import CERTIFICATE_FILE
-from crdkit.apiserver.http import certificates
 from crdkit.checkers.remote import client
-from crdkit.checkers.remote.kubeconfig import default_paths, load_context
+from crdkit.checkers.remote.kubeconfig import load_context
 from crdkit.cli.main import main
 from crdkit.testing.server import Server
+from tests.support.kubeconfigs import write_kubeconfig
 
 Json = Any
 NAME = "kilns.example.com"
@@ -99,10 +92,10 @@ def test_failed_write_keeps_stored_versions(server, api):
         "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": {"url": "https://127.0.0.1:1/c"}},
     }
     server.apply(crd("v1", conversion=conversion))
-    code, out, err = run(server, NAME)
+    code, out, err = run(server, NAME, "--force")
     assert (code, out) == (1, f"{NAME}: 0 objects written\n")
-    assert err.startswith(f"{NAME}: default/k0: conversion webhook for example.com/v1beta1, Kind=Kiln failed: Post ")
-    assert run(server, "--dry-run") == (1, f"{NAME}: 1 object, stored as v1beta1, v1, to be stored as v1\n", "")
+    assert f"{NAME}: default/k0: conversion webhook for example.com/v1beta1, Kind=Kiln failed: Post " in err
+    assert run(server, "--dry-run")[:2] == (1, f"{NAME}: 1 object, stored as v1beta1, v1, to be stored as v1\n")
 
 
 def test_keeps_fields_only_in_the_storage_version(server, api):
@@ -139,7 +132,11 @@ def test_loses_fields_only_when_forced(server, api):
     server.apply(renaming_crd("v1"))
     loss = f"{NAME}: color would be lost: it is in v1beta1 but not in v1\n"
     assert run(server, "--dry-run")[::2] == (1, loss)
-    assert run(server) == (1, "", f"{loss}crdkit: nothing was written; use --force to migrate and lose these fields\n")
+    assert run(server) == (
+        1,
+        "",
+        f"{loss}crdkit: nothing was written; use --force to migrate and accept these losses\n",
+    )
     server.apply(renaming_crd("v1beta1"))
     assert api.call("GET", f"{kilns}/a")["color"] == "blue"
     server.apply(renaming_crd("v1"))
@@ -187,169 +184,7 @@ def test_usage_errors(server, arguments, message):
 
 
 def test_unreachable_server(tmp_path):
-    path = kubeconfig(tmp_path, {"server": "https://127.0.0.1:1"})
+    path = write_kubeconfig(tmp_path, {"server": "https://127.0.0.1:1"})
     result = CliRunner().invoke(main, ["versions", "migrate-storage", "--kubeconfig", str(path)])
     assert result.exit_code == 2
     assert result.stderr.startswith("crdkit: cannot reach https://127.0.0.1:1: ")
-
-
-def test_untrusted_server(tmp_path, server):
-    path = kubeconfig(tmp_path, {"server": server.url})
-    result = CliRunner().invoke(main, ["versions", "migrate-storage", "--kubeconfig", str(path)])
-    assert result.exit_code == 2
-    assert "certificate verify failed" in result.stderr
-    path = kubeconfig(tmp_path, {"server": server.url.replace("https:", "http:")})
-    result = CliRunner().invoke(main, ["versions", "migrate-storage", "--kubeconfig", str(path)])
-    assert result.stderr.startswith(f"crdkit: cannot reach http{server.url[5:]}: ")
-
-
-def kubeconfig(directory: Path, cluster: Json, user: Json = None) -> Path:
-    config = {
-        "clusters": [{"name": "c", "cluster": cluster}],
-        "users": [{"name": "u", "user": user or {}}],
-        "contexts": [{"name": "x", "context": {"cluster": "c", "user": "u"}}],
-        "current-context": "x",
-    }
-    path = directory / "config"
-    path.write_text(json.dumps(config))
-    return path
-
-
-@pytest.fixture
-def cluster(server: Server) -> Json:
-    ca_bundle = load_context([Path(server.kubeconfig)]).cluster.certificate_auth_data
-    return {"server": server.url, "certificate-authority-data": ca_bundle}
-
-
-def exec_user(directory: Path, script: str, version: str = "v1", **settings: Json) -> Json:
-    plugin = directory / "plugin"
-    plugin.write_text(f"#!{sys.executable}\nimport json, os, sys\n{script}")
-    plugin.chmod(0o700)
-    return {"exec": {"apiVersion": f"client.authentication.k8s.io/{version}", "command": "./plugin", **settings}}
-
-
-def test_embedded_certificates_are_not_read_from_open_files(tmp_path, server, cluster, monkeypatch):
-    monkeypatch.delattr(tempfile, "NamedTemporaryFile")  # Windows cannot open these a second time
-    certificates.generate(tmp_path / "tls", ["ann"])
-    pem = base64.b64encode((tmp_path / "tls" / CERTIFICATE_FILE).read_bytes()).decode()
-    user = {"token": server.token, "client-certificate-data": pem, "client-key-data": pem}
-    assert run(server, "--kubeconfig", str(kubeconfig(tmp_path, cluster, user))) == (0, "nothing to migrate\n", "")
-
-
-def test_certificates_are_verified_without_the_strict_checks_of_python_3_13(server, monkeypatch):
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # trusts no CA
-    context.verify_flags |= ssl.VERIFY_X509_STRICT
-    monkeypatch.setattr(ssl, "create_default_context", lambda **_: context)
-    assert "certificate verify failed" in run(server)[2]
-    assert not context.verify_flags & ssl.VERIFY_X509_STRICT
-
-
-def test_token_file_is_relative_to_the_kubeconfig(tmp_path, server, cluster):
-    (tmp_path / "token").write_text(f"{server.token}\n")
-    path = kubeconfig(tmp_path, cluster, {"tokenFile": "token"})
-    assert run(server, "--kubeconfig", str(path)) == (0, "nothing to migrate\n", "")
-
-
-@pytest.mark.parametrize("version", ["v1", "v1beta1"])
-def test_exec_credential_plugin(tmp_path, server, cluster, version):
-    script = """
-info = os.environ["KUBERNETES_EXEC_INFO"]
-open(sys.argv[1], "a").write(info)
-print(json.dumps(json.loads(info) | {"status": {"token": os.environ["TOKEN"]}}))
-"""
-    log, env = tmp_path / "log", [{"name": "TOKEN", "value": server.token}]
-    user = exec_user(tmp_path, script, version, args=[str(log)], env=env, provideClusterInfo=True)
-    server.apply(crd("v1"))
-    code, _, stderr = run(server, "--kubeconfig", str(kubeconfig(tmp_path, cluster, user)), NAME)
-    assert (code, stderr) == (0, "")
-    assert json.loads(log.read_text()) == {  # one run serves all requests
-        "kind": "ExecCredential",
-        "apiVersion": f"client.authentication.k8s.io/{version}",
-        "spec": {"interactive": False, "cluster": cluster},
-    }
-
-
-@pytest.mark.parametrize(
-    ("script", "settings", "message"),
-    [
-        ("sys.exit('please log in')", {}, "please log in"),
-        ("print('hello')", {}, "the plugin did not return a bearer token"),
-        ("print('{}')", {}, "the plugin did not return a bearer token"),
-        ("", {"command": "no-such-plugin"}, "no-such-plugin"),
-    ],
-)
-def test_failing_exec_credential_plugin(tmp_path, script, settings, message):
-    path = kubeconfig(tmp_path, {"server": "http://127.0.0.1:1"}, exec_user(tmp_path, script, **settings))
-    result = CliRunner().invoke(main, ["versions", "migrate-storage", "--kubeconfig", str(path)])
-    assert result.exit_code == 2
-    assert message in result.stderr
-
-
-@pytest.mark.parametrize(
-    ("cluster", "user", "message"),
-    [
-        ({}, {}, "the cluster of context 'x' has no server URL"),
-        ("a", {}, "is malformed"),
-        ({"server": "https://a"}, {"token": 1}, "is malformed"),
-        ({"server": "https://a"}, {"as": "bob"}, "user 'u' has unsupported settings: as"),
-        ({"server": "https://a", "certificate-authority": "missing"}, {}, "cannot use context 'x'"),
-    ],
-)
-def test_unusable_kubeconfig(tmp_path, cluster, user, message):
-    with pytest.raises(ConfigError, match=message):
-        client.Client(load_context([kubeconfig(tmp_path, cluster, user)]))
-
-
-def test_default_paths(monkeypatch, tmp_path):
-    first, second = tmp_path / "a", tmp_path / "b"
-    monkeypatch.setenv("KUBECONFIG", f"{first}::{second}")
-    assert default_paths() == [first]
-    second.touch()
-    assert default_paths() == [second]
-    first.touch()
-    assert default_paths() == [first, second]
-    monkeypatch.delenv("KUBECONFIG")
-    monkeypatch.setenv("HOME", str(tmp_path))
-    assert default_paths() == [tmp_path / ".kube" / "config"]
-
-
-def test_first_kubeconfig_wins_when_merging(tmp_path):
-    def write_config(directory: str, config: Json) -> Path:
-        path = tmp_path / directory / "config"
-        path.parent.mkdir()
-        path.write_text(json.dumps(config))
-        return path
-
-    paths = [
-        write_config(
-            "a",
-            {
-                "contexts": None,
-                "clusters": [{"name": "c", "cluster": {"server": "http://first"}}],
-                "current-context": "",
-            },
-        ),
-        write_config(
-            "b", {"contexts": [{"name": "x", "context": {"cluster": "c", "user": "u"}}], "current-context": "x"}
-        ),
-        write_config(
-            "c",
-            {
-                "clusters": [
-                    {"name": "c", "cluster": {"server": "http://second"}},
-                    {"name": "d", "cluster": {"server": "http://other"}},
-                ],
-                "contexts": [{"name": "x", "context": {"cluster": "d"}}, {"name": "y", "context": {"cluster": "d"}}],
-                "users": [{"name": "u", "user": {"tokenFile": "token"}}],
-                "current-context": "y",
-            },
-        ),
-    ]
-    config = load_context(paths)
-    assert (config.cluster.server, config.user.token_file) == ("http://first", str(tmp_path / "c" / "token"))
-    assert load_context(paths, "y").cluster.server == "http://other"
-    assert load_context(paths[::-1]).cluster.server == "http://other"
-    with pytest.raises(ConfigError, match="the kubeconfig has no context named 'z'"):
-        load_context(paths, "z")
-    with pytest.raises(ConfigError, match="the kubeconfig has no current context"):
-        load_context(paths[:1])

@@ -15,7 +15,7 @@ from click.testing import CliRunner
 from crdkit.apimachinery.gocompat import json
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.remote.kubeconfig import load_context
-from crdkit.checkers.versions.migration.managed_fields import convert_entries
+from crdkit.checkers.versions.migration.managed_fields import present_fields
 from crdkit.cli.main import main
 from crdkit.testing.server import Server
 from tests.support.requirements import Requirement
@@ -125,16 +125,7 @@ def test_migration_repairs_an_early_removal(api, name):
     assert apply(api, "v2", a=2)["spec"] == {"a": 2, "c": 1, "d": 1}
 
 
-def test_moved_fields_lose_their_manager_only_if_allowed():
+def test_present_fields_are_those_at_the_same_path():
     kept = {"f:ports": {'k:{"port":80}': {".": {}, "f:port": {}}}, "f:tags": {'v:"a"': {}}}
     fields = kept | {"f:moved": {}, "f:tags": {'v:"a"': {}, 'v:"b"': {}}, "f:nested": {"f:moved": {}}}
-    entry = {"manager": "m", "operation": "Apply", "apiVersion": "g/v1", "fieldsV1": fields}
-    obj = {
-        "apiVersion": "g/v2",
-        "metadata": {"managedFields": [entry]},
-        "ports": [{"port": 80}],
-        "tags": ["a"],
-        "nested": {},
-    }
-    assert convert_entries(obj, ["v1"], only_if_complete=["v1"]) == [entry]
-    assert convert_entries(obj, ["v1"], only_if_complete=[]) == [entry | {"apiVersion": "g/v2", "fieldsV1": kept}]
+    assert present_fields(fields, {"ports": [{"port": 80}], "tags": ["a"], "nested": {}}) == kept

@@ -1,4 +1,4 @@
-"""Moves managedFields entries to another API version.
+"""Reads and rewrites the managedFields entries that name another API version.
 
 Each entry names the version in which its fields were written. Once that version is removed from the CRD, server-side
 apply fails for the object (https://github.com/kubernetes/kubernetes/issues/111937).
@@ -6,54 +6,61 @@ apply fails for the object (https://github.com/kubernetes/kubernetes/issues/1119
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Mapping
 
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apiserver.managedfields import entries
+from crdkit.apiserver.managedfields.entries import ManagedFields, ManagerId, VersionedSet
+from crdkit.apiserver.managedfields.fieldpath import sets
+from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet
 
 
 def entry_versions(obj: JsonObject) -> set[str]:
     """Return the versions, such as ``v1``, that an object's managedFields name."""
-    entries = obj["metadata"].get("managedFields")
-    return {_version(entry) for entry in entries if isinstance(entry, dict)} if isinstance(entries, list) else set()
+    listed = obj["metadata"].get("managedFields")
+    if not isinstance(listed, list):
+        return set()
+    return {version_name(str(entry.get("apiVersion"))) for entry in listed if isinstance(entry, dict)}
 
 
-def convert_entries(
-    obj: JsonObject, versions: Collection[str], *, only_if_complete: Collection[str]
-) -> list[JsonObject]:
-    """Return an object's managedFields with the entries of ``versions`` moved to the object's own apiVersion.
+def version_name(api_version: str) -> str:
+    """Return ``v1`` for ``example.com/v1``."""
+    return api_version.rpartition("/")[2]
 
-    A field manager keeps the fields that the object has at the same path, and loses those that a conversion moved.
-    An entry of a version in ``only_if_complete`` stays as it is if it would lose any.
-    """
-    converted: dict[tuple[Json, ...], JsonObject] = {}
-    for original in obj["metadata"].get("managedFields") or ():
-        entry, owned = original, original.get("fieldsV1") or {}
-        if _version(entry) in versions:
-            kept = _present(owned, obj)
-            if kept == owned or _version(entry) not in only_if_complete:
-                entry = entry | {"apiVersion": obj["apiVersion"], "fieldsV1": kept}
+
+def read_entries(obj: JsonObject) -> ManagedFields:
+    """Return the managedFields of an object from a server, by field manager."""
+    return entries.read(obj["metadata"].get("managedFields") or ())
+
+
+def replace_entries(obj: JsonObject, converted: Mapping[ManagerId, FieldSet]) -> list[JsonObject]:
+    """Return an object's managedFields, in which the ``converted`` managers own those fields of its apiVersion."""
+    result: ManagedFields = {}
+    for manager, entry in read_entries(obj).items():
+        key, owned = manager, entry
+        if manager in converted:
+            owned = VersionedSet(converted[manager], obj["apiVersion"], entry.time)
+            if manager.operation == entries.UPDATE:
+                key = manager._replace(api_version=obj["apiVersion"])
         # A manager has one Update entry per version, and the server would keep only the last of two.
-        key = tuple(entry.get(name) for name in ("manager", "operation", "subresource", "apiVersion"))
-        if earlier := converted.get(key):
-            entry = entry | {"fieldsV1": _union(earlier.get("fieldsV1") or {}, entry.get("fieldsV1") or {})}
-        converted[key] = entry
-    return list(converted.values())
+        if other := result.get(key):
+            owned = VersionedSet(sets.union(other.fields, owned.fields), owned.api_version, max(other.time, owned.time))
+        result[key] = owned
+    return entries.encode(result)
 
 
-def _version(entry: JsonObject) -> str:
-    return str(entry.get("apiVersion")).rpartition("/")[2]
-
-
-def _present(fields: JsonObject, value: Json) -> JsonObject:
+def present_fields(fields: FieldSet, value: Json) -> FieldSet:
     """Return the part of a FieldsV1 set that exists in ``value``."""
-    kept: JsonObject = {}
+    kept: FieldSet = {}
     for key, children in fields.items():
-        if key == ".":
-            kept[key] = {}
-        elif (child := _select(value, key)) is not ABSENT and ((below := _present(children, child)) or not children):
-            kept[key] = below
+        if key == sets.SELF:
+            kept[key] = sets.LEAF
+        elif (child := _select(value, key)) is not ABSENT:
+            below = present_fields(children, child)
+            if below or not children:
+                kept[key] = below
     return kept
 
 
@@ -68,12 +75,3 @@ def _select(value: Json, key: str) -> Json:
         if wanted == (index if kind == "i" else identity):
             return item
     return ABSENT
-
-
-def _union(left: JsonObject, right: JsonObject) -> JsonObject:
-    both = {
-        key: _union(left[key] or {".": {}}, right[key] or {".": {}})
-        for key in left
-        if left[key] != right.get(key, left[key])
-    }
-    return left | right | both

@@ -1,19 +1,18 @@
 """Migrate the custom resources of a CRD to its storage version, on any Kubernetes API server.
 
-A server stores every write in the current storage version, even an empty patch. The write also moves
-managedFields off the old versions. See
+A server stores every write in the current storage version, even an empty patch. The write also converts the
+object's managedFields to that version. See
 https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/.
 """
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Callable, Sequence
+import contextlib
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import field
-from functools import partial
 from http import HTTPStatus
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeVar
 
 from crdkit.apiextensions.crd import conditions, versions
 from crdkit.apiextensions.crd.schemas import version_schema
@@ -21,9 +20,13 @@ from crdkit.apiextensions.schema import structural
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.conversion.losses import find_pruned_fields
-from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
+from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, MERGE_PATCH
 from crdkit.checkers.remote.client import ApiError, Client
-from crdkit.checkers.versions.migration.managed_fields import convert_entries, entry_versions
+from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter, uses_webhook
+from crdkit.checkers.versions.migration.managed_fields import entry_versions
+from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, apply_configuration
+
+T = TypeVar("T")
 
 _CRDS: Final = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 _THREADS: Final = 8
@@ -43,8 +46,6 @@ class MigrationResult:
     failures: list[str] = field(default_factory=list)
     converted: int = 0
     """Objects whose managedFields no longer name an old version."""
-    remaining: Counter[str] = field(default_factory=Counter)
-    """The number of objects whose managedFields still name each served version, because its fields differ."""
 
 
 class ObjectReference(NamedTuple):
@@ -101,7 +102,7 @@ def predict_losses(crd: JsonObject) -> list[str]:
     fields from its responses. A CRD with a conversion webhook gets no warnings, since the webhook may move fields.
     """
     spec = crd["spec"]
-    if spec.get("preserveUnknownFields") or _uses_webhook(crd):
+    if spec.get("preserveUnknownFields") or uses_webhook(crd):
         return []
     schemas = {version["name"]: structural.build(version_schema(version) or {}) for version in spec["versions"]}
     targets = dict.fromkeys(filter(None, (storage_version(crd), _write_version(crd))))
@@ -136,46 +137,115 @@ def scan(client: Client, crd: JsonObject, advance: Callable[[], None]) -> list[O
     return []
 
 
-def migrate(
-    client: Client, crd: JsonObject, objects: Sequence[ObjectReference], advance: Callable[[], None]
-) -> MigrationResult:
-    """Save a CRD's objects again in its storage version, then drop the other versions from ``storedVersions``.
+class Migration:
+    """The migration of one CRD's objects. The methods call ``advance`` after each object, to show progress."""
 
-    That list is left unchanged if an object could not be written or the CRD was modified in the meantime.
-    ``advance`` is called after each object, to show progress.
-    """
-    version = _write_version(crd)
-    if version is None:
-        return MigrationResult(failures=["no version is served"])
-    rewrite = partial(_rewrite, client, crd, version)
-    result = MigrationResult()
-    with ThreadPoolExecutor(_THREADS) as threads:
-        for reference, outcome in zip(objects, threads.map(rewrite, objects), strict=True):
-            if isinstance(outcome, ObjectReference):
-                result.written += 1
-                result.converted += bool(reference.other_versions and not outcome.other_versions)
-                if has_stale_entries(crd, [outcome]):
-                    result.failures.append(f"{reference}: its managedFields still name a version that is not served")
-                else:
-                    result.remaining.update(outcome.other_versions)
-            elif outcome.code == HTTPStatus.NOT_FOUND or (
-                outcome.code == HTTPStatus.CONFLICT and not reference.other_versions
-            ):
-                result.skipped += 1
-            else:
-                result.failures.append(f"{reference}: {outcome}")
-            advance()
-    result.failures = result.failures or _trim_stored_versions(client, crd)
-    return result
+    def __init__(self, client: Client, crd: JsonObject) -> None:
+        self._client = client
+        self.crd = crd
+        self._version = _write_version(crd) or storage_version(crd)
+        self._converter = EntryConverter(client, crd, self._version, kept=(self._version, storage_version(crd)))
+
+    def check_ownership(self, objects: Sequence[ObjectReference], advance: Callable[[], None]) -> dict[str, list[str]]:
+        """Return the reasons why field managers could lose fields, each with the objects that it applies to."""
+        affected: dict[str, list[str]] = {}
+        with _in_parallel(self._check_object, objects) as results:
+            for reference, problems in results:
+                for problem in problems:
+                    affected.setdefault(problem, []).append(str(reference))
+                advance()
+        return affected
+
+    def run(self, objects: Sequence[ObjectReference], advance: Callable[[], None], *, force: bool) -> MigrationResult:
+        """Save the objects again in the storage version, then drop the other versions from ``storedVersions``.
+
+        That list is left unchanged if an object could not be written or the CRD was modified in the meantime. An
+        object whose field managers could lose fields is written only with ``force``.
+        """
+        if not _served_versions(self.crd):
+            return MigrationResult(failures=["no version is served"])
+        result = MigrationResult()
+        with _in_parallel(lambda reference: self._migrate_object(reference, force=force), objects) as results:
+            for reference, outcome in results:
+                result.written += outcome.written
+                result.skipped += outcome.skipped
+                result.converted += outcome.converted
+                result.failures += [f"{reference}: {failure}" for failure in outcome.failures]
+                advance()
+        result.failures = result.failures or _trim_stored_versions(self._client, self.crd)
+        return result
+
+    def _path(self, reference: ObjectReference) -> str:
+        return f"{_collection_path(self.crd, self._version, reference.namespace)}/{reference.name}"
+
+    def _check_object(self, reference: ObjectReference) -> Sequence[str]:
+        if not reference.other_versions:
+            return ()
+        path = self._path(reference)
+        try:
+            return self._converter.convert(path, self._client.call("GET", path)).problems
+        except ApiError as error:
+            return () if error.code == HTTPStatus.NOT_FOUND else [f"{UNDETERMINED}: {error}"]
+
+    def _migrate_object(self, reference: ObjectReference, *, force: bool) -> MigrationResult:
+        attempts = _ATTEMPTS
+        while True:
+            attempts -= 1
+            try:
+                return self._rewrite(reference, force=force)
+            except ApiError as error:
+                if error.code == HTTPStatus.NOT_FOUND:
+                    return MigrationResult(skipped=1)
+                if error.code != HTTPStatus.CONFLICT or not attempts:
+                    return MigrationResult(failures=[str(error)])
+
+    def _rewrite(self, reference: ObjectReference, *, force: bool) -> MigrationResult:
+        """Save one object with converted managedFields, unless another client writes it first. Raises `ApiError`."""
+        path = self._path(reference)
+        obj = self._client.call("GET", path)
+        current = _reference(self.crd, obj)
+        if current.resource_version != reference.resource_version and not current.other_versions:
+            return MigrationResult(skipped=1)
+        conversion = self._converter.convert(path, obj)
+        if (force or not conversion.problems) and self._needs_apply(conversion.obj):
+            configuration = apply_configuration(conversion.obj, {})
+            url = f"{path}?fieldManager={FIELD_MANAGER}"
+            obj = self._client.call("PATCH", url, configuration, content_type=APPLY_PATCH)
+            conversion = self._converter.convert(path, obj)
+        if conversion.problems and not force:
+            return MigrationResult(failures=list(conversion.problems))
+        metadata = {"resourceVersion": conversion.obj["metadata"]["resourceVersion"]}
+        if current.other_versions:
+            metadata["managedFields"] = conversion.entries
+        written = self._client.call("PATCH", path, {"metadata": metadata}, content_type=MERGE_PATCH)
+        if _reference(self.crd, written).other_versions:
+            return MigrationResult(written=1, failures=["its managedFields still name another version"])
+        return MigrationResult(written=1, converted=1 if current.other_versions else 0)
+
+    def _needs_apply(self, obj: JsonObject) -> bool:
+        """Return whether an empty server-side apply must store the object before it is patched.
+
+        A patch would become the manager of the defaults that it adds, and of the atomic values that contain them.
+        """
+        can_apply = bool(entry_versions(obj)) and not self._converter.names_removed_version(obj)
+        return can_apply and self._converter.lacks_defaults(obj)
+
+
+@contextlib.contextmanager
+def _in_parallel(
+    function: Callable[[ObjectReference], T], objects: Sequence[ObjectReference]
+) -> Iterator[Iterator[tuple[ObjectReference, T]]]:
+    """Provide each object with the result of ``function``. After an error or an interrupt, no further call starts."""
+    threads = ThreadPoolExecutor(_THREADS)
+    try:
+        yield zip(objects, threads.map(function, objects), strict=True)
+    finally:
+        threads.shutdown(cancel_futures=True)
 
 
 def _reference(crd: JsonObject, obj: JsonObject) -> ObjectReference:
     meta, others = obj["metadata"], frozenset(entry_versions(obj) - {storage_version(crd), _write_version(crd)})
     return ObjectReference(meta.get("namespace", ""), meta["name"], meta["resourceVersion"], others)
-
-
-def _uses_webhook(crd: JsonObject) -> bool:
-    return bool((crd["spec"].get("conversion") or {}).get("strategy") == "Webhook")
 
 
 def _stored_versions(crd: JsonObject) -> list[str]:
@@ -198,30 +268,6 @@ def _write_version(crd: JsonObject) -> str | None:
 def _collection_path(crd: JsonObject, version: str, namespace: str = "") -> str:
     scope = f"/namespaces/{namespace}" if namespace else ""
     return f"/apis/{crd['spec']['group']}/{version}{scope}/{crd['status']['acceptedNames']['plural']}"
-
-
-def _rewrite(client: Client, crd: JsonObject, version: str, reference: ObjectReference) -> ObjectReference | ApiError:
-    """Make the server save an object again, in the storage version. Return the saved object or the error."""
-    path = f"{_collection_path(crd, version, reference.namespace)}/{reference.name}"
-    attempts = _ATTEMPTS if reference.other_versions else 1  # Another client's write does not convert managedFields.
-    while True:
-        attempts -= 1
-        try:
-            metadata: JsonObject = {"resourceVersion": reference.resource_version}
-            if reference.other_versions:
-                metadata = _converted_metadata(crd, client.call("GET", path))
-            return _reference(crd, client.call("PATCH", path, {"metadata": metadata}, content_type=MERGE_PATCH))
-        except ApiError as error:
-            if error.code != HTTPStatus.CONFLICT or not attempts:
-                return error
-
-
-def _converted_metadata(crd: JsonObject, obj: JsonObject) -> JsonObject:
-    """Return the metadata patch that moves an object's managedFields to the version in which it was read."""
-    # Clients may still use a served version, so their managers must not lose the fields that a webhook moves.
-    in_use = _served_versions(crd) if _uses_webhook(crd) else ()
-    entries = convert_entries(obj, _reference(crd, obj).other_versions, only_if_complete=in_use)
-    return {"resourceVersion": obj["metadata"]["resourceVersion"], "managedFields": entries}
 
 
 def _trim_stored_versions(client: Client, crd: JsonObject) -> list[str]:

@@ -8,11 +8,12 @@ from pathlib import Path
 
 import click
 
-from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.remote import missing_requirement
 from crdkit.checkers.remote.client import ApiError, Client, Unreachable
+from crdkit.checkers.remote.kubeconfig import ConfigError, default_paths, load_context
 from crdkit.checkers.report.formats import counted
 from crdkit.checkers.versions.migration import migrator
+from crdkit.checkers.versions.migration.entry_conversion import uses_webhook
+from crdkit.checkers.versions.migration.migrator import Migration
 from crdkit.cli import options, reporting
 
 
@@ -25,61 +26,71 @@ from crdkit.cli import options, reporting
 )
 @click.option("--context", metavar="NAME", help="The kubeconfig context to use.")
 @click.option("--dry-run", is_flag=True, help="Only report which CRDs have objects to migrate, and what would be lost.")
-@click.option("--force", is_flag=True, help="Migrate even if fields would be lost.")
+@click.option("--force", is_flag=True, help="Migrate even if fields or their managers would be lost.")
 def migrate_storage(
     *, names: tuple[str, ...], kubeconfig: Path | None, context: str | None, dry_run: bool, force: bool
 ) -> None:
     """Rewrite custom resources so that all are stored in their CRD's storage version.
 
-    This works with any Kubernetes cluster. It also converts the entries in managedFields that name an unserved or
-    removed version, because they break server-side apply once that version is removed.
+    This works with any Kubernetes cluster. It also converts the entries in managedFields that name another version,
+    because they break server-side apply once that version is removed. Each field manager keeps its fields, including
+    those that a conversion webhook moves.
 
     Name each CRD in full, such as crontabs.stable.example.com. Without names, the command lists the objects of all
-    CRDs, and migrates each CRD that has such entries or an old version in status.storedVersions.
+    CRDs, and migrates each CRD that has an old version in status.storedVersions, or entries for an unserved version.
 
-    If objects could lose fields that the storage version lacks, nothing is written unless you pass --force. CRDs
-    with a conversion webhook are not checked for this.
+    Nothing is written without --force if a field's manager cannot be determined, or if a CRD without a conversion
+    webhook has fields that its storage version lacks.
 
     Exits with 0 on success, 1 if objects remain to be migrated, and 2 if the cluster could not be accessed.
     """
-    if hint := missing_requirement():
-        reporting.fail(hint)
-    from lightkube import ConfigError  # noqa: PLC0415 (optional)
-
-    from crdkit.checkers.remote.kubeconfig import default_paths, load_context  # noqa: PLC0415
-
     try:
         config = load_context([kubeconfig] if kubeconfig else default_paths(), context)
         with contextlib.closing(Client(config)) as client:
-            crds = migrator.find_crds(client, names)
-            if not crds:
+            migrations = [Migration(client, crd) for crd in migrator.find_crds(client, names)]
+            if not migrations:
                 click.echo("nothing to migrate")
-            lossy = [crd for crd in crds if _report_losses(client, crd)]
+            lossy = [migration for migration in migrations if _report_losses(client, migration)]
             if lossy and not (force or dry_run):
-                click.echo("crdkit: nothing was written; use --force to migrate and lose these fields", err=True)
+                click.echo("crdkit: nothing was written; use --force to migrate and accept these losses", err=True)
                 sys.exit(1)
-            failed = [crd for crd in crds if not _migrate(client, crd, dry_run=dry_run)]
+            results = [_migrate(client, migration, dry_run=dry_run, force=force) for migration in migrations]
     except (ConfigError, ApiError, Unreachable) as error:
         reporting.fail(str(error))
-    sys.exit(1 if failed else 0)
+    sys.exit(0 if all(results) else 1)
 
 
-def _report_losses(client: Client, crd: JsonObject) -> bool:
-    """Print the fields that the objects of a CRD may lose, and return whether there are any."""
+def _report_losses(client: Client, migration: Migration) -> bool:
+    """Print the fields that a CRD's objects or their field managers may lose, and return whether there are any."""
+    crd = migration.crd
     name, losses = crd["metadata"]["name"], migrator.predict_losses(crd)
-    if not losses:
+    if not (losses or uses_webhook(crd)):
         return False
     with reporting.progress() as progress:
         progress.begin(f"Listing {name}")
-        if not migrator.scan(client, crd, progress.advance):
-            return False
+        try:
+            objects = migrator.scan(client, crd, progress.advance)
+        except ApiError as error:
+            reporting.warn(f"{name}: cannot check what would be lost: {error}")
+            return True
+        if uses_webhook(crd):
+            progress.begin(f"Checking the field managers of {name}", len(objects))
+            problems = migration.check_ownership(objects, progress.advance)
+            losses = [f"{_describe_objects(affected)}: {problem}" for problem, affected in problems.items()]
+    if not objects:
+        return False
     for loss in losses:
-        click.echo(f"{name}: {loss}", err=True)
-    return True
+        reporting.warn(f"{name}: {loss}")
+    return bool(losses)
 
 
-def _migrate(client: Client, crd: JsonObject, *, dry_run: bool) -> bool:
+def _describe_objects(names: list[str]) -> str:
+    return f"{names[0]} and {counted(len(names) - 1, 'other object')}" if len(names) > 1 else names[0]
+
+
+def _migrate(client: Client, migration: Migration, *, dry_run: bool, force: bool) -> bool:
     """Migrate one CRD, or only report on it in a dry run. Return whether nothing is left to migrate."""
+    crd = migration.crd
     name, target = crd["metadata"]["name"], migrator.storage_version(crd)
     with reporting.progress() as progress:
         progress.begin(f"Listing {name}")
@@ -95,7 +106,7 @@ def _migrate(client: Client, crd: JsonObject, *, dry_run: bool) -> bool:
                 click.echo(f"{name}: the managedFields of {counted(count, 'object')} name another version")
             return not (objects and (migrator.needs_migration(crd) or migrator.has_stale_entries(crd, objects)))
         progress.begin(f"Migrating {name}", len(objects))
-        result = migrator.migrate(client, crd, objects, progress.advance)
+        result = migration.run(objects, progress.advance, force=force)
     for failure in result.failures:
         click.echo(f"{name}: {failure}", err=True)
     skipped = f", {result.skipped} changed by other clients" if result.skipped else ""
@@ -103,10 +114,4 @@ def _migrate(client: Client, crd: JsonObject, *, dry_run: bool) -> bool:
     click.echo(f"{name}: {counted(result.written, 'object')} written{skipped}{stored}")
     if result.converted:
         click.echo(f"{name}: converted the managedFields of {counted(result.converted, 'object')}")
-    for version, count in sorted(result.remaining.items()):
-        click.echo(
-            f"{name}: warning: the managedFields of {counted(count, 'object')} still name {version}; before you"
-            " remove that version, stop serving it and migrate again",
-            err=True,
-        )
     return not result.failures

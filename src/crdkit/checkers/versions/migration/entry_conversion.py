@@ -1,0 +1,188 @@
+"""Converts the managedFields of a cluster's objects to one API version, so that each manager keeps its fields."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Collection, Sequence
+from functools import cached_property
+from typing import Final, NamedTuple
+
+from crdkit.apiextensions.crd.schemas import version_schema
+from crdkit.apiextensions.schema import structural
+from crdkit.apiextensions.schema.defaulting import Defaulter
+from crdkit.apiextensions.schema.structural import Structural
+from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import deep_copy, value_at
+from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.apiserver.managedfields import type_converter
+from crdkit.apiserver.managedfields.entries import ManagedFields
+from crdkit.apiserver.managedfields.fieldpath import sets
+from crdkit.apiserver.managedfields.fieldpath.sets import EMPTY, FieldSet, Path
+from crdkit.apiserver.managedfields.typed.list_items import InvalidListItem
+from crdkit.apiserver.managedfields.typed.schema import Type
+from crdkit.checkers.remote.client import ApiError, Client
+from crdkit.checkers.versions.migration.managed_fields import (
+    present_fields,
+    read_entries,
+    replace_entries,
+    version_name,
+)
+from crdkit.checkers.versions.migration.object_fields import CONVERTIBLE_METADATA, Field, list_fields
+from crdkit.checkers.versions.migration.ownership import Ownership, OwnershipResolver
+from crdkit.checkers.versions.migration.probes import Prober, Source
+
+UNDETERMINED: Final = "cannot determine the field managers"
+_ATTEMPTS: Final = 5
+
+
+class Conversion(NamedTuple):
+    """An object, its converted managedFields, and the reasons why these may not give each manager what it had."""
+
+    obj: JsonObject
+    entries: list[JsonObject]
+    problems: Sequence[str]
+
+
+def uses_webhook(crd: JsonObject) -> bool:
+    """Return whether a CRD has a conversion webhook."""
+    return bool(value_at(crd, "spec", "conversion", "strategy") == "Webhook")
+
+
+class EntryConverter:
+    """Converts the managedFields entries of a CRD's objects to ``version``, except those of the versions in ``kept``.
+
+    It writes nothing, and is thread-safe. Objects with the same fields and managers share one series of dry runs.
+    """
+
+    def __init__(self, client: Client, crd: JsonObject, version: str, kept: Collection[str]) -> None:
+        self._client, self._crd, self._kept = client, crd, kept
+        self._api_version = f"{crd['spec']['group']}/{version}"
+        self._versions = {f"{crd['spec']['group']}/{entry['name']}": entry for entry in crd["spec"]["versions"]}
+        self._known: dict[bytes, Ownership] = {}
+
+    @cached_property
+    def _schemas(self) -> dict[str, Structural]:
+        return {name: structural.build(version_schema(version) or {}) for name, version in self._versions.items()}
+
+    @cached_property
+    def _types(self) -> dict[str, Type]:
+        return {name: type_converter.from_structural(schema, DEFAULT) for name, schema in self._schemas.items()}
+
+    @cached_property
+    def _defaulter(self) -> Defaulter:
+        return Defaulter(self._schemas[self._api_version])
+
+    def lacks_defaults(self, obj: JsonObject) -> bool:
+        """Return whether an object lacks defaults of its version, as one that is stored in another version can."""
+        if self._crd["spec"].get("preserveUnknownFields"):  # Such a CRD has no defaults.
+            return False
+        defaulted = deep_copy(obj)
+        self._defaulter.apply(defaulted)
+        return bool(defaulted != obj)
+
+    def names_removed_version(self, obj: JsonObject) -> bool:
+        """Return whether an object's managedFields name a version that the CRD lacks, so that it cannot be applied."""
+        return any(entry.api_version not in self._versions for entry in read_entries(obj).values())
+
+    def convert(self, path: str, obj: JsonObject) -> Conversion:
+        """Convert the managedFields of ``obj``, which was read from the URL path ``path``. Raises `ApiError`.
+
+        The result has the latest state of the object, if that had to be read again.
+        """
+        if not self._old_entries(obj) or not uses_webhook(self._crd):
+            return _conversion(obj, self._same_paths(obj))
+        if self.names_removed_version(obj):
+            return _conversion(obj, self._same_paths(obj, *self._describe_removed_versions(obj)))
+        try:
+            return self._convert_by_dry_runs(path, obj)
+        except InvalidListItem as error:
+            return _conversion(obj, self._same_paths(obj, f"{UNDETERMINED}: {error}"))
+
+    def _old_entries(self, obj: JsonObject) -> ManagedFields:
+        entries = read_entries(obj).items()
+        return {manager: entry for manager, entry in entries if version_name(entry.api_version) not in self._kept}
+
+    def _same_paths(self, obj: JsonObject, *problems: str) -> Ownership:
+        """Give each manager the fields that the object has at the paths in its entry."""
+        fields = {manager: present_fields(entry.fields, obj) for manager, entry in self._old_entries(obj).items()}
+        return Ownership(fields, problems)
+
+    def _describe_removed_versions(self, obj: JsonObject) -> list[str]:
+        removed = sorted({entry.api_version for entry in read_entries(obj).values()} - self._versions.keys())
+        return [
+            f"cannot determine where the fields of field manager {manager} have moved;"
+            f" add {' and '.join(map(version_name, removed))} to the CRD again, with served: false"
+            for manager, entry in self._old_entries(obj).items()
+            if present_fields(entry.fields, obj) != entry.fields
+        ]
+
+    def _convert_by_dry_runs(self, path: str, obj: JsonObject) -> Conversion:
+        for _ in range(_ATTEMPTS):
+            shape, uid = self._shape(obj), obj["metadata"]["uid"]
+            if shape in self._known:
+                return _conversion(obj, self._known[shape])
+            try:
+                ownership = self._probe(path, obj)
+            except ApiError as error:
+                ownership = self._same_paths(obj, f"{UNDETERMINED}: {error}")
+            obj = self._client.call("GET", path)
+            if self._shape(obj) == shape and obj["metadata"]["uid"] == uid:
+                if not ownership.undetermined:  # That may be due to this object's values.
+                    self._known[shape] = ownership
+                return _conversion(obj, ownership)
+        return _conversion(obj, self._same_paths(obj, f"{UNDETERMINED}: other clients keep changing the object"))
+
+    def _fields(self, obj: JsonObject) -> list[Field]:
+        return list_fields(obj, self._types[self._api_version], self._schemas[self._api_version])
+
+    def _shape(self, obj: JsonObject) -> bytes:
+        """Return a hash of an object's fields and managers, and of the values that select among alternatives."""
+        fields = [
+            [field.pointer, *field.path, field.value if isinstance(field.value, bool) or field.schema.enum else None]
+            for field in self._fields(obj)
+        ]
+        entries = [
+            [*manager, entry.api_version, _convertible(entry.fields)]
+            for manager, entry in sorted(read_entries(obj).items())
+        ]
+        return hashlib.sha256(json.encode([fields, entries])).digest()
+
+    def _probe(self, path: str, obj: JsonObject) -> Ownership:
+        old = {
+            manager: entry.with_fields(_convertible(entry.fields)) for manager, entry in self._old_entries(obj).items()
+        }
+        fields = self._fields(obj)
+        has_status = value_at(self._versions[self._api_version], "subresources", "status") is not None
+        probers: dict[str, Prober] = {}
+        observed: dict[Path, set[Source] | None] = {}
+        for field in fields:
+            if field.is_container and field.value:
+                continue
+            endpoint = f"{path}/status" if has_status and field.path[0] == "f:status" else path
+            if endpoint not in probers:
+                probers[endpoint] = Prober(self._client, endpoint, obj, old)
+            observed[field.path] = probers[endpoint].sources(field)
+        taken = [entry.fields for entry in read_entries(obj).values() if entry.api_version == self._api_version]
+        types = {entry.api_version: self._types[entry.api_version] for entry in old.values()}
+        return OwnershipResolver(fields, observed, old, types, sets.union_all([EMPTY, *taken])).resolve()
+
+
+def _conversion(obj: JsonObject, ownership: Ownership) -> Conversion:
+    entries = read_entries(obj)
+    fields = {
+        manager: sets.union(owned, _fixed_metadata(entries[manager].fields))
+        for manager, owned in ownership.fields.items()
+    }
+    return Conversion(obj, replace_entries(obj, fields), [*ownership.undetermined, *ownership.merged])
+
+
+def _fixed_metadata(fields: FieldSet) -> FieldSet:
+    """Return the part of a FieldsV1 set that is the same in all versions, such as finalizers."""
+    convertible = sets.from_paths(*(("f:metadata", f"f:{name}") for name in CONVERTIBLE_METADATA))
+    metadata = {"f:metadata": fields["f:metadata"]} if "f:metadata" in fields else EMPTY
+    return sets.difference(metadata, convertible, recursive=True)
+
+
+def _convertible(fields: FieldSet) -> FieldSet:
+    return sets.difference(fields, _fixed_metadata(fields))

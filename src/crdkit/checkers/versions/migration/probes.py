@@ -1,0 +1,130 @@
+"""Finds out with dry-run requests which fields of other API versions a field of an object is converted to.
+
+To update managedFields, a server converts the old and the new object to the version of each entry, even if that version
+is not served. The conflicts of a server-side apply, and the fields that entries lose in a write, therefore show what
+a change amounts to in those versions. The client needs no access to the conversion webhook.
+"""
+
+from __future__ import annotations
+
+from http import HTTPStatus
+from itertools import islice
+from typing import Final, NamedTuple
+
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import value_at
+from crdkit.apiserver.managedfields.entries import APPLY, ManagedFields
+from crdkit.apiserver.managedfields.fieldpath import sets
+from crdkit.apiserver.managedfields.fieldpath.sets import Path
+from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH
+from crdkit.checkers.remote.client import ApiError, Client
+from crdkit.checkers.versions.migration.managed_fields import read_entries
+from crdkit.checkers.versions.migration.object_fields import Field, other_values
+
+FIELD_MANAGER: Final = "crdkit-migrate-storage"
+_MAX_VALUES: Final = 200
+"""The number of values to try for one atomic list or object."""
+_REJECTED_CONTENT: Final = (HTTPStatus.BAD_REQUEST, HTTPStatus.FORBIDDEN, HTTPStatus.UNPROCESSABLE_ENTITY)
+"""The responses of validation and admission, which run only if an apply has no conflict."""
+
+
+class Source(NamedTuple):
+    """A field in another API version."""
+
+    api_version: str
+    path: Path
+
+
+def owned_fields(managed: ManagedFields) -> set[Source]:
+    """Return all fields that managedFields entries list."""
+    return {Source(entry.api_version, path) for entry in managed.values() for path in sets.paths(entry.fields)}
+
+
+def apply_configuration(obj: JsonObject, content: JsonObject) -> JsonObject:
+    """Return a configuration that applies ``content`` to ``obj``. Its UID keeps it from creating a deleted object."""
+    identity = {"name": obj["metadata"]["name"], "uid": obj["metadata"]["uid"]}
+    metadata = content.get("metadata", {}) | identity
+    return content | {"apiVersion": obj["apiVersion"], "kind": obj["kind"], "metadata": metadata}
+
+
+class Prober:
+    """Sends dry-run requests for the object ``obj`` at the URL path ``path``, and observes the entries in ``old``.
+
+    Raises `ApiError` if the server rejects even a request that changes nothing.
+    """
+
+    def __init__(self, client: Client, path: str, obj: JsonObject, old: ManagedFields) -> None:
+        self._client, self._path, self._obj = client, path, obj
+        self._owned = owned_fields(old)
+        self._by_conflict = {
+            (f"conflict with {manager}", sets.format_path(owned)): Source(entry.api_version, owned)
+            for manager, entry in old.items()
+            for owned in sets.paths(entry.fields)
+        }
+        self._send(apply_configuration(obj, {}), APPLY_PATCH)
+        # A patch adds the defaults that the stored version lacks, which can change an atomic value.
+        self._always_lost = self._lost_fields(self._patch([])) or set()
+
+    def sources(self, field: Field) -> set[Source] | None:
+        """Return the owned fields of other versions that change with ``field``, or None if no request could show that.
+
+        A change of value is preferred to a removal, because it shows even if the new object would be invalid.
+        """
+        if not field.is_replaceable:
+            return self._remove(field)
+        if isinstance(field.value, dict | list):
+            return self._remove(field) or self._change(field)
+        changed = self._change(field)
+        removed = None if changed else self._remove(field)
+        return changed if removed is None else removed
+
+    def _change(self, field: Field) -> set[Source] | None:
+        found: set[Source] | None = None
+        is_scalar = not isinstance(field.value, dict | list)
+        for value in islice(other_values(field.value, field.schema), _MAX_VALUES):
+            sources = self._apply(field.configuration(value))
+            if sources is None:
+                continue
+            found = sources | (found or set())
+            # The parts of an atomic value that has moved may come from different fields.
+            if found and (is_scalar or all(source.path == field.path for source in found)):
+                break
+        return found
+
+    def _apply(self, content: JsonObject) -> set[Source] | None:
+        try:
+            return self._lost_fields(self._send(apply_configuration(self._obj, content), APPLY_PATCH))
+        except ApiError as error:
+            causes = value_at(error.status, "details", "causes")
+            if error.code == HTTPStatus.CONFLICT and causes:
+                conflicts = {(cause.get("message"), cause.get("field")) for cause in causes}
+                return {self._by_conflict[conflict] for conflict in conflicts if conflict in self._by_conflict}
+            return set() if error.code in _REJECTED_CONTENT else None
+
+    def _remove(self, field: Field) -> set[Source] | None:
+        try:
+            lost = self._lost_fields(self._patch([{"op": "remove", "path": field.pointer}]))
+        except ApiError:
+            return None
+        return None if lost is None else lost - self._always_lost
+
+    def _patch(self, operations: list[JsonObject]) -> JsonObject:
+        # If a conversion fails, the write succeeds without any managedFields. This entry is missing only in that case.
+        marker = {
+            "manager": FIELD_MANAGER,
+            "operation": APPLY,
+            "apiVersion": self._obj["apiVersion"],
+            "fieldsType": "FieldsV1",
+            "fieldsV1": {"f:metadata": {"f:generateName": {}}},
+        }
+        return self._send(
+            [*operations, {"op": "add", "path": "/metadata/managedFields/-", "value": marker}], JSON_PATCH
+        )
+
+    def _lost_fields(self, response: JsonObject) -> set[Source] | None:
+        remaining = read_entries(response)
+        return self._owned - owned_fields(remaining) if remaining else None
+
+    def _send(self, body: Json, patch_type: str) -> JsonObject:
+        path = f"{self._path}?dryRun=All&fieldManager={FIELD_MANAGER}"
+        return self._client.call("PATCH", path, body, content_type=patch_type)

@@ -1,0 +1,437 @@
+"""Field managers keep their fields through ``crdkit versions migrate-storage``, wherever a webhook moves them."""
+
+from __future__ import annotations
+
+import copy
+import itertools
+import json
+from collections.abc import Callable, Iterator
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+import pytest
+from click.testing import CliRunner, Result
+
+from crdkit.checkers.remote.client import ApiError, Client, Unreachable
+from crdkit.checkers.remote.kubeconfig import load_context
+from crdkit.cli.main import main
+from tests.differential.servers import Server
+from tests.support.conversion_webhook import conversion_webhook
+from tests.support.crds import CRDS, MERGE, build_crd
+from tests.support.kubeconfigs import write_kubeconfig
+from tests.support.waiting import wait_until
+
+Json = Any
+APPLY = "application/apply-patch+yaml"
+STRING, INTEGER, BOOLEAN = {"type": "string"}, {"type": "integer"}, {"type": "boolean"}
+_numbers = itertools.count()
+
+
+def struct(**properties: Json) -> Json:
+    return {"type": "object", "properties": properties}
+
+
+def keyed(key: str, **properties: Json) -> Json:
+    items = struct(**{key: STRING}, **properties) | {"required": [key]}
+    return {"type": "array", "items": items, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": [key]}
+
+
+STRINGS = {"type": "array", "items": STRING}
+SET = STRINGS | {"x-kubernetes-list-type": "set"}
+IMMUTABLE = STRING | {"x-kubernetes-validations": [{"rule": "self == oldSelf"}]}
+V1 = {
+    "spec": struct(
+        size=INTEGER, image=STRING, hostPort=STRING, user=STRING, domain=STRING, timeout=STRING, left=STRING,
+        right=STRING, same=STRING, tags=SET, paused=BOOLEAN, zone=STRING, hosts=STRINGS, legacy=STRING,
+        ports=keyed("name", number=INTEGER, note=STRING), env={"type": "object", "additionalProperties": STRING},
+        steps={"type": "array", "items": struct(run=STRING)},
+    ),
+    "status": struct(ready=INTEGER),
+}  # fmt: skip
+V2 = {
+    "spec": struct(
+        replicas=INTEGER, template=struct(image=STRING), host=STRING, port=STRING, email=STRING, left=STRING,
+        timeoutSeconds=INTEGER, right=STRING, same=STRING, labels=SET, mode=STRING | {"enum": ["Paused", "Active"]},
+        region=IMMUTABLE, hostNames=SET, color=STRING, endpoints=keyed("id", port=INTEGER, note=STRING),
+        env=keyed("name", value=STRING),
+        steps={"type": "array", "items": struct(run=STRING, shell=STRING | {"default": "sh"})},
+    ),
+    "status": struct(readyReplicas=INTEGER),
+}  # fmt: skip
+RENAMED = {"size": "replicas", "tags": "labels", "zone": "region", "hosts": "hostNames"}
+RENAMED |= {"left": "right", "right": "left"}
+
+
+def rename(fields: Json, names: dict[str, str], *, back: bool) -> Json:
+    names = {new: old for old, new in names.items()} if back else names
+    return {names.get(name, name): value for name, value in fields.items()}
+
+
+def upgrade(spec: Json, annotations: Json) -> None:
+    if "image" in spec:
+        spec["template"] = {"image": spec.pop("image")}
+    if "hostPort" in spec:
+        spec["host"], _, spec["port"] = spec.pop("hostPort").partition(":")
+    if "user" in spec or "domain" in spec:
+        spec["email"] = f"{spec.pop('user', '')}@{spec.pop('domain', '')}"
+    if "timeout" in spec:
+        spec["timeoutSeconds"] = int(spec.pop("timeout").removesuffix("s"))
+    if "paused" in spec:
+        spec["mode"] = "Paused" if spec.pop("paused") else "Active"
+    if "ports" in spec:
+        spec["endpoints"] = [rename(port, {"name": "id", "number": "port"}, back=False) for port in spec.pop("ports")]
+    if "env" in spec:
+        spec["env"] = [{"name": name, "value": value} for name, value in sorted(spec["env"].items())]
+    if "color" in annotations:
+        spec["color"] = annotations.pop("color")
+    spec.pop("legacy", None)
+
+
+def downgrade(spec: Json, annotations: Json) -> None:
+    spec |= spec.pop("template", {})
+    if "host" in spec or "port" in spec:
+        spec["hostPort"] = f"{spec.pop('host', '')}:{spec.pop('port', '')}"
+    if "email" in spec:
+        spec["user"], _, spec["domain"] = spec.pop("email").partition("@")
+    if "timeoutSeconds" in spec:
+        spec["timeout"] = f"{spec.pop('timeoutSeconds')}s"
+    if "mode" in spec:
+        spec["paused"] = {"Paused": True, "Active": False}[spec.pop("mode")]
+    if "endpoints" in spec:
+        spec["ports"] = [rename(port, {"name": "id", "number": "port"}, back=True) for port in spec.pop("endpoints")]
+    if "env" in spec:
+        spec["env"] = {variable["name"]: variable.get("value", "") for variable in spec["env"]}
+    if "steps" in spec:
+        spec["steps"] = [{"run": step["run"]} for step in spec["steps"]]
+    if "color" in spec:
+        annotations["color"] = spec.pop("color")
+
+
+def convert(obj: Json, api_version: str) -> Json:
+    back = api_version.endswith("v1")
+    spec = rename(
+        {name: value for name, value in (obj.get("spec") or {}).items() if value is not None}, RENAMED, back=back
+    )
+    annotations = obj["metadata"].pop("annotations", {})
+    (downgrade if back else upgrade)(spec, annotations)
+    if annotations:
+        obj["metadata"]["annotations"] = annotations
+    if obj.get("status"):
+        obj["status"] = rename(obj["status"], {"ready": "readyReplicas"}, back=back)
+    return obj | {"apiVersion": api_version, "spec": spec}
+
+
+class Apps:
+    """A CRD whose webhook moves fields from v1 to v2. A test can replace ``function``, the webhook's code."""
+
+    def __init__(self, client: Client, kubeconfig: Path) -> None:
+        self.client, self.kubeconfig = client, kubeconfig
+        self.singular = f"app{next(_numbers)}"
+        self.name = f"{self.singular}s.example.com"
+        self.function: Callable[[Json, str], Json] = convert
+        self.conversion: Json = None
+
+    def manifest(self, storage: str, served: dict[str, bool]) -> Json:
+        crd = build_crd(self.singular, {}, versions=tuple(served), storage=storage)
+        for version in crd["spec"]["versions"]:
+            version["schema"] = {"openAPIV3Schema": struct(**(V1 if version["name"] == "v1" else V2))}
+            version |= {"served": served[version["name"]], "subresources": {"status": {}}}
+        crd["spec"]["conversion"] = self.conversion
+        return crd
+
+    def release(self, storage: str, **served: bool) -> None:
+        """Install the CRD, and wait until a real server has switched to it."""
+        marker = f"release{next(_numbers)}"
+        crd = self.manifest(storage, served)
+        for version in crd["spec"]["versions"]:
+            version["schema"]["openAPIV3Schema"]["properties"]["release"] = STRING | {"enum": [marker]}
+        self.client.call("PATCH", f"{CRDS}/{self.name}?fieldManager=test", crd, content_type=APPLY)
+        body = self.body(storage, "probe", release=marker)
+        wait_until(lambda: not error_of(self.client.call, "POST", f"{self.path(storage, '')[:-1]}?dryRun=All", body))
+
+    def path(self, version: str, name: str = "a") -> str:
+        return f"/apis/example.com/{version}/namespaces/default/{self.singular}s/{name}"
+
+    def body(self, version: str, name: str, **content: Json) -> Json:
+        metadata = content.pop("metadata", {}) | {"name": name}
+        return {"apiVersion": f"example.com/{version}", "kind": self.singular.title(), "metadata": metadata, **content}
+
+    def apply(self, manager: str, version: str, name: str = "a", **content: Json) -> Json:
+        path = self.path(version, name) + ("/status" if "status" in content else "")
+        body = self.body(version, name, **content)
+        return self.client.call("PATCH", f"{path}?fieldManager={manager}", body, content_type=APPLY)
+
+    def update(self, manager: str, version: str, **content: Json) -> Json:
+        path = self.path(version) + ("/status" if "status" in content else "")
+        return self.client.call("PATCH", f"{path}?fieldManager={manager}", content, content_type=MERGE)
+
+    def get(self, name: str = "a") -> Json:
+        return self.client.call("GET", self.path("v2", name))
+
+    def owners(self, name: str = "a") -> Json:
+        """Return the fields of each manager, whose entries must all be of v2."""
+        entries = self.get(name)["metadata"]["managedFields"]
+        assert {entry["apiVersion"] for entry in entries} == {"example.com/v2"}
+        return {entry["manager"]: entry["fieldsV1"] for entry in entries}
+
+    def stored_versions(self) -> list[str]:
+        return self.client.call("GET", f"{CRDS}/{self.name}")["status"]["storedVersions"]
+
+    def migrate(self, *options: str) -> Result:
+        arguments = ["versions", "migrate-storage", f"--kubeconfig={self.kubeconfig}", self.name, *options]
+        return CliRunner().invoke(main, arguments, catch_exceptions=False)
+
+    def assert_migrates(self) -> None:
+        result = self.migrate()
+        assert (result.exit_code, result.stderr) == (0, "")
+
+    def assert_blocked(self, message: str) -> None:
+        """Check that the dry run and the migration both report a problem, and write nothing."""
+        before = self.get()
+        for result in (self.migrate("--dry-run"), self.migrate()):
+            assert result.exit_code == 1
+            assert f"{self.name}: {message}" in result.stderr
+        assert "nothing was written" in result.stderr
+        assert self.get() == before
+
+
+def error_of(function: Callable[..., Json], *arguments: Json, **keywords: Json) -> str:
+    try:
+        function(*arguments, **keywords)
+    except ApiError as error:
+        return str(error)
+    return ""
+
+
+def spec_fields(*names: str) -> Json:
+    return {"f:spec": {f"f:{name}": {} for name in names}}
+
+
+@pytest.fixture
+def apps(server: Server, tmp_path: Path) -> Iterator[Apps]:
+    cluster = {"server": server.url, "insecure-skip-tls-verify": True}
+    kubeconfig = write_kubeconfig(tmp_path, cluster, {"token": "admintoken"})
+    with closing(Client(load_context([kubeconfig]))) as client:
+        apps = Apps(client, kubeconfig)
+        with conversion_webhook(lambda obj, version: apps.function(obj, version)) as apps.conversion:  # noqa: PLW0108
+            apps.release("v1", v1=True, v2=True)
+            yield apps
+
+
+CONFIGURATIONS = {
+    "renamed": {"spec": {"size": 3}},
+    "nested": {"spec": {"image": "web"}},
+    "split": {"spec": {"hostPort": "example.org:80"}},
+    "joined": {"spec": {"user": "ann", "domain": "example.org"}},
+    "parsed": {"spec": {"timeout": "60s"}},
+    "enum": {"spec": {"paused": False}},
+    "swapped": {"spec": {"left": "x"}},
+    "swapped-back": {"spec": {"right": "x"}},
+    "unmoved": {"spec": {"same": "x"}, "metadata": {"labels": {"a": "b"}, "finalizers": ["example.com/a"]}},
+    "immutable": {"spec": {"zone": "north"}},
+    "item": {"spec": {"ports": [{"name": "http", "number": 80}]}},
+    "same-item": {"spec": {"ports": [{"name": "http", "note": "public"}]}},
+    "bare-item": {"spec": {"ports": [{"name": "bare"}]}},
+    "set": {"spec": {"tags": ["a"]}},
+    "same-set": {"spec": {"tags": ["a", "b"]}},
+    "atomic-to-set": {"spec": {"hosts": ["a", "b"]}},
+    "map-to-list": {"spec": {"env": {"A": "1"}}},
+    "same-map": {"spec": {"env": {"B": "1"}}},
+    "annotation": {"metadata": {"annotations": {"color": "red"}}},
+    "shared": {"spec": {"size": 3}},
+    "defaulted-atomic": {"spec": {"steps": [{"run": "make"}]}},
+    "status": {"status": {"ready": 2}},
+}
+
+
+@pytest.mark.parametrize("is_served", [False, True])
+def test_each_manager_owns_what_it_would_have_applied_in_the_new_version(apps: Apps, *, is_served: bool) -> None:
+    for manager, content in CONFIGURATIONS.items():
+        apps.apply(manager, "v1", **content)
+    apps.release("v2", v1=is_served, v2=True)
+    for manager, content in CONFIGURATIONS.items():
+        converted = convert(copy.deepcopy({"metadata": {}} | content), "example.com/v2")
+        apps.apply(manager, "v2", "b", **{name: value for name, value in converted.items() if value})
+    apps.assert_migrates()
+    assert apps.owners("a") == apps.owners("b")
+    assert apps.get("a")["spec"] == apps.get("b")["spec"]
+
+
+def test_manager_can_change_and_delete_moved_fields_after_the_old_version_is_removed(apps: Apps) -> None:
+    ports = [{"name": "http", "number": 80}, {"name": "dns", "number": 53}]
+    apps.apply("deployer", "v1", spec={"size": 3, "hostPort": "a:1", "ports": ports, "legacy": "x"})
+    apps.apply("other", "v1", spec={"image": "web"})
+    apps.release("v2", v1=False, v2=True)
+    apps.assert_migrates()
+    apps.release("v2", v2=True)
+    changed = {"replicas": 4, "host": "b", "port": "2", "endpoints": [{"id": "http", "port": 81}]}
+    assert apps.apply("deployer", "v2", spec=changed)["spec"] == changed | {"template": {"image": "web"}}
+    assert 'conflict with "other"' in error_of(apps.apply, "deployer", "v2", spec={"template": {"image": "db"}})
+    assert apps.apply("deployer", "v2")["spec"] == {"template": {"image": "web"}}
+
+
+def test_client_of_a_served_old_version_keeps_its_fields(apps: Apps) -> None:
+    apps.apply("deployer", "v1", spec={"size": 3, "image": "web"})
+    apps.release("v2", v1=True, v2=True)
+    apps.assert_migrates()
+    assert apps.apply("deployer", "v1", spec={"size": 4})["spec"] == {"size": 4}
+
+
+def test_update_entries_are_converted_and_merged(apps: Apps) -> None:
+    apps.apply("deployer", "v1", spec={"ports": [{"name": "http"}]})
+    apps.update("editor", "v1", spec={"size": 1, "ports": [{"name": "http", "number": 80}, {"name": "new"}]})
+    apps.update("operator", "v1", status={"ready": 1})
+    apps.release("v2", v1=False, v2=True)
+    apps.update("editor", "v2", spec={"same": "x"})
+    apps.assert_migrates()
+    endpoints = {'k:{"id":"http"}': {"f:port": {}}, 'k:{"id":"new"}': {".": {}, "f:id": {}}}
+    assert apps.owners() == {
+        "deployer": {"f:spec": {"f:endpoints": {'k:{"id":"http"}': {".": {}, "f:id": {}}}}},
+        "editor": {"f:spec": {"f:endpoints": endpoints, "f:replicas": {}, "f:same": {}}},
+        "operator": {"f:status": {".": {}, "f:readyReplicas": {}}},
+    }
+
+
+def test_fields_of_different_managers_are_joined_only_when_forced(apps: Apps) -> None:
+    apps.apply("ann", "v1", spec={"user": "ann"})
+    apps.apply("bob", "v1", spec={"domain": "example.org"})
+    apps.release("v2", v1=False, v2=True)
+    apps.assert_blocked('default/a: spec.email combines fields of the field managers "ann" and "bob"')
+    assert apps.migrate("--force").exit_code == 0
+    assert apps.owners() == {"ann": spec_fields("email"), "bob": spec_fields("email")}
+
+
+def test_field_that_the_webhook_does_not_convert_back_is_reported(apps: Apps) -> None:
+    def forget_size(obj: Json, api_version: str) -> Json:
+        obj.get("spec", {}).pop("replicas", None)
+        return convert(obj, api_version)
+
+    for name in "ab":
+        apps.apply("deployer", "v1", name, spec={"size": 3, "image": "web"})
+    apps.release("v2", v1=False, v2=True)
+    apps.function = forget_size
+    apps.assert_blocked(
+        'default/a and 1 other object: cannot determine where spec.size of field manager "deployer" has moved'
+    )
+    assert apps.migrate("--force").exit_code == 0
+    assert apps.owners() == {"deployer": {"f:spec": {"f:template": {"f:image": {}}}}}
+
+
+def test_webhook_that_rejects_every_change_to_a_field_is_reported(apps: Apps) -> None:
+    def require_web(obj: Json, api_version: str) -> Json:
+        converted = convert(obj, api_version)
+        assert "web" in str(converted["spec"].get("image", converted["spec"].get("template"))).split("'")
+        return converted
+
+    apps.apply("deployer", "v1", spec={"image": "web"})
+    apps.release("v2", v1=False, v2=True)
+    apps.function = require_web
+    apps.assert_blocked("default/a: cannot determine the field manager of spec.template.image")
+
+
+def test_webhook_that_is_down_is_reported_although_the_object_is_readable(apps: Apps) -> None:
+    apps.apply("deployer", "v1", spec={"size": 3})
+    apps.release("v2", v1=False, v2=True)
+    apps.update("editor", "v2", spec={"same": "x"})
+    apps.function = lambda obj, api_version: obj["down"]
+    apps.assert_blocked("default/a: cannot determine the field managers: ")
+
+
+def test_moved_fields_of_a_removed_version_are_reported_until_it_is_back(apps: Apps) -> None:
+    apps.apply("deployer", "v1", spec={"size": 3})
+    apps.release("v2", v1=False, v2=True)
+    apps.update("editor", "v2", spec={"same": "x"})
+    apps.client.call("PATCH", f"{CRDS}/{apps.name}/status", {"status": {"storedVersions": ["v2"]}}, content_type=MERGE)
+    apps.release("v2", v2=True)
+    apps.assert_blocked('default/a: cannot determine where the fields of field manager "deployer" have moved; add v1')
+    apps.release("v2", v1=False, v2=True)
+    apps.assert_migrates()
+    assert apps.owners()["deployer"] == spec_fields("replicas")
+
+
+def test_diff_reports_managers_that_need_a_removed_webhook(apps: Apps, tmp_path: Path) -> None:
+    apps.apply("deployer", "v1", spec={"size": 3})
+    apps.release("v2", v1=False, v2=True)
+    crd = apps.manifest("v2", {"v1": False, "v2": True})
+    crd["spec"]["conversion"] = {"strategy": "None"}
+    (tmp_path / "new.json").write_text(json.dumps(crd))
+    arguments = ["diff", "cluster:", str(tmp_path / "new.json"), "--against", "cluster:"]
+    runner = CliRunner(env={"KUBECONFIG": str(apps.kubeconfig)})
+    assert "1 of 1 objects affected" in runner.invoke(main, arguments).output
+    apps.assert_migrates()
+    assert "0 of 1 objects affected" in runner.invoke(main, arguments).output
+
+
+def intercept(monkeypatch: pytest.MonkeyPatch, number: int, action: Callable[[], None]) -> list[str]:
+    """Run ``action`` before the command's request with this number, and return the list of requests so far."""
+    requests: list[str] = []
+
+    class Intercepted(Client):
+        def call(self, method: str, path: str, *arguments: Json, **keywords: Json) -> Json:
+            requests.append(f"{method} {path}")
+            if len(requests) == number:
+                action()
+            return super().call(method, path, *arguments, **keywords)
+
+    monkeypatch.setattr("crdkit.cli.commands.versions.migrate_storage.Client", Intercepted)
+    return requests
+
+
+def for_each_request(apps: Apps, monkeypatch: pytest.MonkeyPatch, action: Callable[[], None]) -> Iterator[Result]:
+    """Migrate a new object again and again, each time with ``action`` before a later request."""
+    for number in itertools.count(1):
+        apps.release("v1", v1=True, v2=True)
+        apps.apply("deployer", "v1", spec={"size": 3, "steps": [{"run": "make"}]})
+        apps.release("v2", v1=False, v2=True)
+        with monkeypatch.context() as patch:
+            requests = intercept(patch, number, action)
+            result = apps.migrate()
+        if len(requests) < number:
+            assert number > 10
+            return
+        yield result
+        error_of(apps.client.call, "DELETE", apps.path("v2"))
+
+
+def test_interruption_at_any_request_loses_nothing(apps: Apps, monkeypatch: pytest.MonkeyPatch) -> None:
+    errors = itertools.cycle([KeyboardInterrupt(), Unreachable("the connection is lost")])
+
+    def interrupt() -> None:
+        raise next(errors)
+
+    for result in for_each_request(apps, monkeypatch, interrupt):
+        assert result.exit_code != 0
+        assert "v1" in apps.stored_versions()
+        apps.assert_migrates()
+        assert apps.stored_versions() == ["v2"]
+        assert apps.get()["spec"] == {"replicas": 3, "steps": [{"run": "make", "shell": "sh"}]}
+        assert apps.owners() == {"deployer": spec_fields("replicas", "steps")}
+
+
+def test_concurrent_write_at_any_request_is_kept(apps: Apps, monkeypatch: pytest.MonkeyPatch) -> None:
+    def scale() -> None:
+        path = f"{apps.path('v2')}?fieldManager=scaler&force=true"
+        apps.client.call("PATCH", path, apps.body("v2", "a", spec={"replicas": 9}), content_type=APPLY)
+
+    for result in for_each_request(apps, monkeypatch, scale):
+        assert (result.exit_code, result.stderr) == (0, "")
+        assert apps.get()["spec"]["replicas"] == 9
+        assert apps.owners() == {"deployer": spec_fields("steps"), "scaler": spec_fields("replicas")}
+
+
+def test_object_deleted_at_any_request_stays_deleted(apps: Apps, monkeypatch: pytest.MonkeyPatch) -> None:
+    for result in for_each_request(apps, monkeypatch, lambda: apps.client.call("DELETE", apps.path("v2"))):
+        assert (result.exit_code, result.stderr) == (0, "")
+        assert "not found" in error_of(apps.get)
+
+
+def test_similar_objects_share_their_dry_runs(apps: Apps, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("crdkit.checkers.versions.migration.migrator._THREADS", 1)
+    for size, name in enumerate("abc"):
+        apps.apply("deployer", "v1", name, spec={"size": size})
+    apps.release("v2", v1=False, v2=True)
+    requests = intercept(monkeypatch, 0, pytest.fail)
+    apps.assert_migrates()
+    assert {request.partition("?")[0] for request in requests if "dryRun" in request} == {f"PATCH {apps.path('v2')}"}
+    assert apps.owners("c") == {"deployer": spec_fields("replicas")}
