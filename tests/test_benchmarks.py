@@ -8,7 +8,7 @@ import xml.etree.ElementTree as ET
 import pytest
 
 from benchmarks import __main__ as command
-from benchmarks import gateway, programs, releases, simulation, startup, tools
+from benchmarks import conversion, gateway, programs, releases, simulation, startup, tools
 from benchmarks.compare import report
 from benchmarks.compare.__main__ import compare, parse_arguments
 from tests.support.programs import needs_helm, needs_kustomize
@@ -21,6 +21,10 @@ SECONDS = 0.01
 
 def test_test_server_benchmark():
     assert all(row.value > 0 for row in tools.measure_test_server(SECONDS))
+
+
+def test_conversion_benchmark():
+    assert [row.value >= 0 for row in conversion.measure(SECONDS)] == [True] * 8
 
 
 @Requirement.SHARED_DATA.skip_unless(gateway.available())

@@ -53,7 +53,7 @@ V2 = {
     "spec": struct(
         replicas=INTEGER, template=struct(image=STRING), host=STRING, port=STRING, email=STRING, left=STRING,
         timeoutSeconds=INTEGER, right=STRING, same=STRING, labels=SET, mode=STRING | {"enum": ["Paused", "Active"]},
-        region=IMMUTABLE, hostNames=SET, color=STRING, endpoints=keyed("id", port=INTEGER, note=STRING),
+        region=IMMUTABLE, hostNames=SET | {"minItems": 1}, color=STRING, endpoints=keyed("id", port=INTEGER, note=STRING),
         env=keyed("name", value=STRING),
         steps={"type": "array", "items": struct(run=STRING, shell=STRING | {"default": "sh"})},
     ),
@@ -235,7 +235,7 @@ CONFIGURATIONS = {
     "bare-item": {"spec": {"ports": [{"name": "bare"}]}},
     "set": {"spec": {"tags": ["a"]}},
     "same-set": {"spec": {"tags": ["a", "b"]}},
-    "atomic-to-set": {"spec": {"hosts": ["a", "b"]}},
+    "atomic-to-set": {"spec": {"hosts": ["a"]}},
     "map-to-list": {"spec": {"env": {"A": "1"}}},
     "same-map": {"spec": {"env": {"B": "1"}}},
     "annotation": {"metadata": {"annotations": {"color": "red"}}},
@@ -278,6 +278,38 @@ def test_client_of_a_served_old_version_keeps_its_fields(apps: Apps) -> None:
     assert apps.apply("deployer", "v1", spec={"size": 4})["spec"] == {"size": 4}
 
 
+def test_field_without_a_manager_gets_none(apps: Apps) -> None:
+    apps.apply("deployer", "v1", spec={"size": 3, "left": "x", "ports": [{"name": "http", "number": 80}]})
+    entries = apps.client.call("GET", apps.path("v1"))["metadata"]["managedFields"]
+    entries[0]["fieldsV1"] = spec_fields("left")
+    apps.update("editor", "v1", metadata={"managedFields": entries})
+    apps.release("v2", v1=False, v2=True)
+    apps.assert_migrates()
+    assert apps.owners() == {"deployer": spec_fields("right")}
+
+
+def test_manager_of_one_field_does_not_get_the_item_around_it(apps: Apps) -> None:
+    apps.apply("deployer", "v2", spec={"endpoints": [{"id": "http"}]})
+    apps.update("editor", "v1", spec={"ports": [{"name": "http", "number": 80}]})
+    apps.release("v2", v1=False, v2=True)
+    apps.assert_migrates()
+    assert apps.owners()["editor"] == {"f:spec": {"f:endpoints": {'k:{"id":"http"}': {"f:port": {}}}}}
+
+
+def test_manager_does_not_get_a_field_that_only_enables_its_own(apps: Apps) -> None:
+    def require_mode(obj: Json, api_version: str) -> Json:
+        if api_version.endswith("v1") and obj["spec"].get("mode") != "Active":
+            obj["spec"].pop("replicas", None)
+        return convert(obj, api_version)
+
+    apps.apply("switch", "v2", spec={"mode": "Active"})
+    apps.apply("deployer", "v1", spec={"size": 3})
+    apps.release("v2", v1=False, v2=True)
+    apps.function = require_mode
+    apps.assert_migrates()
+    assert apps.owners() == {"switch": spec_fields("mode"), "deployer": spec_fields("replicas")}
+
+
 def test_update_entries_are_converted_and_merged(apps: Apps) -> None:
     apps.apply("deployer", "v1", spec={"ports": [{"name": "http"}]})
     apps.update("editor", "v1", spec={"size": 1, "ports": [{"name": "http", "number": 80}, {"name": "new"}]})
@@ -318,10 +350,25 @@ def test_field_that_the_webhook_does_not_convert_back_is_reported(apps: Apps) ->
     assert apps.owners() == {"deployer": {"f:spec": {"f:template": {"f:image": {}}}}}
 
 
+def test_field_that_is_converted_back_to_another_field_is_reported(apps: Apps) -> None:
+    def replace_legacy(obj: Json, api_version: str) -> Json:
+        if "legacy" in obj.get("spec", {}):
+            obj["spec"]["tags"] = obj["spec"].pop("legacy").split()
+        return convert(obj, api_version)
+
+    apps.apply("deployer", "v1", spec={"legacy": "a b"})
+    apps.function = replace_legacy
+    apps.release("v2", v1=False, v2=True)
+    apps.assert_blocked(
+        'default/a: cannot determine where spec.legacy of field manager "deployer" has moved;'
+        ' spec.labels[="a"] would have no manager'
+    )
+
+
 def test_webhook_that_rejects_every_change_to_a_field_is_reported(apps: Apps) -> None:
     def require_web(obj: Json, api_version: str) -> Json:
         converted = convert(obj, api_version)
-        assert "web" in str(converted["spec"].get("image", converted["spec"].get("template"))).split("'")
+        assert converted["spec"] in ({"image": "web"}, {"template": {"image": "web"}})
         return converted
 
     apps.apply("deployer", "v1", spec={"image": "web"})

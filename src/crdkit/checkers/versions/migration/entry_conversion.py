@@ -30,7 +30,7 @@ from crdkit.checkers.versions.migration.managed_fields import (
 )
 from crdkit.checkers.versions.migration.object_fields import CONVERTIBLE_METADATA, Field, list_fields
 from crdkit.checkers.versions.migration.ownership import Ownership, OwnershipResolver
-from crdkit.checkers.versions.migration.probes import Prober, Source
+from crdkit.checkers.versions.migration.probes import Prober, Sources
 
 UNDETERMINED: Final = "cannot determine the field managers"
 _ATTEMPTS: Final = 5
@@ -155,7 +155,7 @@ class EntryConverter:
         fields = self._fields(obj)
         has_status = value_at(self._versions[self._api_version], "subresources", "status") is not None
         probers: dict[str, Prober] = {}
-        observed: dict[Path, set[Source] | None] = {}
+        observed: dict[Path, Sources | None] = {}
         for field in fields:
             if field.is_container and field.value:
                 continue

@@ -48,6 +48,13 @@ class Field:
         return self.is_granular and not self.is_item
 
     @property
+    def identity(self) -> Json:
+        """The part of a list item that distinguishes it from the other items. It is None for other fields."""
+        if self.path[-1].startswith("f:"):
+            return None
+        return json.decode(self.path[-1][2:].encode())
+
+    @property
     def is_replaceable(self) -> bool:
         """Whether server-side apply can give it another value. Another value in a set would be another item."""
         return not self.is_granular and self.path[-1].startswith("f:")
@@ -106,7 +113,7 @@ def _list_item(parent: Field, index: int, list_: ListType) -> Field:
         pointer=f"{parent.pointer}/{index}",
         value=value,
         schema=parent.schema.items or _NO_SCHEMA,
-        configuration=lambda other: parent.configuration([keys | other]),
+        configuration=lambda other: parent.configuration([keys | other if keys else other]),
         is_granular=bool(keys and list_.items.map and not list_.items.map.atomic),
         is_item=True,
         keys=tuple((*path, f"f:{name}") for name in keys),

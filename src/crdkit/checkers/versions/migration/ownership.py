@@ -11,7 +11,7 @@ from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet, Path
 from crdkit.apiserver.managedfields.typed.schema import Type
 from crdkit.checkers.versions.migration.object_fields import Field, declared_type, enclosing_item, is_item_or_key
-from crdkit.checkers.versions.migration.probes import Source
+from crdkit.checkers.versions.migration.probes import Source, Sources
 
 
 @record
@@ -35,7 +35,7 @@ class OwnershipResolver:
     def __init__(
         self,
         fields: Sequence[Field],
-        observed: Mapping[Path, set[Source] | None],
+        observed: Mapping[Path, Sources | None],
         old: ManagedFields,
         types: Mapping[str, Type],
         taken: FieldSet,
@@ -75,11 +75,16 @@ class OwnershipResolver:
         return manager.operation != APPLY or bool(node)
 
     def _find_sources_of_values(self) -> None:
+        """Find the old fields from which each value is converted."""
+        conflicts = {source for found in self._observed.values() if found for source in found if found[source]}
         for path, observed in self._observed.items():
-            if not _is_item_with_content(self._fields[path]):
-                sources = (observed or set()) & self._managers.keys()
-                # Many webhooks keep a copy of the whole object in an annotation.
-                self._sources[path] = {source for source in sources if source.path[0] != "f:metadata"} or sources
+            if _is_item_with_content(self._fields[path]):
+                continue
+            sources = self._managers.keys() & (observed or ())
+            if observed and not any(observed.values()) and self._is_independent(self._fields[path]):
+                sources -= conflicts  # They only disappear with this field, and get their values from other ones.
+            # Many webhooks keep a copy of the whole object in an annotation.
+            self._sources[path] = {source for source in sources if source.path[0] != "f:metadata"} or sources
         # A change to one field can affect the conversion of others, as the type of a union does.
         explained = {source for sources in self._sources.values() if len(sources) == 1 for source in sources}
         for path, sources in self._sources.items():
@@ -89,24 +94,30 @@ class OwnershipResolver:
             if self._observed[path] is None:
                 self._sources[path] = {source for source in unexplained if source.path == path}
 
+    def _is_independent(self, field: Field) -> bool:
+        """Return whether a field is a scalar that clients set directly, as opposed to one that a conversion derives."""
+        if not field.is_replaceable or isinstance(field.value, dict | list):
+            return False
+        is_in_old_version = any(declared_type(type_, field.path) for type_ in self._types.values())
+        return is_in_old_version or sets.has(self._taken, field.path)
+
     def _find_sources_of_items(self) -> None:
         """Find the old fields on which the existence of each list item and map entry depends."""
         for path, observed in self._observed.items():
             if path in self._sources:
                 continue
-            inside = set().union(*(sources for inner, sources in self._sources.items() if inner[: len(path)] == path))
+            inside = {inner: sources for inner, sources in self._sources.items() if inner[: len(path)] == path}
             if observed is None:  # The item cannot be removed, so assume that it is the one around the old fields.
-                around = {
-                    Source(source.api_version, enclosing_item(source.path))
-                    for inner, sources in self._sources.items()
-                    if enclosing_item(inner[:-1]) == path
-                    for source in sources
-                }
+                direct = [sources for inner, sources in inside.items() if enclosing_item(inner[:-1]) == path]
+                around = {Source(source.api_version, enclosing_item(source.path)) for source in set().union(*direct)}
                 same_path = {Source(api_version, path) for api_version in self._types}
-                self._sources[path] = (around or same_path) & self._managers.keys()
-            else:
-                lost = observed & self._managers.keys()
-                self._sources[path] = lost - inside or lost
+                self._sources[path] = self._managers.keys() & (around or same_path)
+                continue
+            lost = self._managers.keys() & observed
+            self._sources[path] = lost.difference(*inside.values())
+            if not self._sources[path] and not sets.has(self._taken, path):
+                # If the old version has no such item, as in an atomic list, it exists because its content does.
+                self._sources[path] = {source for source in lost if _item_depth(source.path) < _item_depth(path)}
 
     def _owned_paths(self, manager: ManagerId) -> Iterator[Path]:
         for path in self._containers[manager]:
@@ -144,7 +155,10 @@ class OwnershipResolver:
             item = enclosing_item(source.path)
             if not (is_item_or_key(source.path) and _contains_any(item, [other.path for other in explained])):
                 for manager in self._managers[source]:
-                    yield f"cannot determine where {_format(source.path)} of field manager {manager} has moved"
+                    yield (
+                        f"cannot determine where {_format(source.path)} of field manager {manager} has moved;"
+                        f" {_format(candidates[0])} would have no manager"
+                    )
 
     def _may_have_moved(self, field: Field) -> bool:
         """Return whether a field without a manager could still be the counterpart of an old field."""
@@ -152,7 +166,7 @@ class OwnershipResolver:
             return True
         if not field.value or field.value == field.schema.default:
             return False
-        return not (field.is_item or any(declared_type(type_, field.path) for type_ in self._types.values()))
+        return field.path[0] != "f:metadata"  # Admission often adds labels and annotations.
 
     def _describe_merged(self) -> Iterator[str]:
         """Yield a message for each field whose parts had different managers, if one of them uses server-side apply."""
@@ -169,6 +183,10 @@ class OwnershipResolver:
 
 def _is_item_with_content(field: Field) -> bool:
     return field.is_item and field.is_granular and bool(field.value)
+
+
+def _item_depth(path: Path) -> int:
+    return sum(not element.startswith("f:") for element in path)
 
 
 def _contains_any(outer: Path, paths: Sequence[Path]) -> bool:

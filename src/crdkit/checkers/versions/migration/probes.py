@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from http import HTTPStatus
 from itertools import islice
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import value_at
@@ -35,7 +35,11 @@ class Source(NamedTuple):
     path: Path
 
 
-def owned_fields(managed: ManagedFields) -> set[Source]:
+Sources: TypeAlias = dict[Source, bool]
+"""The old fields that a request affected, each with whether it was a conflict, which shows that its value changed."""
+
+
+def _owned_fields(managed: ManagedFields) -> set[Source]:
     """Return all fields that managedFields entries list."""
     return {Source(entry.api_version, path) for entry in managed.values() for path in sets.paths(entry.fields)}
 
@@ -55,7 +59,7 @@ class Prober:
 
     def __init__(self, client: Client, path: str, obj: JsonObject, old: ManagedFields) -> None:
         self._client, self._path, self._obj = client, path, obj
-        self._owned = owned_fields(old)
+        self._owned = _owned_fields(old)
         self._by_conflict = {
             (f"conflict with {manager}", sets.format_path(owned)): Source(entry.api_version, owned)
             for manager, entry in old.items()
@@ -63,50 +67,56 @@ class Prober:
         }
         self._send(apply_configuration(obj, {}), APPLY_PATCH)
         # A patch adds the defaults that the stored version lacks, which can change an atomic value.
-        self._always_lost = self._lost_fields(self._patch([])) or set()
+        self._always_lost = self._lost_fields(self._patch([])) or {}
 
-    def sources(self, field: Field) -> set[Source] | None:
+    def sources(self, field: Field) -> Sources | None:
         """Return the owned fields of other versions that change with ``field``, or None if no request could show that.
 
         A change of value is preferred to a removal, because it shows even if the new object would be invalid.
         """
         if not field.is_replaceable:
-            return self._remove(field)
+            removed = self._remove(field)
+            if removed is not None:
+                return removed
+            # Another identity adds an item, which conflicts only if the old list is atomic.
+            return self._change(field, field.identity) or None
         if isinstance(field.value, dict | list):
-            return self._remove(field) or self._change(field)
-        changed = self._change(field)
+            removed = self._remove(field)
+            changed = None if removed else self._change(field, field.value)
+            return removed if changed is None else changed
+        changed = self._change(field, field.value)
         removed = None if changed else self._remove(field)
         return changed if removed is None else removed
 
-    def _change(self, field: Field) -> set[Source] | None:
-        found: set[Source] | None = None
-        is_scalar = not isinstance(field.value, dict | list)
-        for value in islice(other_values(field.value, field.schema), _MAX_VALUES):
+    def _change(self, field: Field, original: Json) -> Sources | None:
+        found: Sources | None = None
+        is_scalar = not isinstance(original, dict | list)
+        for value in islice(other_values(original, field.schema), _MAX_VALUES):
             sources = self._apply(field.configuration(value))
             if sources is None:
                 continue
-            found = sources | (found or set())
+            found = sources | (found or {})
             # The parts of an atomic value that has moved may come from different fields.
             if found and (is_scalar or all(source.path == field.path for source in found)):
                 break
         return found
 
-    def _apply(self, content: JsonObject) -> set[Source] | None:
+    def _apply(self, content: JsonObject) -> Sources | None:
         try:
             return self._lost_fields(self._send(apply_configuration(self._obj, content), APPLY_PATCH))
         except ApiError as error:
             causes = value_at(error.status, "details", "causes")
             if error.code == HTTPStatus.CONFLICT and causes:
                 conflicts = {(cause.get("message"), cause.get("field")) for cause in causes}
-                return {self._by_conflict[conflict] for conflict in conflicts if conflict in self._by_conflict}
-            return set() if error.code in _REJECTED_CONTENT else None
+                return {source: True for conflict, source in self._by_conflict.items() if conflict in conflicts}
+            return {} if error.code in _REJECTED_CONTENT else None
 
-    def _remove(self, field: Field) -> set[Source] | None:
+    def _remove(self, field: Field) -> Sources | None:
         try:
             lost = self._lost_fields(self._patch([{"op": "remove", "path": field.pointer}]))
         except ApiError:
             return None
-        return None if lost is None else lost - self._always_lost
+        return lost and dict.fromkeys(lost.keys() - self._always_lost.keys(), False)
 
     def _patch(self, operations: list[JsonObject]) -> JsonObject:
         # If a conversion fails, the write succeeds without any managedFields. This entry is missing only in that case.
@@ -121,9 +131,9 @@ class Prober:
             [*operations, {"op": "add", "path": "/metadata/managedFields/-", "value": marker}], JSON_PATCH
         )
 
-    def _lost_fields(self, response: JsonObject) -> set[Source] | None:
+    def _lost_fields(self, response: JsonObject) -> Sources | None:
         remaining = read_entries(response)
-        return self._owned - owned_fields(remaining) if remaining else None
+        return dict.fromkeys(self._owned - _owned_fields(remaining), False) if remaining else None
 
     def _send(self, body: Json, patch_type: str) -> JsonObject:
         path = f"{self._path}?dryRun=All&fieldManager={FIELD_MANAGER}"
