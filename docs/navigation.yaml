@@ -65,6 +65,7 @@ subtrees:
       - file: docs/reference/commands/generate-schema
     - file: docs/reference/commands/versions
       entries:
+      - file: docs/reference/commands/versions-test
       - file: docs/reference/commands/versions-convert
       - file: docs/reference/commands/versions-migrate-storage
       - file: docs/reference/commands/versions-clients
@@ -91,6 +92,7 @@ subtrees:
   - file: docs/reference/inputs
   - file: docs/reference/gitops
   - file: docs/reference/versions
+  - file: docs/reference/conversion-tests
   - file: docs/reference/explore
   - file: docs/reference/exemptions
   - file: docs/reference/platforms

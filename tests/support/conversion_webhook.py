@@ -8,7 +8,7 @@ import ssl
 import tempfile
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
@@ -42,7 +42,8 @@ def conversion_webhook(function: Function) -> Iterator[dict[str, Any]]:
             self.send_header("Content-Type", "application/json")
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()
-            self.wfile.write(body)
+            with suppress(OSError):  # The client may have given up.
+                self.wfile.write(body)
 
         def log_message(self, *_arguments: Any) -> None:
             """Keep the output of tests quiet."""

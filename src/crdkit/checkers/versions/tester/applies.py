@@ -131,7 +131,7 @@ class Applies:
             detail = f"again, without {format_path(field)}"
         created = (await route.run(smallest)).views[:1]
         steps = (
-            Step(Verb.CREATE, other, next(iter(created), None)),
+            Step(Verb.CREATE, other, next(iter(created), None), "(the example, converted)"),
             Step(Verb.APPLY, source),
             Step(Verb.APPLY, source, second, detail),
         )
