@@ -475,7 +475,7 @@ def test_object_deleted_at_any_request_stays_deleted(apps: Apps, monkeypatch: py
 
 def test_similar_objects_share_their_dry_runs(apps: Apps, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("crdkit.checkers.versions.migration.migrator._THREADS", 1)
-    for size, name in enumerate("abc"):
+    for size, name in enumerate("abc", start=1):
         apps.apply("deployer", "v1", name, spec={"size": size})
     apps.release("v2", v1=False, v2=True)
     requests = intercept(monkeypatch, 0, pytest.fail)

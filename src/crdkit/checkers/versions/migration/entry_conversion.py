@@ -137,9 +137,9 @@ class EntryConverter:
         return list_fields(obj, self._types[self._api_version], self._schemas[self._api_version])
 
     def _shape(self, obj: JsonObject) -> bytes:
-        """Return a hash of an object's fields and managers, and of the values that select among alternatives."""
+        """Return a hash of an object's fields and managers, its enum values, and which values are empty or false."""
         fields = [
-            [field.pointer, *field.path, field.value if isinstance(field.value, bool) or field.schema.enum else None]
+            [field.pointer, *field.path, field.value if field.schema.enum else bool(field.value)]
             for field in self._fields(obj)
         ]
         entries = [
