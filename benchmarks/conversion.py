@@ -103,10 +103,12 @@ def _populate(client: Client, conversion: dict[str, Any]) -> str:
 
 def _cpu_milliseconds(server: psutil.Process, client: Client, path: str, seconds: float) -> float:
     client.request("GET", path)  # Fill the caches.
-    before, end, count = server.cpu_times(), time.perf_counter() + seconds, 0
-    while time.perf_counter() < end:
+    before = server.cpu_times()
+    end = time.perf_counter() + seconds
+    count = 0
+    while not count or time.perf_counter() < end:
         code, body = client.request("GET", path)
         assert code == HTTPStatus.OK, body
         count += 1
     after = server.cpu_times()
-    return float(after.user + after.system - before.user - before.system) / count * 1000
+    return float((after.user - before.user) + (after.system - before.system)) / count * 1000
