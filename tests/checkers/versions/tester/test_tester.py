@@ -147,6 +147,13 @@ def test_an_object_of_the_user_supplies_a_value_and_does_not_replace_the_generat
     assert found(report, "error") == {("value-lost", "spec.user")}
 
 
+def test_a_value_of_the_user_opens_a_branch_of_the_conversion():
+    schema = struct({"type": string(), "git": LOGIN})
+    case = Case((schema, schema), by_spec(lambda spec: spec["git"] if spec.get("type") == "Git" else None))
+    assert case.check().findings == []
+    assert found(case.check(objects=[widget({"type": "Git", "git": {}})])) == {("conversion-fails", "spec.git")}
+
+
 def test_a_failure_with_a_value_of_the_user_is_an_error():
     report = QUESTIONABLE["parses a duration"].check(objects=[widget({"timeout": "1d", "size": 1})])
     (error,) = report.errors

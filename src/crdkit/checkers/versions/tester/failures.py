@@ -10,14 +10,13 @@ from collections.abc import Iterator
 from typing import Final, NamedTuple
 
 from crdkit.apiextensions.schema.structural import ABSENT
-from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.checkers.samples.nodes import SchemaPath
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.versions.tester.fields import Part, replaced, subfields, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, show
 from crdkit.checkers.versions.tester.routes import Failure, Route
 from crdkit.checkers.versions.tester.shrinking import shrink
-from crdkit.checkers.versions.tester.values import SYNTAXES, Syntax, Values, is_free_form, is_made_up
+from crdkit.checkers.versions.tester.values import SYNTAXES, Syntax, Values, is_free_form
 
 _MAX_PARTS: Final = 60
 """An object that is larger after shrinking fails for no single reason."""
@@ -35,15 +34,11 @@ class _Repair(NamedTuple):
 
 
 class Diagnosis:
-    """Finds the causes of the failures on one route, and makes the ``generator`` avoid them.
+    """Finds the causes of the failures on one route, and makes the ``generator`` avoid them."""
 
-    ``samples`` has values from the user's own objects by field, which are tried before any that are made up.
-    """
-
-    def __init__(self, route: Route, generator: ObjectGenerator, samples: dict[SchemaPath, list[Json]]) -> None:
+    def __init__(self, route: Route, generator: ObjectGenerator) -> None:
         self._route = route
         self._generator = generator
-        self._samples = samples
 
     def unexplained(self, obj: JsonObject, failure: Failure) -> Proof:
         """Return the proof of a failure whose cause is not known."""
@@ -113,7 +108,7 @@ class Diagnosis:
         generator = self._generator
         scalars = [part for part in reversed(parts) if not subfields(part.node)]
         scalars.sort(key=lambda part: generator.has_tested(part.node, part.value))
-        made_up = [part for part in scalars if is_made_up(part.node, part.value)]
+        made_up = [part for part in scalars if generator.is_made_up(part)]
         for part in made_up:
             yield from self._other_values(part)
         for syntax in SYNTAXES:
@@ -133,13 +128,13 @@ class Diagnosis:
     def _other_values(self, part: Part) -> Iterator[_Repair]:
         values = self._generator.values(part.node)
         others = [value for value in self._generator.usable(part.node) if value != part.value]
-        if part.value not in values.ordinary or not is_made_up(part.node, part.value):
+        if part.value not in values.ordinary or not self._generator.is_made_up(part):
             yield from (_Repair(part, Values([value], [], [])) for value in others)
         elif others:
             yield _Repair(part, Values(others[:1], [], []))
         named = [value for value in values.boundary if value and value != part.value]
         other_types = [[value] for value in values.unusual if is_free_form(part.node)]
-        for known in (self._samples.get(part.field), named, *other_types):
+        for known in (named, *other_types):
             if known and part.value not in known:
                 yield _Repair(part, Values(known, [], []))
 
@@ -153,7 +148,7 @@ class Diagnosis:
     async def _repair_together(self, obj: JsonObject, parts: list[Part]) -> list[_Repair]:
         """Return the changes to several required strings, if only giving all of them one syntax helps."""
         generator = self._generator
-        made_up = [part for part in parts if is_made_up(part.node, part.value)]
+        made_up = [part for part in parts if generator.is_made_up(part)]
         suspects = [part for part in made_up if not generator.has_tested(part.node, part.value)]
         for syntax in SYNTAXES if len(suspects) > 1 else ():
             repairs = list(self._in_syntax(suspects, syntax))
@@ -172,7 +167,7 @@ class Diagnosis:
         """Make the generator do without the value that a repair replaces, and describe the problem with that value."""
         part = repair.part
         generator = self._generator
-        is_arbitrary = part.value is not ABSENT and not subfields(part.node) and is_made_up(part.node, part.value)
+        is_arbitrary = generator.is_made_up(part)
         if is_arbitrary:
             values = generator.values(part.node)
             if repair.values.ordinary[0] not in values.ordinary:
@@ -208,7 +203,7 @@ class Diagnosis:
     async def _is_unparsable(self, obj: JsonObject, part: Part, failure: Failure, *, is_needed: bool) -> bool:
         """Return whether a failure is due to a made-up string or structure, although no other value helps."""
         node = part.node
-        if subfields(node) or not isinstance(part.value, str | dict | list) or not is_made_up(node, part.value):
+        if not isinstance(part.value, str | dict | list) or not self._generator.is_made_up(part):
             return False
         if node.schema.format or node.schema.has_default:  # The conversion also fails with what the schema names.
             return False

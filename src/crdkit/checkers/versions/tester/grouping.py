@@ -61,7 +61,7 @@ def _lost_fields(test: RouteTest) -> list[SchemaPath]:
 def _marks(test: RouteTest, proof: Proof) -> Iterator[Hashable]:
     """Yield the marks of a problem's cause. Problems that have one in common are reported together."""
     problem = proof.problem
-    if problem.rule.severity is Severity.WARNING or problem.rule is Rule.ZERO_VALUE_LOST:
+    if problem.rule.severity is Severity.WARNING or problem.rule in (Rule.ZERO_VALUE_LOST, Rule.EDIT_REVERTED):
         yield problem.message
     elif problem.rule not in DIFFERENCES:
         yield problem.message, _declaration(test, problem, problem.field)

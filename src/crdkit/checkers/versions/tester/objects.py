@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Callable, Iterator
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from random import Random
 from typing import Final, NamedTuple
@@ -16,10 +16,11 @@ from crdkit.checkers.samples.generator import Generator
 from crdkit.checkers.samples.nodes import Node, SchemaPath
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.fields import Part, all_fields, subfields, whole
-from crdkit.checkers.versions.tester.values import Values, ValueSource
+from crdkit.checkers.versions.tester.values import Values, ValueSource, is_arbitrary
 
 _SEVERAL: Final = 2
 _LONGEST: Final = 3
+_MAX_SAMPLE_VALUES: Final = 10
 _REPAIR_ATTEMPTS: Final = 30
 _EMBEDDING_ATTEMPTS: Final = 100
 _METADATA: Final = {"labels": {"example.com/label": "kept"}, "annotations": {"example.com/annotation": "kept"}}
@@ -94,10 +95,11 @@ class ObjectGenerator:
     """Generates the custom resources of one version, and keeps track of what has been tested.
 
     The caller passes each object that was converted to `record`, and the causes of failures to `avoid`, `exclude`
-    and `use`, so that one failure does not hide the rest. Objects share their parts and must not be modified.
+    and `use`, so that one failure does not hide the rest. The values in ``samples``, which are the user's objects, are
+    used beside made-up ones. Objects share their parts and must not be modified.
     """
 
-    def __init__(self, sampler: Sampler, seed: int) -> None:
+    def __init__(self, sampler: Sampler, seed: int, samples: Iterable[JsonObject] = ()) -> None:
         self.sampler: Final = sampler
         self.root: Final = sampler.root
         self.paths: Final = {self.root: ()} | {node: field for field, node in all_fields(self.root)}
@@ -111,6 +113,12 @@ class ObjectGenerator:
         self._exclusions: Counter[Node] = Counter()
         self._uses: Counter[Node] = Counter()
         self._builder = _Builder(self)
+        self._sample_values: dict[Node, list[Json]] = defaultdict(list)
+        for sample in samples:
+            for part in whole(self.root, sample).walk():
+                known = self._sample_values[part.node]
+                if not subfields(part.node) and part.value and part.value not in known:
+                    known.append(part.value)
 
     # What has been tested, and what the conversion cannot handle.
 
@@ -151,7 +159,10 @@ class ObjectGenerator:
         """Return the values of a field without subfields."""
         if node not in self._values:
             names = [step for step in self.paths[node] if isinstance(step, str)]
-            self._values[node] = self.source.values(node, names[-1] if names else "")
+            values = self.source.values(node, names[-1] if names else "")
+            self._values[node] = values._replace(
+                boundary=self._sample_values[node][:_MAX_SAMPLE_VALUES] + values.boundary
+            )
         return self._values[node]
 
     def usable(self, node: Node) -> list[Json]:
@@ -161,12 +172,18 @@ class ObjectGenerator:
 
     def ordinary_value(self, part: Part) -> Json:
         """Return an ordinary value in place of a generated boundary or unusual one, and any other as it is."""
-        if subfields(part.node):
+        if subfields(part.node) or part.value in self._sample_values[part.node]:
             return part.value
         values = self.values(part.node)
         if part.value in values.ordinary or part.value not in (*values.boundary, *values.unusual):
             return part.value
         return self.minimal(part.node)
+
+    def is_made_up(self, part: Part) -> bool:
+        """Return whether a part's value is arbitrary, so that a conversion may have a reason not to expect it."""
+        if part.value is ABSENT or subfields(part.node) or part.value in self._sample_values[part.node]:
+            return False
+        return is_arbitrary(part.node, part.value)
 
     def has_unusual_value(self, obj: JsonObject) -> bool:
         """Return whether any field of an object has one of its unusual values."""

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
 from typing import Final, TypeVar
 
-from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.progress import Progress
 from crdkit.checkers.samples.nodes import SchemaPath
@@ -15,7 +14,7 @@ from crdkit.checkers.versions.tester.applies import Applies
 from crdkit.checkers.versions.tester.comparison import Outcome
 from crdkit.checkers.versions.tester.edits import Edits
 from crdkit.checkers.versions.tester.failures import Diagnosis
-from crdkit.checkers.versions.tester.fields import is_within, subfields, whole
+from crdkit.checkers.versions.tester.fields import is_within
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.routes import Failure, Route
@@ -42,7 +41,7 @@ class RouteTest:
 
     def __init__(self, route: Route, samples: Sequence[JsonObject], seed: int, progress: Progress) -> None:
         self.route: Final = route
-        self.generator: Final = ObjectGenerator(route.source, seed)
+        self.generator: Final = ObjectGenerator(route.source, seed, samples)
         self.proofs: Final[dict[Key, Proof]] = {}
         self.converted = 0
         """The number of objects that came back."""
@@ -53,7 +52,7 @@ class RouteTest:
         self._has_unusual_values = False
         self._samples = samples
         self._progress = progress
-        self._diagnosis = Diagnosis(route, self.generator, self._sample_values())
+        self._diagnosis = Diagnosis(route, self.generator)
 
     async def run_random(self) -> None:
         """Test the user's objects, the smallest object, and random ones."""
@@ -106,14 +105,6 @@ class RouteTest:
         for item in items:
             yield item
             self._progress.advance()
-
-    def _sample_values(self) -> dict[SchemaPath, list[Json]]:
-        values: dict[SchemaPath, list[Json]] = defaultdict(list)
-        for sample in self._samples:
-            for part in whole(self.generator.root, sample).walk():
-                if part.value and not subfields(part.node) and part.value not in values[part.field]:
-                    values[part.field].append(part.value)
-        return values
 
     async def _test_until_converted(self, generate: Callable[[], JsonObject | None]) -> None:
         """Test a generated object. After a failure, test another, which the generator makes without the cause."""

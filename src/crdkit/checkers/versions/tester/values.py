@@ -68,7 +68,7 @@ class Values(NamedTuple):
     """The valid values to try in one field.
 
     ``ordinary`` values are like those that users write, and ``boundary`` values are zero, empty or named by the
-    schema. A conversion must keep both. ``unusual`` values are those that a schema often allows by oversight.
+    schema or the user. A conversion must keep both. ``unusual`` values are those that a schema often allows by oversight.
     """
 
     ordinary: list[Json]
@@ -81,8 +81,8 @@ def is_free_form(node: Node) -> bool:
     return node.values is not None and node.schema.values is None
 
 
-def is_made_up(node: Node, value: Json) -> bool:
-    """Return whether a generated value is arbitrary, so that a conversion may have a reason not to expect it."""
+def is_arbitrary(node: Node, value: Json) -> bool:
+    """Return whether a value is one of many that a field allows, and not one that its schema names or zero."""
     schema = node.schema
     if schema.enum or value is None or value in (schema.default, schema.example, schema.minimum, schema.maximum):
         return False
