@@ -219,7 +219,9 @@ class ObjectGenerator:
         The cases are its values or sizes, and the absence of each of its optional subfields.
         """
         for value in self._choices(node):
-            if not self.has_tested(node, value) and not self.avoids(node, value) and not self.is_excluded(node):
+            # The user's values have been tested only in their own objects, and may select a branch of the conversion.
+            is_new = not self.has_tested(node, value) or value in self._sample_values[node]
+            if is_new and not self.avoids(node, value) and not self.is_excluded(node):
                 yield partial(self.around, node, value)
         for name, child in subfields(node).items():
             if name not in node.properties or name in node.required or self.is_excluded(node):

@@ -68,7 +68,7 @@ class Values(NamedTuple):
     """The valid values to try in one field.
 
     ``ordinary`` values are like those that users write, and ``boundary`` values are zero, empty or named by the
-    schema or the user. A conversion must keep both. ``unusual`` values are those that a schema often allows by oversight.
+    schema or the user. A conversion must keep both. ``unusual`` values are often allowed by oversight.
     """
 
     ordinary: list[Json]
@@ -82,7 +82,7 @@ def is_free_form(node: Node) -> bool:
 
 
 def is_arbitrary(node: Node, value: Json) -> bool:
-    """Return whether a value is one of many that a field allows, and not one that its schema names or zero."""
+    """Return whether a value is just one of many that a field allows: not zero, and not named by the schema."""
     schema = node.schema
     if schema.enum or value is None or value in (schema.default, schema.example, schema.minimum, schema.maximum):
         return False
