@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from crdkit.apiextensions.crd.model import CRDVersion
-from crdkit.checkers.diff import scenarios
+from crdkit.checkers.diff import release_proofs
 from crdkit.checkers.diff.changes import Aspect, Change, Difference, Verdict
 from crdkit.checkers.diff.declarations import declaration
 from crdkit.checkers.diff.schemas import compare_schemas, type_name
@@ -80,7 +80,7 @@ def _missing_fields(added: Sampler, other: Sampler) -> Iterator[Change]:
                 continue  # The storage version prunes the field for clients of `other` too, which is reported there.
             message = f"the added version lacks {_pruned_part(difference)} of {other_name}"
             change = _change(difference, other, added, f"{message}, so updates through {name} delete the data")
-            proof = scenarios.update_through(path, other, added)
+            proof = release_proofs.update_through(path, other, added)
             yield replace(change, verdict=Verdict.BREAKING, proof=proof) if proof else change
 
 
@@ -130,7 +130,7 @@ def defaults_that_break_apply(old: CRD, new: CRD) -> Iterator[Change]:
             continue
         lacking = Sampler(new, name)
         targets = (Sampler(new, version) for version in new.versions if version != name)
-        proofs = (scenarios.apply_in_other_version(path, lacking, target) for target in targets)
+        proofs = (release_proofs.apply_in_other_version(path, lacking, target) for target in targets)
         proof = next(filter(None, proofs), None)
         message = (
             f"{name} lacks this field, and the storage version gives it a default, so server-side apply through a "

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from crdkit.checkers.diff import scenarios
+from crdkit.checkers.diff import release_proofs
 from crdkit.checkers.diff.changes import Aspect, Change, Difference, Probe, Proof, Verdict, compatible_if
 from crdkit.checkers.diff.declarations import declaration
 from crdkit.checkers.diff.embedded_types import followed_type
@@ -80,10 +80,10 @@ class VersionComparison:
             return None
         if not (old.version.served and new.version.served):
             prunes = difference.aspect in (Aspect.REMOVAL, Aspect.TYPE) and self._may_be_stored
-            return scenarios.read_stored(probe.path, old, new) if prunes else None
+            return release_proofs.read_stored(probe.path, old, new) if prunes else None
         node = new.root.find(difference.path)
         if difference.aspect is Aspect.TOPOLOGY and node and is_set_of_objects(node.schema):
-            return scenarios.apply_list(difference.path, old, new) or prove(probe, old, new)
+            return release_proofs.apply_list(difference.path, old, new) or prove(probe, old, new)
         return prove(probe, old, new)
 
     def _setting(self, name: str, verdict: Verdict, message: str, proof: Proof | None = None) -> Change:
