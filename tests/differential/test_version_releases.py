@@ -10,7 +10,7 @@ import pytest
 import crdkit
 from crdkit.checkers.diff.crds import diff_crds
 from tests.checkers.manifests.repository import write
-from tests.checkers.widgets import SET, array, integer, manifest, string, struct, version
+from tests.checkers.widgets import SET, array, integer, keyed, manifest, string, struct, version
 from tests.cli.commands.test_diff import run
 from tests.support.conversion_webhook import conversion_webhook
 from tests.support.programs import needs_helm
@@ -21,6 +21,10 @@ A = struct({"a": integer()})
 AB = struct({"a": integer(), "b": integer()})
 SCALE = {"specReplicasPath": ".spec.a", "statusReplicasPath": ".status.a"}
 _NUMBERS = count()
+STATUS = {"status": {}}
+ITEM = struct({"a": integer()}, required=["a"], **{"x-kubernetes-map-type": "atomic"})
+SET_ERROR = "associative list without keys has an element that's a map type"
+CHART = {"apiVersion": "v2", "name": "chart", "version": "1.0.0"}
 
 
 class Cluster:
@@ -164,7 +168,7 @@ def test_field_that_an_old_version_lacks_cannot_be_applied_and_is_deleted(cluste
 def test_field_with_two_types_cannot_be_applied(cluster):
     cluster.install(version(AB))
     assert cluster.apply("v1", {"a": 1}).status == 201
-    assert only(cluster.install(version(AB), version(struct({"a": string(), "b": integer()}), "v2")), "the type is")
+    assert only(cluster.install(version(AB), version(struct({"a": string(), "b": integer()}), "v2")), "has the type")
     assert cluster.get("v2")["spec"] == {"a": 1}
     assert "expected string" in cluster.apply("v2", {"b": 1}).body["message"]
 
@@ -210,29 +214,186 @@ def test_set_of_objects_fails_server_side_apply(cluster):
     cluster.install(version(struct({"list": array(item)})))
     assert cluster.apply("v1", {"list": [{"a": 1}]}).status == 201
     (change,) = cluster.install(version(struct({"list": array(item, **SET)})))
-    cause = ".spec.list: element 0: associative list without keys has an element that's a map type"
+    cause = f".spec.list: element 0: {SET_ERROR}"
     assert cause in change.proof.outcome
     assert cause in cluster.apply("v1", change.proof.example["spec"]).body["message"]
     assert cause in cluster.apply("v1", {}).body["message"]
 
 
-@needs_helm
-def test_helm_upgrade_leaves_the_crds_of_a_chart_alone(server, cluster, tmp_path, monkeypatch):
+def test_field_that_only_the_storage_version_gains_affects_only_the_clients_that_set_it(cluster):
+    cluster.install(version(A), version(A, "v2"))
+    assert cluster.apply("v2", {"a": 1}).status == 201
+    assert cluster.install(version(AB), version(A, "v2")) == []
+    assert ".spec.b: field not declared in schema" in cluster.apply("v1", {"a": 1, "b": 2}).body["message"]
+    assert cluster.apply("v1", {"a": 2}).status == 200
+
+
+def test_storage_version_that_lacks_a_field_deletes_it_from_older_objects(cluster):
+    cluster.install(version(AB))
+    cluster.create("v1", {"a": 1, "b": 2})
+    changes = cluster.install(version(AB, storage=False, served=False), version(A, "v2", storage=True))
+    assert only(changes, "updates delete the data").verdict == "breaking"
+    cluster.label("v2")
+    cluster.install(version(AB), version(A, "v2"))
+    assert cluster.get("v1")["spec"] == {"a": 1}
+
+
+def test_update_through_an_added_version_resets_a_field_to_its_default(cluster):
+    defaulted = struct({"a": integer(), "b": integer(default=1)})
+    cluster.install(version(defaulted))
+    spec = only(cluster.install(version(defaulted), version(A, "v2")), "delete the data").proof.example["spec"]
+    cluster.create("v1", spec)
+    cluster.label("v2")
+    assert cluster.get("v1")["spec"]["b"] == 1 != spec["b"]
+
+
+def test_update_through_a_version_that_is_not_nullable_deletes_a_null(cluster):
+    first = version(struct({"a": integer(nullable=True)}))
+    cluster.install(first)
+    cluster.create("v1", {"a": None})
+    assert only(cluster.install(first, version(A, "v2")), "a null can be lost")
+    assert cluster.get("v1")["spec"] == {"a": None}
+    cluster.label("v2")
+    assert cluster.get("v1")["spec"] == {}
+
+
+def test_default_depends_on_the_version_that_writes(cluster):
+    first = version(struct({"a": integer(default=1)}))
+    cluster.install(first)
+    assert only(cluster.install(first, version(struct({"a": integer(default=2)}), "v2")), "the value depends")
+    cluster.create("v2", {})
+    assert cluster.get("v1")["spec"] == {"a": 2}
+
+
+def test_scale_path_to_an_undeclared_field_has_no_effect(cluster):
+    first = version(A, subresources={"scale": SCALE})
+    cluster.install(first)
+    cluster.create("v1", {"a": 1})
+    second = version(A, "v2", subresources={"scale": SCALE | {"specReplicasPath": ".spec.undeclared"}})
+    assert only(cluster.install(first, second), "desired replicas")
+    cluster.send(
+        "PATCH", cluster.path("v2", "/example/scale"), {"spec": {"replicas": 5}}, "application/merge-patch+json"
+    )
+    assert cluster.get("v1")["spec"] == {"a": 1}
+
+
+def test_list_that_is_a_map_in_another_version_rejects_duplicates(cluster):
+    spec = [{"a": 1}, {"a": 1}]
+    cluster.install(version(array(ITEM)))
+    assert cluster.apply("v1", spec).status == 201
+    assert only(cluster.install(version(array(ITEM)), version(array(ITEM, **keyed("a")), "v2")), "merge strategy")
+    assert "duplicate entries" in cluster.apply("v2", spec).body["message"]
+
+
+@pytest.mark.parametrize(
+    ("section", "schema", "served"),
+    [
+        ("status", AB | {"default": {"b": 1}}, True),
+        ("status", struct({"a": integer(), "b": integer(default=1)}), True),
+        ("spec", AB | {"default": {"b": 1}}, True),
+        ("spec", struct({"a": integer(), "b": integer(default=1)}), False),
+        ("spec", struct({"a": string(default="text")}), True),
+    ],
+)
+def test_example_for_a_default_fails_server_side_apply(cluster, section, schema, served):
+    def release(stored, *, served):
+        other = version(name="v2", root=struct({section: A}), subresources=STATUS, served=served)
+        return cluster.install(version(root=struct({section: stored}), subresources=STATUS), other)
+
+    def apply(example, version_name, suffix=""):
+        path = cluster.path(version_name, f"/example{suffix}?fieldManager=a")
+        obj = example | {"apiVersion": f"example.com/{version_name}"}
+        return cluster.send("PATCH", path, obj, "application/apply-patch+yaml")
+
+    release(A, served=served)
+    proof = only(release(schema, served=served), "gives it a default").proof
+    release(A, served=True)
+    assert apply(proof.example, "v2").status == 201
+    if proof.subresource:
+        assert apply(proof.example, "v2", "/status").status == 200
+    release(schema, served=served)
+    response = apply(proof.example, "v1")
+    assert (response.status, f".{section}." in response.body["message"]) == (500, True)
+
+
+def test_set_of_objects_in_an_added_version_fails_server_side_apply_in_both(cluster):
+    first = version(array(ITEM))
+    cluster.install(first)
+    (change,) = cluster.install(first, version(array(ITEM, **SET), "v2"))
+    assert SET_ERROR in cluster.apply("v2", change.proof.example["spec"]).body["message"]
+    cluster.create("v2", [])
+    assert SET_ERROR in cluster.apply("v1", change.proof.example["spec"]).body["message"]
+
+
+@pytest.mark.parametrize(
+    ("default", "spec", "verdict"), [({}, {"list": [{"a": 1}]}, "review"), ({"default": [{"a": 1}]}, {}, "breaking")]
+)
+def test_added_set_of_objects_fails_server_side_apply(cluster, default, spec, verdict):
+    cluster.install(version(A))
+    assert cluster.apply("v1", {"a": 1}).status == 201
+    changes = cluster.install(version(struct({"a": integer(), "list": array(ITEM, **SET, **default)})))
+    assert only(changes, "sets of scalars").verdict == verdict
+    assert SET_ERROR in cluster.apply("v1", spec).body["message"]
+
+
+def test_rollback_of_an_added_version_breaks_apply_for_the_objects_that_used_it(cluster):
+    cluster.install(version(A), version(A, "v2"))
+    assert cluster.apply("v2", {"a": 1}).status == 201
+    cluster.install(version(A))
+    assert "invalid group/version: example.com/v2" in cluster.apply("v1", {"a": 2}).body["message"]
+
+
+@pytest.fixture
+def upgrade(server, cluster, tmp_path, monkeypatch):
+    """Return a function that installs or upgrades one Helm release from a chart in the working directory."""
     monkeypatch.chdir(tmp_path)
-    first, added = cluster.crd(version(A)), manifest(plural="lateaddeds")
-    chart = {"apiVersion": "v2", "name": "chart", "version": "1.0.0"}
     kubeconfig = {
         "current-context": "a",
         "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
         "clusters": [{"name": "a", "cluster": {"server": server.url, "insecure-skip-tls-verify": True}}],
         "users": [{"name": "a", "user": {"token": "admintoken"}}],
     }
-    write({"config": kubeconfig, "old/Chart.yaml": chart, "old/crds/a.yaml": first})
-    write({"new/Chart.yaml": chart, "new/crds/a.yaml": cluster.crd(version(AB)), "new/crds/b.yaml": added})
+    write({"config": kubeconfig, "old/Chart.yaml": CHART, "new/Chart.yaml": CHART})
+
+    def run_helm(chart, *options):
+        command = ["helm", "upgrade", "--install", "--kubeconfig=config", cluster.plural, chart, *options]
+        return subprocess.run(command, check=False, capture_output=True, text=True).stderr
+
+    return run_helm
+
+
+@needs_helm
+def test_helm_upgrade_leaves_the_crds_of_a_chart_alone(cluster, upgrade):
+    first = cluster.crd(version(A))
+    write({"old/crds/a.yaml": first})
+    write({"new/crds/a.yaml": cluster.crd(version(AB)), "new/crds/b.yaml": manifest(plural="lateaddeds")})
     assert run("diff old new").stdout.count("helm upgrade skips") == 2
-    for directory in ("old", "new"):
-        subprocess.run(["helm", "upgrade", "--install", "--kubeconfig=config", "release", directory], check=True)
+    assert "Error" not in upgrade("old") + upgrade("new")
     cluster.wait_for(first)
     cluster.create("v1", {"a": 1, "b": 2})
     assert cluster.get("v1")["spec"] == {"a": 1}
     assert cluster.send("GET", f"{CRDS}/lateaddeds.example.com").status == 404
+
+
+@needs_helm
+@pytest.mark.parametrize(("annotations", "status"), [({}, 404), ({"helm.sh/resource-policy": "keep"}, 200)])
+def test_helm_upgrade_deletes_a_crd_that_leaves_the_templates(cluster, upgrade, annotations, status):
+    crd = cluster.crd(version(A))
+    crd["metadata"]["annotations"] = annotations
+    write({"old/templates/a.yaml": crd, "new/crds/a.yaml": crd})
+    assert ("helm upgrade deletes it" in run("diff old new").stdout) == (status == 404)
+    assert "Error" not in upgrade("old")
+    cluster.wait_for(crd)
+    cluster.create("v1", {"a": 1})
+    assert "Error" not in upgrade("new")
+    wait_until(lambda: cluster.send("GET", cluster.path("v1")).status == status)
+
+
+@needs_helm
+def test_helm_upgrade_fails_for_a_crd_that_becomes_a_template(cluster, upgrade):
+    crd = cluster.crd(version(A))
+    write({"old/crds/a.yaml": crd, "new/templates/a.yaml": crd})
+    assert "invalid ownership metadata" in run("diff old new").stdout
+    assert "Error" not in upgrade("old")
+    assert "invalid ownership metadata" in upgrade("new")
+    assert "Error" not in upgrade("new", "--take-ownership")

@@ -148,8 +148,9 @@ def test_change_is_compatible_only_if_every_valid_value_stays_valid(old, safe, u
     ids=str,
 )
 def test_messages(old, keywords, messages):
-    assert [it.message for it in differences(old, keywords)] == messages
+    assert [found.message.partition(" (digest ")[0] for found in differences(old, keywords)] == messages
 
 
 def test_long_values_are_shortened():
-    assert (show("a" * 118), show("a" * 119)) == (f'"{"a" * 118}"', f'"{"a" * 119}...')
+    assert show("a" * 118) == f'"{"a" * 118}"'
+    assert show("a" * 119) == f'"{"a" * 119}... (digest 67f00d9a)'

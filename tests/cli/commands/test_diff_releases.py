@@ -75,6 +75,37 @@ def test_baseline_does_not_hide_a_new_place(baseline):
     assert places(f"--baseline {baseline}") == [(["spec.z.oauth.url"] * 2, ["z"])]
 
 
+@pytest.mark.parametrize(
+    "restrict",
+    [
+        lambda names: string(pattern=f"^({'long|' * 30}{'|'.join(names)})$"),
+        lambda names: string(anyOf=[{"enum": [name]} for name in names]),
+    ],
+)
+def test_changes_differ_in_what_their_messages_leave_out(restrict):
+    for name, first, second in (("old", "abc", "abc"), ("new", "ab", "ac")):
+        write(
+            {
+                name: manifest(
+                    version(struct({"x": struct({"a": restrict(first)}), "y": struct({"a": restrict(second)})}))
+                )
+            }
+        )
+    assert len(places("")) == 2
+    run("diff old new --write-baseline known.json")
+    write({"new": manifest(version(struct({"x": struct({"a": restrict("a")}), "y": struct({"a": restrict("ac")})})))})
+    assert [paths for paths, _ in places("--baseline known.json")] == [["spec.x.a"]]
+
+
+def test_ignored_field_does_not_hide_a_failure_of_the_whole_object():
+    other = version(struct({"b": integer()}), "v2")
+    for name, added in (("old", {}), ("new", {"a": integer(default=1)})):
+        write({name: manifest(version(struct({"b": integer()} | added)), other)})
+    result = run("diff old new --ignore-field spec.a")
+    assert result.exit_code == 1
+    assert result.stdout.endswith("1 breaking, 0 review, 0 compatible (2 ignored)\n")
+
+
 def test_rule_on_a_type_is_one_entry_whatever_its_fields_are_called():
     for name, rules in (("old", []), ("new", ["has(self.a)"])):
         shared, other = struct({"a": integer()}, *rules), struct({"a": integer(), "b": integer()}, *rules)
@@ -121,6 +152,24 @@ def test_other_directories_are_upgraded(files):
 def test_chart_is_noticed_beside_another_copy_of_the_crd():
     write({"old.yaml": OLD, "new/a/crd.yaml": NEW, "new/b/Chart.yaml": CHART, "new/b/crds/crd.yaml": NEW})
     assert SKIPPED in run("diff old.yaml new").stdout
+
+
+@needs_helm
+@pytest.mark.parametrize(
+    ("before", "after", "annotations", "expected"),
+    [
+        (["templates"], ["crds"], {}, "breaking    the CRD moved from the chart's templates to crds/"),
+        (["templates"], ["crds"], {"helm.sh/resource-policy": "keep"}, "no changes"),
+        (["crds"], ["templates"], {}, "review      the CRD moved from the chart's crds/ to its templates"),
+        (["templates"], ["templates/crds"], {}, "no changes"),
+        (["templates", "crds"], ["templates"], {}, "no changes"),
+    ],
+)
+def test_crd_moves_within_a_chart(before, after, annotations, expected):
+    crd = OLD | {"metadata": OLD["metadata"] | {"annotations": annotations}}
+    for chart, directories in (("old", before), ("new", after)):
+        write({f"{chart}/Chart.yaml": CHART, **{f"{chart}/{directory}/a.yaml": crd for directory in directories}})
+    assert expected in run("diff old new").stdout
 
 
 def test_unused_patches_are_not_mentioned():

@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 import enum
+import re
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
+from typing import Final
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.diff.terms import Term
 from crdkit.checkers.samples.hints import Hints
 from crdkit.checkers.samples.nodes import SchemaPath
+
+NAMED_VERSION: Final = re.compile(r"spec\.versions\[([^\[\]]++)\]")
+"""Matches the start of a path such as ``spec.versions[v1].storage``, and captures the version."""
 
 
 class Verdict(enum.StrEnum):
@@ -34,6 +39,7 @@ class Aspect(enum.Enum):
     DEFAULT = enum.auto()
     TYPE = enum.auto()
     TOPOLOGY = enum.auto()
+    NULLABLE = enum.auto()
     CONSTRAINT = enum.auto()
 
 
@@ -71,6 +77,16 @@ class Change:
     """Identifies the field or type that changed, wherever it is used. It is empty if only ``path`` does."""
     kubernetes_type: str = ""
     """The embedded Kubernetes type that the change only follows, such as ``core.v1.Container``, if any."""
+    aspect: Aspect = Aspect.CONSTRAINT
+    fails_apply: bool = False
+    """Whether server-side apply can fail for a whole object, even for a client that does not use the field."""
+
+    @property
+    def affected_version(self) -> str | None:
+        """The version whose schema or settings changed, or None for a change to the CRD as a whole."""
+        if not self.version and (match := NAMED_VERSION.match(self.path)):
+            return match[1]
+        return self.version
 
     @property
     def label(self) -> str:

@@ -1,156 +1,131 @@
-"""Finds the problems that a release creates between the versions of a CRD, which all share the same objects."""
+"""Reports the mismatches between the versions of a CRD that a new release has and the old one did not."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from typing import Final
 
-from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.checkers.diff import release_proofs
-from crdkit.checkers.diff.changes import Aspect, Change, Difference, Verdict
-from crdkit.checkers.diff.declarations import declaration
-from crdkit.checkers.diff.schemas import compare_schemas, type_name
+from crdkit.checkers.diff.changes import Aspect, Change, Proof, Verdict
+from crdkit.checkers.diff.mismatches import DESCRIPTIONS, Mismatch, differing_aspects, find_mismatches
+from crdkit.checkers.diff.versions import is_in_use, storage_sampler
 from crdkit.checkers.dry_run.crd import CRD
-from crdkit.checkers.samples.nodes import SchemaPath, format_path
+from crdkit.checkers.samples.nodes import Element, SchemaPath, format_path
 from crdkit.checkers.samples.sampler import Sampler
 
-
-def compare_with_others(name: str, old: CRD, new: CRD) -> Iterator[Change]:
-    """Yield the ways in which a version that ``new`` starts to serve does not fit the versions that ``old`` uses.
-
-    Fields are compared only if there is no conversion webhook.
-    """
-    added = Sampler(new, name)
-    in_use = [version for version in old.stored.versions if version.name != name and _is_in_use(version)]
-    in_use.sort(key=lambda version: not version.storage)
-    yield from _missing_settings(added, in_use)
-    if new.uses_webhook:
-        return
-    changes: dict[str, Change] = {}
-    for version in in_use:
-        if new.stored.version(version.name):
-            other = Sampler(new, version.name)
-            for change in (*_missing_fields(added, other), *_extra_fields(added, other)):
-                changes.setdefault(change.path, change)
-    yield from changes.values()
+_EFFECTS: Final = {
+    Aspect.TYPE: "stored values can have the wrong type, which fails server-side apply",
+    Aspect.TOPOLOGY: "server-side apply through one version can fail for a value that the other accepts",
+    Aspect.DEFAULT: "the value depends on the version that writes the object",
+    Aspect.NULLABLE: "a null can be lost",
+}
 
 
-def _is_in_use(version: CRDVersion) -> bool:
-    return version.served or version.storage
-
-
-def _missing_settings(added: Sampler, others: list[CRDVersion]) -> Iterator[Change]:
-    """Yield a change for each subresource or selectable field that one of ``others`` has and an added version lacks."""
-    own = _settings(added.version)
-    holders: dict[tuple[str, str], list[str]] = {}
-    for other in others:
-        for setting in _settings(other):
-            if setting not in own:
-                holders.setdefault(setting, []).append(other.name)
-    for (path, description), names in holders.items():
-        message = f"the added version lacks {description} of {', '.join(names)}"
-        yield Change(added.crd.name, None, f"spec.versions[{added.version.name}].{path}", Verdict.REVIEW, message)
-
-
-def _settings(version: CRDVersion) -> list[tuple[str, str]]:
-    """Return the path and a description of each subresource and selectable field of a version."""
-    settings = [("selectableFields", f"the selectable field {path}") for path in version.selectable_fields]
-    if version.has_status:
-        settings.append(("subresources.status", "the status subresource"))
-    if version.scale:
-        settings.append(("subresources.scale", "the scale subresource"))
-    if version.scale and version.scale.label_selector_path:
-        settings.append(("subresources.scale.labelSelectorPath", "the label selector for autoscalers"))
-    return settings
-
-
-def _missing_fields(added: Sampler, other: Sampler) -> Iterator[Change]:
-    """Yield a change for each field of the version ``other`` that an added version lacks, or has with another type."""
-    name, other_name = added.version.name, other.version.name
-    storage = Sampler(added.crd, added.crd.stored.storage_version.name)
-    for difference in compare_schemas(other.root, added.root):
-        if difference.aspect is Aspect.TYPE:
-            before, after = (side.root.find(difference.path) for side in (other, added))
-            assert before is not None
-            assert after is not None
-            types = f"{type_name(after.schema)} in the added version but {type_name(before.schema)} in {other_name}"
-            yield _change(difference, other, added, f"the type is {types}, and there is no conversion webhook")
-        elif path := _pruned_path(difference):
-            if other.version.served and storage.root.find(path) is None:
-                continue  # The storage version prunes the field for clients of `other` too, which is reported there.
-            message = f"the added version lacks {_pruned_part(difference)} of {other_name}"
-            change = _change(difference, other, added, f"{message}, so updates through {name} delete the data")
-            proof = release_proofs.update_through(path, other, added)
-            yield replace(change, verdict=Verdict.BREAKING, proof=proof) if proof else change
-
-
-def _extra_fields(added: Sampler, other: Sampler) -> Iterator[Change]:
-    """Yield a change for each field of an added version that the version ``other`` lacks."""
-    name = other.version.name
-    storage = Sampler(added.crd, added.crd.stored.storage_version.name)
-    for difference in compare_schemas(added.root, other.root):
-        path = _pruned_path(difference)
-        if not path:
+def new_mismatches(old: CRD, new: CRD, edits: Sequence[Change]) -> Iterator[Change]:
+    """Yield a change for each mismatch that a release brings about. ``edits`` are its changes to single versions."""
+    reported = {(edit.version, edit.path, edit.aspect) for edit in edits if edit.verdict is not Verdict.COMPATIBLE}
+    harmless = {(edit.version, edit.path, edit.aspect) for edit in edits if edit.verdict is Verdict.COMPATIBLE}
+    storage = new.stored.storage_version.name
+    old_storage = storage_sampler(old)
+    old_defaults = [mismatch for mismatch in find_mismatches(old) if _conflicting_defaults(mismatch)]
+    for mismatch in find_mismatches(new):
+        name = mismatch.other.version.name
+        if _has_new_default(mismatch, old, old_defaults):
+            yield _default_change(mismatch)
+        if not (is_in_use(old, name) or is_in_use(new, name)) or _existed(mismatch, old_storage):
             continue
-        part = _pruned_part(difference)
-        if storage.root.find(path) is None:
-            message = f"the storage version {storage.version.name} lacks {part}, so the data is never stored"
-        else:
-            effects = ["server-side apply cannot set the data while an object's managedFields name that version"]
-            if other.version.served:
-                effects.insert(0, f"updates through {name} delete the data")
-            message = f"{name} lacks {part}, so {', and '.join(effects)}"
-        yield _change(difference, other, added, message)
+        change = _describe(mismatch, old_storage)
+        if reported & {(name, change.path, change.aspect), (storage, change.path, change.aspect)}:
+            continue
+        # What the storage version gains is of no concern to the existing clients of the other versions.
+        cause = Aspect.ADDITION if mismatch.aspect is Aspect.REMOVAL else change.aspect
+        if (storage, change.path, cause) in harmless and is_in_use(old, name) and not change.proof:
+            change = replace(change, verdict=Verdict.COMPATIBLE)
+        yield change
 
 
-def _pruned_path(difference: Difference) -> SchemaPath:
-    """Return the path of a field that a difference prunes, or the empty path if it prunes none."""
-    return difference.probe.path if difference.aspect is Aspect.REMOVAL and difference.probe else ()
+def _existed(mismatch: Mismatch, old_storage: Sampler) -> bool:
+    """Return whether the clients of the old release were already exposed to a mismatch."""
+    old = old_storage.crd
+    name = mismatch.other.version.name
+    if old.uses_webhook or not is_in_use(old, name):
+        return False
+    own = Sampler(old, name).root.find(mismatch.path)
+    return mismatch.aspect in differing_aspects(own, old_storage.root.find(mismatch.path))
 
 
-def _pruned_part(difference: Difference) -> str:
-    return "this field" if _pruned_path(difference) == difference.path else "the arbitrary fields"
+def _describe(mismatch: Mismatch, old_storage: Sampler) -> Change:
+    other, storage, path, aspect = mismatch
+    name = other.version.name
+    storage_name = f"the storage version {storage.version.name}"
+    own = other.root.find(path)
+    stored = storage.root.find(path)
+    if own and stored:
+        difference = f"{name} has {DESCRIPTIONS[aspect](own)} but {storage_name} has {DESCRIPTIONS[aspect](stored)}"
+        return _change(mismatch, f"{difference}, so {_EFFECTS[aspect]}")
+    part = "the arbitrary fields" if path[-1] is Element.VALUE else "this field"
+    has_data = old_storage.root.find(path) is not None
+    if own and has_data:
+        proof = release_proofs.update_through(path, other, storage)
+        return _change(mismatch, f"{storage_name} lacks {part}, so updates delete the data", proof)
+    if own:
+        return _change(mismatch, f"{storage_name} lacks {part}, so the data is never stored")
+    effect = f"server-side apply cannot set the data while an object's managedFields name {name}"
+    if other.version.served:
+        effect = f"updates through {name} delete the data, and {effect}"
+    proof = release_proofs.update_through(path, storage, other) if has_data else None
+    return _change(mismatch, f"{name} lacks {part}, so {effect}", proof)
 
 
-def _change(difference: Difference, other: Sampler, added: Sampler, message: str) -> Change:
-    path, declared = format_path(difference.path), declaration(difference, other.root, added.root)
-    return Change(added.crd.name, added.version.name, path, Verdict.REVIEW, message, declaration=declared)
+def _change(mismatch: Mismatch, message: str, proof: Proof | None = None) -> Change:
+    path = mismatch.path
+    is_lacking = mismatch.aspect in (Aspect.REMOVAL, Aspect.ADDITION)
+    return Change(
+        mismatch.other.crd.name,
+        mismatch.other.version.name,
+        format_path(path[:-1] if is_lacking and path[-1] is Element.VALUE else path),
+        Verdict.BREAKING if proof else Verdict.REVIEW,
+        message,
+        proof,
+        declaration=message,  # One entry lists all fields with the same mismatch.
+        aspect=Aspect.REMOVAL if is_lacking else mismatch.aspect,
+        fails_apply=mismatch.aspect is Aspect.TYPE,
+    )
 
 
-def defaults_that_break_apply(old: CRD, new: CRD) -> Iterator[Change]:
-    """Yield a change for each default of the storage version that starts to be in a field that another version lacks.
+def _conflicting_defaults(mismatch: Mismatch) -> list[SchemaPath]:
+    """Return the paths of the storage version's defaults that give objects a value which the other cannot hold."""
+    if mismatch.aspect not in (Aspect.REMOVAL, Aspect.TYPE):
+        return []
+    return release_proofs.defaults_that_set(mismatch.path, mismatch.storage.root)
+
+
+def _has_new_default(mismatch: Mismatch, old: CRD, old_defaults: Sequence[Mismatch]) -> bool:
+    """Return whether a default starts to conflict with a version that managedFields can name, served or not."""
+    version = mismatch.other.version
+    if not (version.served or old.stored.version(version.name)) or not _conflicting_defaults(mismatch):
+        return False
+    paths = (known.path for known in old_defaults if known.other.version.name == version.name)
+    return not any(path == mismatch.path[: len(path)] for path in paths)
+
+
+def _default_change(mismatch: Mismatch) -> Change:
+    """Report a conflicting default.
 
     Server-side apply converts an object to each version in its managedFields, without pruning it, and fails on a field
     that the version does not declare. Every stored object has such a default, whatever its manifest says.
     """
-    known = set(_undeclared_defaults(old, old))
-    storage = new.stored.storage_version.name
-    for name, path in _undeclared_defaults(new, old):
-        if (name, path) in known:
-            continue
-        lacking = Sampler(new, name)
-        targets = (Sampler(new, version) for version in new.versions if version != name)
-        proofs = (release_proofs.apply_in_other_version(path, lacking, target) for target in targets)
-        proof = next(filter(None, proofs), None)
-        message = (
-            f"{name} lacks this field, and the storage version gives it a default, so server-side apply through a "
-            f"version that has it fails for the objects stored as {storage} whose managedFields name {name}"
-        )
-        verdict = Verdict.BREAKING if proof else Verdict.REVIEW
-        yield Change(new.name, storage, format_path(path), verdict, message, proof)
-
-
-def _undeclared_defaults(crd: CRD, previous: CRD) -> Iterator[tuple[str, SchemaPath]]:
-    """Yield a version's name and a path, for each field with a default in the storage version that it lacks.
-
-    Only versions that ``crd`` or its ``previous`` release serves count, and none do if there is a conversion webhook.
-    """
-    if crd.uses_webhook:
-        return
-    storage = Sampler(crd, crd.stored.storage_version.name)
-    for version in crd.stored.versions:
-        if not version.storage and (version.served or version.name in previous.versions):
-            for difference in compare_schemas(storage.root, Sampler(crd, version.name).root):
-                node = storage.root.find(difference.path)
-                if _pruned_path(difference) == difference.path and node and node.schema.has_default:
-                    yield version.name, difference.path
+    crd = mismatch.storage.crd
+    name = mismatch.other.version.name
+    storage = mismatch.storage.version.name
+    targets = [Sampler(crd, version) for version in crd.versions if version != name]
+    defaults = _conflicting_defaults(mismatch)
+    proofs = (release_proofs.apply_again(path, mismatch.other, target) for path in defaults for target in targets)
+    problem = "lacks this field" if mismatch.aspect is Aspect.REMOVAL else "has another type for this field"
+    message = (
+        f"{name} {problem}, and the storage version gives it a default, so server-side apply through another "
+        f"version fails for the objects stored as {storage} whose managedFields name {name}"
+    )
+    change = _change(mismatch, message, next(filter(None, proofs), None))
+    return replace(change, version=storage, fails_apply=True)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 import math
 from collections.abc import Iterator, Sequence
@@ -47,8 +48,13 @@ def describe(keyword: str, old: Json, new: Json) -> str:
 
 def show(value: Json) -> str:
     """Format a value as JSON, shortened to fit in a message."""
-    shown = json.dumps(value, ensure_ascii=False)
-    return shown if len(shown) <= _MAX_SHOWN_LENGTH else shown[:_MAX_SHOWN_LENGTH] + "..."
+    shown = json.dumps(value, ensure_ascii=False, sort_keys=True)
+    return shown if len(shown) <= _MAX_SHOWN_LENGTH else f"{shown[:_MAX_SHOWN_LENGTH]}... {_digest(shown)}"
+
+
+def _digest(text: str) -> str:
+    """Return a stand-in for what a message leaves out. Messages identify changes, in baselines and in groups."""
+    return f"(digest {hashlib.sha256(text.encode(errors='replace')).hexdigest()[:8]})"
 
 
 class Constraints:
@@ -186,7 +192,10 @@ class Constraints:
             before, after = getattr(old, attribute), getattr(new, attribute)
             if before != after:
                 message = f"{keyword} {'changed' if before and after else 'added' if after else 'removed'}"
-                yield self._difference(message, attribute, safe=not after or self._junctor_is_looser(keyword))
+                safe = not after or self._junctor_is_looser(keyword)
+                if not safe:
+                    message += f" {_digest(repr(after))}"
+                yield self._difference(message, attribute, safe=safe)
 
     def _junctor_is_looser(self, keyword: str) -> bool:
         old, new = self._old.schema, self._new.schema

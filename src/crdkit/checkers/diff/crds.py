@@ -7,8 +7,9 @@ from collections.abc import Collection, Iterator
 from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
+from crdkit.checkers.diff.additions import added_sets, missing_settings
 from crdkit.checkers.diff.changes import Change, Proof, Verdict, compatible_if
-from crdkit.checkers.diff.coexistence import compare_with_others, defaults_that_break_apply
+from crdkit.checkers.diff.coexistence import new_mismatches
 from crdkit.checkers.diff.constraints import describe
 from crdkit.checkers.diff.versions import VersionComparison
 from crdkit.checkers.dry_run.crd import CRD
@@ -28,7 +29,8 @@ def diff_crds(
     changes = [*_names(old, new), *_storage(old, new)]
     for version in old.stored.versions:
         successor = new.stored.version(version.name)
-        if successor is None or (version.served and not successor.served):
+        stops_serving = version.served and version.name not in new.versions
+        if successor is None or stops_serving:
             changes.append(_withdrawn(old, new, version, stored_versions, checks_objects))
         # Under another kind every example is rejected, and would prove nothing about the schema.
         if successor is None or old.kind != new.kind:
@@ -36,11 +38,17 @@ def diff_crds(
         may_be_stored = version.storage or not stored_versions or version.name in stored_versions
         samplers = Sampler(old, version.name), Sampler(new, version.name)
         comparison = VersionComparison(*samplers, may_be_stored=may_be_stored)
-        if successor.served or version.storage or not version.served:
-            changes += (*comparison.changes(), *comparison.storage_losses())
-        else:
+        if stops_serving and not version.storage:
             changes += comparison.removed_fields()
-    return [*changes, *_added_versions(old, new), *defaults_that_break_apply(old, new)]
+        else:
+            changes += (*comparison.changes(), *comparison.storage_losses())
+    problems: list[Change] = []
+    for name in new.versions:
+        if name not in old.versions:
+            problems += missing_settings(old, Sampler(new, name))
+        problems += added_sets(old, Sampler(new, name))
+    problems += new_mismatches(old, new, [*changes, *problems])
+    return [*changes, *problems, *_added_versions(old, new, problems)]
 
 
 def diff_versions(crd: CRD, old: str, new: str) -> list[Change]:
@@ -51,14 +59,15 @@ def diff_versions(crd: CRD, old: str, new: str) -> list[Change]:
     return list(VersionComparison(Sampler(crd, old), Sampler(crd, new), may_be_stored=False).changes())
 
 
-def _added_versions(old: CRD, new: CRD) -> Iterator[Change]:
-    """Yield the changes for each version that is added or starts to be served."""
+def _added_versions(old: CRD, new: CRD, problems: list[Change]) -> Iterator[Change]:
+    """Yield a compatible change for each version that is added or starts to be served, unless it has ``problems``."""
+    affected = {problem.affected_version for problem in problems}
     for version in new.stored.versions:
         is_new = old.stored.version(version.name) is None
         is_newly_served = version.served and version.name not in old.versions
-        mismatches = list(compare_with_others(version.name, old, new)) if is_newly_served else []
-        yield from mismatches
-        if (is_new or is_newly_served) and not mismatches:
+        # Every mismatch is one with the storage version.
+        has_problems = bool(problems) if version.storage else version.name in affected
+        if (is_new or is_newly_served) and not has_problems:
             message = "version added" if is_new else "version is now served"
             yield Change(new.name, None, f"spec.versions[{version.name}]", Verdict.COMPATIBLE, message)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final, NamedTuple
@@ -81,10 +82,13 @@ class Entry:
 def group(changes: Iterable[Change]) -> list[Entry]:
     """Combine the changes that have the same verdict and message, and the same declaration or the same path."""
     declarations: dict[tuple[str, ...], str] = {}
-    groups: dict[tuple[str, ...], list[Change]] = {}
+    groups: dict[tuple[str, ...], list[Change]] = defaultdict(list)
     for change in changes:
-        sort = change.label, change.message, change.kubernetes_type
-        # The versions of a CRD often declare a type with slightly different fields.
-        declared = declarations.setdefault((*sort, change.crd, change.path), change.declaration or change.path)
-        groups.setdefault((*sort, declared), []).append(change)
+        effect = change.label, change.message, change.kubernetes_type
+        place = *effect, change.crd, change.path
+        # The versions of a CRD often declare a type with slightly different fields, so the first one decides.
+        if place not in declarations:
+            declarations[place] = change.declaration or change.path
+        key = *effect, declarations[place]
+        groups[key].append(change)
     return list(map(Entry, groups.values()))

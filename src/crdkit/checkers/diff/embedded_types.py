@@ -60,10 +60,11 @@ def followed_type(difference: Difference, old: Node, new: Node) -> str:
     """
     path = difference.path
     fields = [(index, step) for index, step in enumerate(path) if isinstance(step, str)]
-    if not fields or difference.aspect in (Aspect.CONSTRAINT, Aspect.TYPE):
+    if not fields or difference.aspect in (Aspect.CONSTRAINT, Aspect.TYPE, Aspect.NULLABLE):
         return ""
     index, name = fields[-1]
-    old_parent, parent = old.find(path[:index]), new.find(path[:index])
+    old_parent = old.find(path[:index])
+    parent = new.find(path[:index])
     if old_parent is None or parent is None:
         return ""
     if difference.aspect is Aspect.REMOVAL and not any(name in struct.fields for struct in _recognize(old_parent)):

@@ -2,20 +2,18 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase
 from typing import Final
 
-from crdkit.checkers.diff.changes import Change, Verdict
+from crdkit.checkers.diff.changes import NAMED_VERSION, Change, Verdict
 from crdkit.checkers.diff.declarations import Entry
 from crdkit.checkers.diff.objects import AffectedObject
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.report.fields import manifest_path, matches_any
 from crdkit.checkers.report.findings import Finding, Severity, Subject
 
-_NAMED_VERSION: Final = re.compile(r"spec\.versions\[([^\[\]]++)\]")
 _ADVICE: Final = {
     "breaking": "A request that worked with the old CRD is rejected or loses fields.",
     "review": "Existing requests still work, but storage, defaults, field ownership or the upgrade need attention.",
@@ -26,11 +24,11 @@ _ADVICE: Final = {
 def is_ignored(change: Change, paths: Sequence[str], versions: Sequence[str]) -> bool:
     """Return whether a change is to one of ``versions``, or to a field at or below one of ``paths``.
 
-    In both, ``*`` matches any text.
+    In both, ``*`` matches any text. ``paths`` do not hide a failure of the whole object.
     """
-    if (version := _version(change)) and any(fnmatchcase(version, pattern) for pattern in versions):
+    if (version := change.affected_version) and any(fnmatchcase(version, pattern) for pattern in versions):
         return True
-    return bool(change.version) and matches_any(change.path, paths)
+    return bool(change.version) and not change.fails_apply and matches_any(change.path, paths)
 
 
 def crd_subject(name: str, document: Document) -> Subject:
@@ -50,7 +48,8 @@ def change_finding(change: Change, document: Document) -> Finding:
 
 def entry_finding(entry: Entry, documents: Mapping[str, Document]) -> Finding:
     """Return one finding for all places of a change, located at the first. ``documents`` has the CRDs by name."""
-    first, places = entry.first, entry.places
+    first = entry.first
+    places = entry.places
     finding = change_finding(first, documents[first.crd])
     if len(places) > 1:
         message = f"{first.message}{entry.note} ({len(places)} places: {'; '.join(map(str, places))})"
@@ -64,21 +63,18 @@ def entry_finding(entry: Entry, documents: Mapping[str, Document]) -> Finding:
 def object_finding(obj: AffectedObject) -> Finding:
     """Return the finding for an existing object that a change affects."""
     file, _, line = obj.source.rpartition(":")
-    subject, (effect, *details) = Subject(file, 0, f"{obj.kind} {obj.name}"), obj.describe()
+    subject = Subject(file, 0, f"{obj.kind} {obj.name}")
+    effect, *details = obj.describe()
     return Finding(subject, int(line), Severity.ERROR, "", f"{effect}: {'; '.join(details)}", "affected-object")
-
-
-def _version(change: Change) -> str | None:
-    return match[1] if not change.version and (match := _NAMED_VERSION.match(change.path)) else change.version
 
 
 def _manifest_path(change: Change, document: Document) -> str:
     if change.version:
         return manifest_path(document.value, change.version, change.path)
-    version = _version(change)
+    version = change.affected_version
     if version is None:
         return change.path
     names = [entry.get("name") for entry in document.value.get("spec", {}).get("versions", ())]
     if version not in names:
         return "spec.versions"
-    return _NAMED_VERSION.sub(f"spec.versions[{names.index(version)}]", change.path)
+    return NAMED_VERSION.sub(f"spec.versions[{names.index(version)}]", change.path)

@@ -8,7 +8,6 @@ old rules hold. A rule may be harmless even if no proof is found.
 from __future__ import annotations
 
 import enum
-import operator
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import permutations, product
@@ -16,12 +15,21 @@ from typing import Any, Final
 
 from crdkit.apimachinery.gocompat import regexp
 from crdkit.checkers.diff.patterns import check_inclusion
-from crdkit.checkers.diff.terms import LOOPS, OLD_SELF, SELF, Term, constant, selection, substitute, subterms
+from crdkit.checkers.diff.terms import (
+    COMPARISONS,
+    EQUALITY,
+    LOOPS,
+    OLD_SELF,
+    SELF,
+    Term,
+    constant,
+    selection,
+    substitute,
+    subterms,
+)
 from crdkit.checkers.samples.nodes import Node
 
 _MAX_CASES: Final = 4000
-_EQUALITY: Final = {"_==_": operator.eq, "_!=_": operator.ne}
-_COMPARISONS: Final = _EQUALITY | {"_<_": operator.lt, "_<=_": operator.le, "_>_": operator.gt, "_>=_": operator.ge}
 _SEARCHES: Final = {"matches": "{}", "contains": "{}", "startsWith": "^{}", "endsWith": "{}$"}
 
 
@@ -89,7 +97,8 @@ def _equal_fields(left: Term, right: Term, node: Node, names: set[str]) -> Term:
     conditions: list[Term] = [("_==_", left, right), ("_==_", right, left)]
     for name, child in node.properties.items():
         if name in names:
-            one, other = ("field", left, name), ("field", right, name)
+            one = "field", left, name
+            other = "field", right, name
             both_equal = "_&&_", ("has", other), _equal_fields(one, other, child, names)
             conditions.append(("_?_:_", ("has", one), both_equal, ("!_", ("has", other))))
     return "_&&_", *conditions
@@ -134,7 +143,8 @@ def _stand_ins(rule: Term, premises: Sequence[Term], node: Node, budget: Iterato
     for loop, other in product(_outer_loops(rule), known):
         if loop in known or loop[0] == "filter" or loop[:3] != other[:3]:
             continue
-        new, old = _for_any_item(loop), _for_any_item(other)
+        new = _for_any_item(loop)
+        old = _for_any_item(other)
         if _is_implied(new, [old], node, budget) and _is_implied(("!_", new), [("!_", old)], node, budget):
             stand_ins[loop] = other
     return stand_ins
@@ -244,7 +254,7 @@ class _Case:
         match term:
             case (_, operand, _) if regex := _as_regex(term):
                 return self._search(operand, regex)
-            case (function, left, right) if function in _COMPARISONS:
+            case (function, left, right) if function in COMPARISONS:
                 return self._compare(function, left, right)
             case (function, _, ("var", _), _) if function in LOOPS:
                 return self._loop(term)
@@ -331,7 +341,7 @@ class _Case:
         if _ERROR in values:
             return _ERROR
         if {type(value) for value in values} in ({bool}, {int}, {str}):
-            return _COMPARISONS[function](*values)
+            return COMPARISONS[function](*values)
         return _UNKNOWN
 
     def _represent(self, term: Term, function: str) -> Any:
@@ -346,7 +356,7 @@ class _Case:
         if not isinstance(node, Node):
             return node
         schema, key = node.schema, ("representative", term)
-        if schema.type == "string" and not schema.format and not is_size and function in _EQUALITY:
+        if schema.type == "string" and not schema.format and not is_size and function in EQUALITY:
             strings = sorted({literal for literal in self._literals if type(literal) is str})
             return self._assume(key, [*strings, "".join(strings) + "?"])
         bounds = {

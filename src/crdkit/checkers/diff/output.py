@@ -138,7 +138,8 @@ def _heading(entry: Entry) -> str:
 
 def _headline(entry: Entry) -> str:
     """Return an entry's field and message. The root of an object, or a CRD as a whole, has no field."""
-    places, message = entry.places, entry.first.message + entry.note
+    places = entry.places
+    message = entry.first.message + entry.note
     field = _common_path(places)
     if len(places) > 1:
         field = f"{field} ({len(places)} places)" if field else f"{len(places)} places"
@@ -156,7 +157,8 @@ def _common_path(places: Sequence[Place]) -> str:
 
 def _listed_places(entry: Entry) -> list[str]:
     """Return the places of an entry that has several, without what its heading says."""
-    places, heading = entry.places, _heading(entry)
+    places = entry.places
+    heading = _heading(entry)
     if len(places) == 1:
         return []
     if all(place.heading == heading and place.path != "." for place in places):

@@ -1,24 +1,27 @@
 """Proves the failures that a create or update of one version cannot show.
 
-They involve storage, a second version or server-side apply. Each function returns None if it finds no example.
+They involve storage, a second version or server-side apply. A search returns None if it finds no example.
 """
 
 from __future__ import annotations
 
+from itertools import islice
 from typing import Final
 
 from crdkit.apiextensions.crd.model import CRDVersion
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.meta.offload import run_sync
 from crdkit.apimachinery.meta.status import StatusError
-from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import deep_copy
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import deep_copy, deep_equal
 from crdkit.apiserver.conversion.losses import find_losses
 from crdkit.apiserver.managedfields import kinds
 from crdkit.checkers.diff.changes import Proof
-from crdkit.checkers.samples.nodes import Element, SchemaPath, format_path, value_at
+from crdkit.checkers.samples.hints import Hints
+from crdkit.checkers.samples.nodes import Element, Node, SchemaPath, format_path, value_at
 from crdkit.checkers.samples.sampler import Sampler
 
+_MAX_VALUES: Final = 5
 _MANAGER: Final = "example"
 _TIME: Final = "2000-01-01T00:00:00Z"
 
@@ -33,7 +36,8 @@ def read_stored(path: SchemaPath, old: Sampler, new: Sampler) -> Proof | None:
         return None
     for generate in (old.generator.minimal, old.generator.full):
         example = old.embed(path, generate(node))
-        before, after = (value_at(_pruned(example, side.version), path) for side in (old, new))
+        before = value_at(_pruned(example, old.version), path)
+        after = value_at(_pruned(example, new.version), path)
         is_lost = before is not ABSENT and (after is ABSENT or any(loss.removed for loss in find_losses(before, after)))
         if is_lost and old.root.accepts(example):
             outcome = f"pruned from the objects that are still stored as {old.version.name}: {format_path(path)}"
@@ -46,16 +50,24 @@ def update_through(path: SchemaPath, source: Sampler, other: Sampler) -> Proof |
 
     The client reads the object and writes it back. Both versions belong to a CRD without a conversion webhook.
     """
-    example = source.with_field(path)
-    if not source.root.accepts(example):
-        return None
-    read = _pruned(example, other.version)
+    node = source.root.find(path)
+    assert node is not None
     subresource = "status" if path[0] == "status" and other.version.has_status else ""
-    updated = other.write(read, read, subresource).object
-    if updated is None or value_at(updated, path) is not ABSENT:
-        return None
-    request = "a status update" if subresource else "an update"
-    return Proof(example, f"pruned by {request} through {other.version.name}: {format_path(path)}")
+    # A default can restore the deleted value, so the first one does not always show the loss.
+    for value in islice(source.generator.variants(node, Hints(set(node.properties))), _MAX_VALUES):
+        example = source.embed(path, value)
+        if not source.root.accepts(example):
+            continue
+        read = _pruned(example, other.version)
+        updated = other.write(read, read, subresource).object
+        if updated is None:
+            return None
+        before = value_at(_defaulted(example, source.version), path)
+        after = value_at(_defaulted(updated, source.crd.stored.storage_version), path)
+        if before is not ABSENT and not deep_equal(before, after):
+            request = "a status update" if subresource else "an update"
+            return Proof(example, f"pruned by {request} through {other.version.name}: {format_path(path)}")
+    return None
 
 
 def apply_list(path: SchemaPath, old: Sampler, new: Sampler) -> Proof | None:
@@ -65,28 +77,67 @@ def apply_list(path: SchemaPath, old: Sampler, new: Sampler) -> Proof | None:
     example = old.with_field((*path, Element.ITEM))
     if not old.root.accepts(example) or _apply_error(example, old.version):
         return None
-    error = _apply_error(example, new.version)
+    error = _apply_error(_pruned(example, new.version), new.version)
     return Proof(example, f"rejected by server-side apply: {error}") if error else None
 
 
-def apply_in_other_version(path: SchemaPath, first: Sampler, second: Sampler) -> Proof | None:
-    """Prove that an object which was applied in the version ``first`` cannot be applied in ``second``.
+def apply_again(path: SchemaPath, first: Sampler, second: Sampler) -> Proof | None:
+    """Prove that the default at ``path`` makes server-side apply fail for an object that does not set the field.
 
-    Both versions belong to a CRD without a conversion webhook, whose storage version has a default at ``path``.
+    The object is applied in the version ``first``, and then in ``second``, which may belong to a later release.
     """
-    if first.root.find(path[:-1]) is None:
+    storage = second.crd.stored.storage_version
+    if first.root.find(path[:-1]) is None or (second.crd.uses_webhook and not second.version.storage):
         return None
     example = first.with_field(path[:-1])
+    # An object's managedFields only name a version if its manager owns a field.
+    example["metadata"]["labels"] = {"app": "example"}
     if not first.root.accepts(example) or _apply_error(example, first.version):
         return None
-    storage = first.crd.stored.storage_version
-    stored = _pruned(_apply(example, first.version), storage)
-    storage.compiled.apply_defaults(stored)
-    moved = example | {"apiVersion": second.version.api_version}
-    error = _apply_error(moved, second.version, _pruned(stored, second.version))
-    if not error or _apply_error(moved, second.version):
+    written = _defaulted(_apply(example, first.version), first.version)
+    subresource = "status" if first.version.has_status and "status" in example else ""
+    if first.version.has_status and not subresource:
+        written.pop("status", None)
+    stored = _defaulted(written, storage)
+    error = _apply_error(example, second.version, _pruned(stored, second.version))
+    if not error or _apply_error(example, second.version):
         return None
-    return Proof(example, f"rejected if it is applied again as {second.version.api_version}: {error}")
+    outcome = f"rejected if it is applied again as {second.version.api_version}: {error}"
+    return Proof(example, outcome, subresource=subresource)
+
+
+def defaults_that_set(path: SchemaPath, root: Node) -> list[SchemaPath]:
+    """Return the paths of the defaults that give the field at ``path`` a value: its own, and those of its parents."""
+    paths = []
+    for depth in range(1, len(path) + 1):
+        node = root.find(path[:depth])
+        if node and node.schema.has_default and _contains(node, node.schema.default, path[depth:]):
+            paths.append(path[:depth])
+    return paths
+
+
+def _contains(node: Node, value: Json, path: SchemaPath) -> bool:
+    """Return whether a value of the schema ``node`` has something at ``path``, in any of its list items or map keys."""
+    if not path:
+        return True
+    match path[0], value:
+        case Element.ITEM, list():
+            parts = value
+        case Element.VALUE, dict():
+            parts = [part for name, part in value.items() if name not in node.properties]
+        case str(name), dict() if name in value:
+            parts = [value[name]]
+        case _:
+            return False
+    child = node.child(path[0])
+    return child is not None and any(_contains(child, part, path[1:]) for part in parts)
+
+
+def _defaulted(obj: JsonObject, version: CRDVersion) -> JsonObject:
+    """Return a copy of an object in ``version``, with that version's defaults."""
+    result = _pruned(obj, version)
+    version.compiled.apply_defaults(result)
+    return result
 
 
 def _pruned(obj: JsonObject, version: CRDVersion) -> JsonObject:

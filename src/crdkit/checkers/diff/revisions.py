@@ -10,7 +10,7 @@ from pathlib import Path
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.diff.changes import Change, Verdict
-from crdkit.checkers.diff.charts import helm_changes
+from crdkit.checkers.diff.charts import moves_in_chart, skipped_by_upgrade
 from crdkit.checkers.diff.crds import diff_crds
 from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests import files, git, loading, sources
@@ -114,13 +114,18 @@ def diff_revisions(old: Revision, new: Revision, name: str, *, checks_objects: b
             return [Change(name, None, ".", Verdict.REVIEW, "CRD removed, or in a part that is not rendered")]
         return [Change(name, None, ".", Verdict.BREAKING, "CRD removed")]
     crd = new.load(name)
+    copies = new.copies[name]
+    moves = moves_in_chart(name, old.copies.get(name, ()), copies)
     manifest = old.documents[name].value if name in old.documents else {}
     if deep_equal(manifest.get("spec"), new.documents[name].value["spec"]):
-        return []
-    copies = new.copies[name]
+        return moves
     if not old.has_valid(name):
-        added = [Change(name, None, ".", Verdict.COMPATIBLE, "CRD added")]
-        return added + helm_changes(name, copies, is_added=True) if old.documents or old.is_cluster else added
+        changes = [Change(name, None, ".", Verdict.COMPATIBLE, "CRD added")]
+        if old.documents or old.is_cluster:  # A first release has no existing installations.
+            changes += skipped_by_upgrade(name, copies, is_added=True)
+        return moves + changes
     stored_versions = manifest.get("status", {}).get("storedVersions") if old.is_cluster else None
     changes = diff_crds(old.load(name), crd, stored_versions=stored_versions or (), checks_objects=checks_objects)
-    return changes + helm_changes(name, copies, is_added=False) if changes else []
+    if changes:
+        changes += skipped_by_upgrade(name, copies, is_added=False)
+    return moves + changes

@@ -10,9 +10,19 @@ from typing import NamedTuple
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.diff.changes import Difference, Probe, Verdict, compatible_if
 from crdkit.checkers.diff.implication import is_implied
-from crdkit.checkers.diff.terms import IMMUTABLE, OLD_SELF, SELF, Term, parse_term, read_paths, selection, subterms
+from crdkit.checkers.diff.terms import (
+    EQUALITY,
+    IMMUTABLE,
+    OLD_SELF,
+    SELF,
+    Term,
+    parse_term,
+    read_paths,
+    selection,
+    subterms,
+)
 from crdkit.checkers.samples.hints import Hints
-from crdkit.checkers.samples.nodes import Node, SchemaPath
+from crdkit.checkers.samples.nodes import Element, Node, SchemaPath
 
 
 class _Rule(NamedTuple):
@@ -52,7 +62,7 @@ def compare_rules(
     removed = [rule for rule, spec in before.items() if rule not in after and spec not in new.schema.validations]
     for edit in _edits(removed, added):
         message = _describe([before[rule] for rule in edit.removed], [after[rule] for rule in edit.added])
-        unproven = [rule for rule in edit.added if not _is_guaranteed(rule, after[rule], old, altered, was_immutable)]
+        unproven = [rule for rule in edit.added if not _is_guaranteed(rule, old, new, altered, was_immutable)]
         probe = None
         if unproven:
             probe = _probe(old, new, path, {rule: after[rule] for rule in unproven})
@@ -110,7 +120,8 @@ def _describe(removed: Sequence[JsonObject], added: Sequence[JsonObject]) -> str
         return f"rule added: {_source(added[0])}"
     if not added:
         return f"rule removed: {_source(removed[0])}"
-    before, after = (" and ".join(map(_quoted, specs)) for specs in (removed, added))
+    before = " and ".join(map(_quoted, removed))
+    after = " and ".join(map(_quoted, added))
     return f"{'rule' if len(removed) == 1 else 'rules'} changed from {before} to {after}"
 
 
@@ -122,15 +133,15 @@ def _source(spec: JsonObject) -> str:
     return " ".join(spec["rule"].split())
 
 
-def _is_guaranteed(
-    rule: _Rule, spec: JsonObject, old: Node, altered: set[str], was_immutable: Callable[[], bool]
-) -> bool:
+def _is_guaranteed(rule: _Rule, old: Node, new: Node, altered: set[str], was_immutable: Callable[[], bool]) -> bool:
     """Return whether a new rule provably passes for all that the old schema accepts. See `compare_rules`."""
     if rule.optional_old_self:
         return False
     if rule.term in IMMUTABLE and not altered and was_immutable():
         return True
-    if altered & (_hints(old, [spec]).fields | _compared_fields(rule, old)):
+    if altered & (_hints(old, [_rules(new)[rule]]).fields | _compared_fields(rule, old)):
+        return False
+    if _equality_differs(old, new) and any(term[0] in (*EQUALITY, "@in") for term in subterms(rule.term)):
         return False
     # A transition rule does not run on create, so it cannot justify a rule that does.
     premises = [
@@ -141,9 +152,17 @@ def _is_guaranteed(
     return is_implied(rule.term, premises, old)
 
 
+def _equality_differs(old: Node, new: Node) -> bool:
+    """Return whether a list, or one among its elements, has another list type, which decides if order matters."""
+    if (old.schema.list_type or "atomic") != (new.schema.list_type or "atomic"):
+        return True
+    elements = ((old.children.get(step), new.children.get(step)) for step in Element)
+    return any(before and after and _equality_differs(before, after) for before, after in elements)
+
+
 def _compared_fields(rule: _Rule, node: Node) -> set[str]:
     """Return the names of all fields inside the objects and lists that a rule compares as a whole."""
-    operands = (operand for term in subterms(rule.term) if term[0] in ("_==_", "_!=_") for operand in term[1:])
+    operands = (operand for term in subterms(rule.term) if term[0] in EQUALITY for operand in term[1:])
     pending = [node.find(names) for start, names in map(selection, operands) if start in (SELF, OLD_SELF)]
     names: set[str] = set()
     while pending:
@@ -161,7 +180,8 @@ def _hints(old: Node, specs: Sequence[JsonObject]) -> Hints:
 
 
 def _probe(old: Node, new: Node, path: SchemaPath, rules: dict[_Rule, JsonObject]) -> Probe:
-    with_rules, without_rules = new.replace(validations=tuple(rules.values())), new.replace(validations=())
+    with_rules = new.replace(validations=tuple(rules.values()))
+    without_rules = new.replace(validations=())
     replaced = [known for known in old.schema.validations if known not in new.schema.validations]
     return Probe(
         path,

@@ -85,7 +85,8 @@ class _Comparison:
             for step in (*self.path[depth:], None):
                 if rules & {("_==_", value, previous), ("_==_", previous, value)}:
                     return True
-                value, previous = ("field", value, step), ("field", previous, step)
+                value = "field", value, step
+                previous = "field", previous, step
         return False
 
     def _mark_altered(self) -> None:
@@ -157,14 +158,20 @@ class _Comparison:
             )
         if old.nullable and not new.nullable:
             self._mark_altered()
-            yield Difference(self.path, Verdict.REVIEW, "no longer nullable", Probe(self.path, values=(None,)))
+            probe = Probe(self.path, values=(None,))
+            yield Difference(self.path, Verdict.REVIEW, "no longer nullable", probe, aspect=Aspect.NULLABLE)
         elif new.nullable and not old.nullable:
             # A null used to be dropped or defaulted. Now it is kept, and has to pass validation.
             self._mark_altered()
             safe = self.new.accepts(None) and not (old.has_default or self._is_observed())
             probe = Probe(self.path, lambda value, _: value is None, values=(None,))
             yield Difference(
-                self.path, compatible_if(safe), "now nullable", None if safe else probe, affects_storage=old.has_default
+                self.path,
+                compatible_if(safe),
+                "now nullable",
+                None if safe else probe,
+                affects_storage=old.has_default,
+                aspect=Aspect.NULLABLE,
             )
         if old.format != new.format and _CEL_FORMATS & {old.format, new.format} and self._is_observed():
             self._mark_altered()
@@ -178,7 +185,7 @@ class _Comparison:
 
     def _topology(self, old: Structural, new: Structural) -> Iterator[Difference]:
         """Yield a change to a field's list type, list map keys or map type, which control server-side apply."""
-        if (before := _merge_type(old)) != (after := _merge_type(new)) and old.type == new.type:
+        if (before := merge_type(old)) != (after := merge_type(new)) and old.type == new.type:
             self._mark_altered()  # In CEL, sets and maps are equal in any order.
             keyword = "list type" if old.type == "array" else "map type"
             changed = self.old.replace(list_type=new.list_type, list_map_keys=new.list_map_keys, validations=())
@@ -284,7 +291,8 @@ def _lacks(name: str) -> Callable[[Json, Json], bool]:
     return lambda value, _: isinstance(value, dict) and name not in value
 
 
-def _merge_type(schema: Structural) -> str:
+def merge_type(schema: Structural) -> str:
+    """Return how server-side apply merges a field: its list type with any keys, or its map type."""
     if schema.list_type == "map":
         return f"map (keys {', '.join(sorted(schema.list_map_keys))})"
     return schema.list_type or schema.map_type or ("atomic" if schema.type == "array" else "granular")

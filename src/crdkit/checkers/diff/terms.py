@@ -7,6 +7,7 @@ equal terms. Macros such as ``all`` remain calls.
 
 from __future__ import annotations
 
+import operator
 from collections.abc import Iterator
 from typing import Any, Final, TypeAlias
 
@@ -20,6 +21,8 @@ SELF: Final = ("var", "self")
 OLD_SELF: Final = ("var", "oldSelf")
 IMMUTABLE: Final = (("_==_", SELF, OLD_SELF), ("_==_", OLD_SELF, SELF))
 LOOPS: Final = ("all", "exists", "exists_one", "filter")
+EQUALITY: Final = {"_==_": operator.eq, "_!=_": operator.ne}
+COMPARISONS: Final = EQUALITY | {"_<_": operator.lt, "_<=_": operator.le, "_>_": operator.gt, "_>=_": operator.ge}
 
 
 def parse_term(rule: str) -> Term:

@@ -10,10 +10,21 @@ from crdkit.checkers.diff.declarations import declaration
 from crdkit.checkers.diff.embedded_types import followed_type
 from crdkit.checkers.diff.proofs import prove
 from crdkit.checkers.diff.schemas import compare_schemas, is_set_of_objects
-from crdkit.checkers.samples.nodes import format_path
+from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.samples.nodes import SchemaPath, format_path
 from crdkit.checkers.samples.sampler import Sampler
 
 _INVALID_REPLICAS = (-1, 2**31, "example")
+
+
+def is_in_use(crd: CRD, name: str) -> bool:
+    """Return whether a CRD serves or stores the version ``name``."""
+    return name in crd.versions or name == crd.stored.storage_version.name
+
+
+def storage_sampler(crd: CRD) -> Sampler:
+    """Return the sampler for the storage version of a CRD."""
+    return Sampler(crd, crd.stored.storage_version.name)
 
 
 class VersionComparison:
@@ -26,6 +37,7 @@ class VersionComparison:
         self._may_be_stored = may_be_stored
         self._old = old
         self._new = new
+        self._is_served = old.version.served and new.version.served
 
     def changes(self) -> Iterator[Change]:
         """Yield the changes to the version's schema, subresources, columns, selectable fields and deprecation."""
@@ -45,23 +57,28 @@ class VersionComparison:
 
         This happens if the new storage version's schema lacks the field and there is no conversion webhook.
         """
-        old, new = self._old, self._new
+        old = self._old
+        new = self._new
         if new.crd.uses_webhook or new.version.storage:
             return
-        old_storage, storage = (Sampler(side.crd, side.crd.stored.storage_version.name) for side in (old, new))
+        old_storage = storage_sampler(old.crd)
+        storage = storage_sampler(new.crd)
         for difference in compare_schemas(new.root, storage.root):
             probe = difference.probe
             if probe and not probe.violates and (old.crd.uses_webhook or old_storage.root.find(probe.path)):
                 message = f"no longer kept by the storage version {storage.version.name}"
                 is_lost = difference.aspect is Aspect.REMOVAL and old.root.find(probe.path)
-                change = self._classify(Difference(difference.path, Verdict.REVIEW, message, probe))
-                if change.proof or (is_lost and old.version.served and new.version.served):
+                change = self._classify(
+                    Difference(difference.path, Verdict.REVIEW, message, probe, aspect=difference.aspect)
+                )
+                if change.proof or (is_lost and self._is_served):
                     yield change
 
     def _classify(self, difference: Difference) -> Change:
-        old, new = self._old, self._new
+        old = self._old
+        new = self._new
         proof = self._prove(difference)
-        verdict = Verdict.BREAKING if proof else difference.verdict
+        verdict = Verdict.BREAKING if proof or self._loses_stored_field(difference) else difference.verdict
         return Change(
             new.crd.name,
             new.version.name,
@@ -72,19 +89,43 @@ class VersionComparison:
             undecided=verdict is Verdict.REVIEW and not difference.affects_storage,
             declaration=declaration(difference, old.root, new.root),
             kubernetes_type=followed_type(difference, old.root, new.root),
+            aspect=difference.aspect,
+            fails_apply=self._becomes_set_of_objects(difference),
         )
 
     def _prove(self, difference: Difference) -> Proof | None:
-        old, new, probe = self._old, self._new, difference.probe
+        probe = difference.probe
         if probe is None:
             return None
-        if not (old.version.served and new.version.served):
+        if not self._is_served:
             prunes = difference.aspect in (Aspect.REMOVAL, Aspect.TYPE) and self._may_be_stored
-            return release_proofs.read_stored(probe.path, old, new) if prunes else None
-        node = new.root.find(difference.path)
-        if difference.aspect is Aspect.TOPOLOGY and node and is_set_of_objects(node.schema):
-            return release_proofs.apply_list(difference.path, old, new) or prove(probe, old, new)
-        return prove(probe, old, new)
+            return release_proofs.read_stored(probe.path, self._old, self._new) if prunes else None
+        proof = None
+        if self._becomes_set_of_objects(difference):
+            proof = release_proofs.apply_list(difference.path, self._old, self._new)
+        return proof or prove(probe, self._old, self._new)
+
+    def _becomes_set_of_objects(self, difference: Difference) -> bool:
+        node = self._new.root.find(difference.path)
+        return difference.aspect is Aspect.TOPOLOGY and node is not None and is_set_of_objects(node.schema)
+
+    def _loses_stored_field(self, difference: Difference) -> bool:
+        """Return whether the objects that are stored in an unserved version lose a field, which needs no example."""
+        if self._is_served or not self._may_be_stored or difference.aspect is not Aspect.REMOVAL:
+            return False
+        return not self._may_be_forbidden(difference.path)
+
+    def _may_be_forbidden(self, path: SchemaPath) -> bool:
+        """Return whether a constraint of a parent, such as ``!has(self.a)``, may have kept a field from being set."""
+        mentioned: set[str] = set()
+        for depth, step in enumerate(path):
+            parent = self._old.root.find(path[:depth])
+            if parent is None:
+                return True
+            mentioned |= parent.hints.fields
+            if step in mentioned and step not in parent.schema.required:
+                return True
+        return False
 
     def _setting(self, name: str, verdict: Verdict, message: str, proof: Proof | None = None) -> Change:
         path = f"spec.versions[{self._new.version.name}].{name}"

@@ -6,14 +6,13 @@ results here are only candidates: a later edit can undo an earlier one, so calle
 
 from __future__ import annotations
 
-import operator
 from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Final, TypeAlias
 
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.meta.types import Json
-from crdkit.checkers.diff.terms import OLD_SELF, SELF, Term, selection, subterms
+from crdkit.checkers.diff.terms import COMPARISONS, OLD_SELF, SELF, Term, selection, subterms
 from crdkit.checkers.samples.generator import Generator
 from crdkit.checkers.samples.hints import Hints
 from crdkit.checkers.samples.nodes import Node, value_at
@@ -23,14 +22,6 @@ _MAX_STEPS: Final = 500
 _MAX_VARIANTS: Final = 20
 _MAX_ITEMS: Final = 100
 _REPAIR_ATTEMPTS: Final = 100
-_COMPARISONS: Final = {
-    "_==_": operator.eq,
-    "_!=_": operator.ne,
-    "_<_": operator.lt,
-    "_<=_": operator.le,
-    "_>_": operator.gt,
-    "_>=_": operator.ge,
-}
 
 _Values: TypeAlias = dict[Term, Json]
 """The value of each variable of a rule: ``self``, ``oldSelf`` and those of loops."""
@@ -97,10 +88,10 @@ class _Builder:
                 yield from self._make_all([(left, True), (right, is_equal)], values)
                 yield from self._make_all([(left, False), (right, not is_equal)], values)
             case (function, ("size", ("filter", collection, _, _) as loop), ("const", _, int(limit))) if (
-                function in _COMPARISONS
+                function in COMPARISONS
             ):
                 for count in (limit - 1, limit, limit + 1):
-                    if 0 <= count <= _MAX_ITEMS and _COMPARISONS[function](count, limit) is result:
+                    if 0 <= count <= _MAX_ITEMS and COMPARISONS[function](count, limit) is result:
                         yield from self._append(loop, collection, count, values, result=True)
             case ("_==_" | "_!=_" as function, left, right) if self._node(left):
                 yield from self._compare(left, right, values, is_equal=result is (function == "_==_"))
@@ -153,7 +144,8 @@ class _Builder:
     def _value(self, field: Term, values: _Values) -> Json:
         """Return the value of a field, or a minimal one if it is not set."""
         variable, path = selection(field)
-        value, node = value_at(values[variable], path), self._node(field)
+        value = value_at(values[variable], path)
+        node = self._node(field)
         assert node is not None
         return self._generator.minimal(node) if value is ABSENT else value
 
@@ -162,7 +154,8 @@ class _Builder:
         if field[0] != "field":
             return values | {field: value}
         _, parent, name = field
-        node, fields = self._node(parent), self._value(parent, values)
+        node = self._node(parent)
+        fields = self._value(parent, values)
         assert node is not None
         if not isinstance(fields, dict):  # A field without a type may have been given a scalar.
             fields = {}

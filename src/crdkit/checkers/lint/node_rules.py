@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from crdkit.apiextensions.schema import structural
+from crdkit.checkers.diff.schemas import is_set_of_objects
 from crdkit.checkers.lint.rules import Node, Rules, Violation
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import abbreviate
@@ -122,8 +124,8 @@ def list_without_type(node: Node) -> Iterator[Violation]:
 )
 def set_of_objects(node: Node) -> Iterator[Violation]:
     """Report lists of the type ``set`` whose items are objects or lists."""
-    item_type = (node.schema.get("items") or {}).get("type")
-    if node.schema.get("x-kubernetes-list-type") == "set" and item_type in ("object", "array"):
+    if "x-kubernetes-list-type" in node.schema and is_set_of_objects(structural.build(node.schema)):
+        item_type = node.schema["items"]["type"]
         yield Violation(f"{node.path}.x-kubernetes-list-type", f"{node.field} is a set of {item_type}s")
 
 
