@@ -147,6 +147,11 @@ def test_fields_that_only_the_storage_version_gains_are_one_compatible_entry():
     assert "server-side apply cannot set the data" in entry.first.message
 
 
+def test_moving_the_storage_version_does_not_repeat_a_mismatch():
+    schemas = array(ITEM), array(ITEM, **keyed("a"))
+    assert verdicts(two_versions(*schemas), stored_as_v2(*schemas)) == []
+
+
 def test_version_without_a_schema_fits_a_new_field():
     free = struct({}, **PRESERVE)
     assert verdicts(two_versions(A, free), two_versions(AB, free)) == [("compatible", "v1", "spec.b")]

@@ -52,7 +52,11 @@ def _existed(mismatch: Mismatch, old_storage: Sampler) -> bool:
     if old.uses_webhook or not is_in_use(old, name):
         return False
     own = Sampler(old, name).root.find(mismatch.path)
-    return mismatch.aspect in differing_aspects(own, old_storage.root.find(mismatch.path))
+    counterparts = [old_storage]
+    # Unlike a missing field, a differing one has the same effect whichever version is stored.
+    if mismatch.aspect in DESCRIPTIONS and mismatch.storage.version.name in old.versions:
+        counterparts.append(Sampler(old, mismatch.storage.version.name))
+    return any(mismatch.aspect in differing_aspects(own, side.root.find(mismatch.path)) for side in counterparts)
 
 
 def _describe(mismatch: Mismatch, old_storage: Sampler) -> Change:
