@@ -1,0 +1,163 @@
+"""Proves the failures that a create or update of one version cannot show.
+
+They involve storage, a second version or server-side apply. A search returns None if it finds no example.
+"""
+
+from __future__ import annotations
+
+from itertools import islice
+from typing import Final
+
+from crdkit.apiextensions.crd.model import CRDVersion
+from crdkit.apiextensions.schema.structural import ABSENT
+from crdkit.apimachinery.meta.offload import run_sync
+from crdkit.apimachinery.meta.status import StatusError
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import deep_copy, deep_equal
+from crdkit.apiserver.conversion.losses import find_losses
+from crdkit.apiserver.managedfields import kinds
+from crdkit.checkers.diff.changes import Proof
+from crdkit.checkers.samples.hints import Hints
+from crdkit.checkers.samples.nodes import Element, Node, SchemaPath, format_path, value_at
+from crdkit.checkers.samples.sampler import Sampler
+
+_MAX_VALUES: Final = 5
+_MANAGER: Final = "example"
+_TIME: Final = "2000-01-01T00:00:00Z"
+
+
+def read_stored(path: SchemaPath, old: Sampler, new: Sampler) -> Proof | None:
+    """Prove that an object which is stored in a version loses the field at ``path``, or a part of it, when it is read.
+
+    The server prunes a stored object with the schema of the version that it is stored in, even if that is unserved.
+    """
+    node = old.root.find(path)
+    if node is None:
+        return None
+    for generate in (old.generator.minimal, old.generator.full):
+        example = old.embed(path, generate(node))
+        before = value_at(_pruned(example, old.version), path)
+        after = value_at(_pruned(example, new.version), path)
+        is_lost = before is not ABSENT and (after is ABSENT or any(loss.removed for loss in find_losses(before, after)))
+        if is_lost and old.root.accepts(example):
+            outcome = f"pruned from the objects that are still stored as {old.version.name}: {format_path(path)}"
+            return Proof(example, outcome)
+    return None
+
+
+def update_through(path: SchemaPath, source: Sampler, other: Sampler) -> Proof | None:
+    """Prove that a client of the version ``other`` deletes the field at ``path`` from an object of ``source``.
+
+    The client reads the object and writes it back. Both versions belong to a CRD without a conversion webhook.
+    """
+    node = source.root.find(path)
+    assert node is not None
+    subresource = "status" if path[0] == "status" and other.version.has_status else ""
+    # A default can restore the deleted value, so the first one does not always show the loss.
+    for value in islice(source.generator.variants(node, Hints(set(node.properties))), _MAX_VALUES):
+        example = source.embed(path, value)
+        if not source.root.accepts(example):
+            continue
+        read = _pruned(example, other.version)
+        updated = other.write(read, read, subresource).object
+        if updated is None:
+            return None
+        before = value_at(_defaulted(example, source.version), path)
+        after = value_at(_defaulted(updated, source.crd.stored.storage_version), path)
+        if before is not ABSENT and not deep_equal(before, after):
+            request = "a status update" if subresource else "an update"
+            return Proof(example, f"pruned by {request} through {other.version.name}: {format_path(path)}")
+    return None
+
+
+def apply_list(path: SchemaPath, old: Sampler, new: Sampler) -> Proof | None:
+    """Prove that server-side apply starts to fail for an object that has an item in the list at ``path``."""
+    if old.root.find((*path, Element.ITEM)) is None:
+        return None
+    example = old.with_field((*path, Element.ITEM))
+    if not old.root.accepts(example) or _apply_error(example, old.version):
+        return None
+    error = _apply_error(_pruned(example, new.version), new.version)
+    return Proof(example, f"rejected by server-side apply: {error}") if error else None
+
+
+def apply_again(path: SchemaPath, first: Sampler, second: Sampler) -> Proof | None:
+    """Prove that the default at ``path`` makes server-side apply fail for an object that does not set the field.
+
+    The object is applied in the version ``first``, and then in ``second``, which may belong to a later release.
+    """
+    storage = second.crd.stored.storage_version
+    if first.root.find(path[:-1]) is None or (second.crd.uses_webhook and not second.version.storage):
+        return None
+    example = first.with_field(path[:-1])
+    # An object's managedFields only name a version if its manager owns a field.
+    example["metadata"]["labels"] = {"app": "example"}
+    if not first.root.accepts(example) or _apply_error(example, first.version):
+        return None
+    written = _defaulted(_apply(example, first.version), first.version)
+    subresource = "status" if first.version.has_status and "status" in example else ""
+    if first.version.has_status and not subresource:
+        written.pop("status", None)
+    stored = _defaulted(written, storage)
+    error = _apply_error(example, second.version, _pruned(stored, second.version))
+    if not error or _apply_error(example, second.version):
+        return None
+    outcome = f"rejected if it is applied again as {second.version.api_version}: {error}"
+    return Proof(example, outcome, subresource=subresource)
+
+
+def defaults_that_set(path: SchemaPath, root: Node) -> list[SchemaPath]:
+    """Return the paths of the defaults that give the field at ``path`` a value: its own, and those of its parents."""
+    paths = []
+    for depth in range(1, len(path) + 1):
+        node = root.find(path[:depth])
+        if node and node.schema.has_default and _contains(node, node.schema.default, path[depth:]):
+            paths.append(path[:depth])
+    return paths
+
+
+def _contains(node: Node, value: Json, path: SchemaPath) -> bool:
+    """Return whether a value of the schema ``node`` has something at ``path``, in any of its list items or map keys."""
+    if not path:
+        return True
+    match path[0], value:
+        case Element.ITEM, list():
+            parts = value
+        case Element.VALUE, dict():
+            parts = [part for name, part in value.items() if name not in node.properties]
+        case str(name), dict() if name in value:
+            parts = [value[name]]
+        case _:
+            return False
+    child = node.child(path[0])
+    return child is not None and any(_contains(child, part, path[1:]) for part in parts)
+
+
+def _defaulted(obj: JsonObject, version: CRDVersion) -> JsonObject:
+    """Return a copy of an object in ``version``, with that version's defaults."""
+    result = _pruned(obj, version)
+    version.compiled.apply_defaults(result)
+    return result
+
+
+def _pruned(obj: JsonObject, version: CRDVersion) -> JsonObject:
+    """Return a copy of an object in ``version``, as the conversion strategy None gives it."""
+    result: JsonObject = deep_copy(obj) | {"apiVersion": version.api_version}
+    version.compiled.prune(result)
+    return result
+
+
+def _apply(config: JsonObject, version: CRDVersion, live: JsonObject | None = None) -> JsonObject:
+    """Return the result of server-side apply, with its managedFields and before validation. Raises `StatusError`."""
+    manager = kinds.custom(version, kinds.CRDVersions(version))
+    config = deep_copy(config) | {"apiVersion": version.api_version}
+    return run_sync(manager.apply(live, config, _MANAGER, force=False, now=_TIME))
+
+
+def _apply_error(config: JsonObject, version: CRDVersion, live: JsonObject | None = None) -> str:
+    """Return the message with which server-side apply fails, or "" if it succeeds."""
+    try:
+        _apply(config, version, live)
+    except StatusError as error:
+        return str(error)
+    return ""
