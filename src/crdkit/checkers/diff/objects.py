@@ -128,7 +128,8 @@ def _unconverted_versions(obj: JsonObject, old: CRD, new: CRD) -> list[str]:
     """Return the versions in an object's managedFields to which only a removed webhook could convert it."""
     if new.uses_webhook or not old.uses_webhook:
         return []
-    named, storage = entry_versions(obj), new.stored.storage_version.compiled.structural
+    named = entry_versions(obj)
+    storage = new.stored.storage_version.compiled.structural
     return [
         version.name
         for version in new.stored.versions

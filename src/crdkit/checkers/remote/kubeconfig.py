@@ -174,7 +174,8 @@ def _find(files: Mapping[Path, JsonObject], kind: str, name: str) -> _Settings:
 
 
 def _cluster(settings: _Settings) -> Cluster:
-    server, authority = settings.get("server"), settings.content("certificate-authority")
+    server = settings.get("server")
+    authority = settings.content("certificate-authority")
     insecure = settings.get("insecure-skip-tls-verify", bool)
     if not server:
         raise ValueError("its cluster has no server URL")

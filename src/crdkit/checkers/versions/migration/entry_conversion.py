@@ -56,7 +56,9 @@ class EntryConverter:
     """
 
     def __init__(self, client: Client, crd: JsonObject, version: str, kept: Collection[str]) -> None:
-        self._client, self._crd, self._kept = client, crd, kept
+        self._client = client
+        self._crd = crd
+        self._kept = kept
         self._api_version = f"{crd['spec']['group']}/{version}"
         self._versions = {f"{crd['spec']['group']}/{entry['name']}": entry for entry in crd["spec"]["versions"]}
         self._known: dict[bytes, Ownership] = {}
@@ -119,7 +121,8 @@ class EntryConverter:
 
     def _convert_by_dry_runs(self, path: str, obj: JsonObject) -> Conversion:
         for _ in range(_ATTEMPTS):
-            shape, uid = self._shape(obj), obj["metadata"]["uid"]
+            shape = self._shape(obj)
+            uid = obj["metadata"]["uid"]
             if shape in self._known:
                 return _conversion(obj, self._known[shape])
             try:

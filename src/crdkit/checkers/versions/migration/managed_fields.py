@@ -39,7 +39,8 @@ def replace_entries(obj: JsonObject, converted: Mapping[ManagerId, FieldSet]) ->
     """Return an object's managedFields, in which the ``converted`` managers own those fields of its apiVersion."""
     result: ManagedFields = {}
     for manager, entry in read_entries(obj).items():
-        key, owned = manager, entry
+        key = manager
+        owned = entry
         if manager in converted:
             owned = VersionedSet(converted[manager], obj["apiVersion"], entry.time)
             if manager.operation == entries.UPDATE:

@@ -41,7 +41,10 @@ class OwnershipResolver:
         taken: FieldSet,
     ) -> None:
         self._fields = {field.path: field for field in fields}
-        self._observed, self._old, self._types, self._taken = observed, old, types, taken
+        self._observed = observed
+        self._old = old
+        self._types = types
+        self._taken = taken
         self._managers: dict[Source, list[ManagerId]] = defaultdict(list)
         """The managers of each old field, apart from containers."""
         self._containers: dict[ManagerId, list[Path]] = defaultdict(list)

@@ -58,7 +58,9 @@ class Prober:
     """
 
     def __init__(self, client: Client, path: str, obj: JsonObject, old: ManagedFields) -> None:
-        self._client, self._path, self._obj = client, path, obj
+        self._client = client
+        self._path = path
+        self._obj = obj
         self._owned = _owned_fields(old)
         self._by_conflict = {
             (f"conflict with {manager}", sets.format_path(owned)): Source(entry.api_version, owned)

@@ -63,7 +63,8 @@ def migrate_storage(
 def _report_losses(client: Client, migration: Migration) -> bool:
     """Print the fields that a CRD's objects or their field managers may lose, and return whether there are any."""
     crd = migration.crd
-    name, losses = crd["metadata"]["name"], migrator.predict_losses(crd)
+    name = crd["metadata"]["name"]
+    losses = migrator.predict_losses(crd)
     if not (losses or uses_webhook(crd)):
         return False
     with reporting.progress() as progress:
@@ -91,7 +92,8 @@ def _describe_objects(names: list[str]) -> str:
 def _migrate(client: Client, migration: Migration, *, dry_run: bool, force: bool) -> bool:
     """Migrate one CRD, or only report on it in a dry run. Return whether nothing is left to migrate."""
     crd = migration.crd
-    name, target = crd["metadata"]["name"], migrator.storage_version(crd)
+    name = crd["metadata"]["name"]
+    target = migrator.storage_version(crd)
     with reporting.progress() as progress:
         progress.begin(f"Listing {name}")
         try:
