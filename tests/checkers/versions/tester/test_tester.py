@@ -167,6 +167,19 @@ def test_the_loss_of_free_form_content_is_an_error_only_for_the_users_own():
     assert found(case.check(objects=[widget({"config": {"a": 1}})]), "error") == {("value-lost", "spec.config")}
 
 
+def test_a_required_field_may_be_parsed_out_of_a_string():
+    def split(spec):
+        group, slash, _ = spec.get("apiVersion", "").partition("/")
+        if slash:
+            spec["group"] = group
+
+    old = struct({"apiVersion": string()})
+    new = struct({"apiVersion": string(), "group": string()}, required=["group"])
+    findings = found(Case((old, new), by_spec(split, lambda spec: spec.pop("group", None))).check())
+    assert ("stricter-schema", "spec.group") in findings
+    assert ("result-rejected", "spec.group") not in findings
+
+
 def test_a_conversion_that_always_fails_does_not_pass():
     report = Case((SIZE, SIZE), lambda obj, _: obj).check()
     assert found(report, "error") == {("conversion-fails", ""), ("not-tested", "")}

@@ -47,7 +47,7 @@ def _distinct(test: RouteTest) -> Iterator[Proof]:
             continue
         if problem.rule in (Rule.AMBIGUOUS_VALUE, Rule.ZERO_VALUE_LOST) and problem.field in lost:
             continue
-        if problem.rule is Rule.STRICTER_SCHEMA and problem.field and problem.field not in test.filled:
+        if test.never_filled(problem):
             # No original object would have helped, so it is the conversion that fails to set the field.
             yield proof._replace(problem=test.route.rejection(problem.field, problem.result))
         else:

@@ -15,8 +15,8 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.samples.generator import Generator
 from crdkit.checkers.samples.nodes import Node, SchemaPath
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.fields import Part, all_fields, subfields, whole
-from crdkit.checkers.versions.tester.values import Values, ValueSource, is_arbitrary
+from crdkit.checkers.versions.tester.fields import Part, all_fields, replaced, subfields, whole
+from crdkit.checkers.versions.tester.values import Syntax, Values, ValueSource, is_arbitrary
 
 _SEVERAL: Final = 2
 _LONGEST: Final = 3
@@ -203,6 +203,19 @@ class ObjectGenerator:
         """Generate a random object with a label and an annotation."""
         obj: JsonObject = self.draw(self.root, style)
         return obj | {"metadata": obj["metadata"] | _METADATA}
+
+    def in_syntax(self, obj: JsonObject, syntax: Syntax) -> JsonObject:
+        """Return a copy of an object in which each made-up word is in another syntax, if its field allows that."""
+        for part in whole(self.root, obj).walk():
+            if (
+                isinstance(part.value, str)
+                and part.value.isalnum()
+                and part.value[0].isalpha()
+                and self.is_made_up(part)
+            ):
+                for value in self.source.in_syntax(part.node, syntax).ordinary[:1]:
+                    obj = replaced(obj, part.path, value)
+        return obj
 
     def around(self, node: Node, value: Json) -> JsonObject | None:
         """Generate a small object in which the field ``node`` has ``value``, or None if the rules seem to forbid it."""

@@ -17,8 +17,9 @@ from crdkit.checkers.versions.tester.failures import Diagnosis
 from crdkit.checkers.versions.tester.fields import is_within
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
-from crdkit.checkers.versions.tester.routes import Failure, Route
+from crdkit.checkers.versions.tester.routes import Failure, Route, Trip
 from crdkit.checkers.versions.tester.shrinking import shrink
+from crdkit.checkers.versions.tester.values import SYNTAXES
 
 _STYLES: Final = (
     *[FULL] * 4,
@@ -47,7 +48,7 @@ class RouteTest:
         """The number of objects that came back."""
         self.equivalent: Final[set[SchemaPath]] = set()
         """The fields in which a value came back in another form with the same meaning."""
-        self.filled: Final[set[SchemaPath]] = set()
+        self._filled: set[SchemaPath] = set()
         """The fields that have had a value in a `Route.first_result`."""
         self._has_unusual_values = False
         self._samples = samples
@@ -69,6 +70,7 @@ class RouteTest:
         for node in self._track("single fields", generator.paths):
             for generate in generator.untested(node):
                 await self._test_until_converted(generate)
+        await self._fill_rejected_fields()
         self._has_unusual_values = True
         for style in self._track("unusual values", _UNUSUAL_STYLES):
             await self._test_until_converted(partial(generator.random, style))
@@ -99,6 +101,22 @@ class RouteTest:
                 )
                 if not any(is_within(field, other) for other in reported) and (proof := await edits.prove(obj, field)):
                     self.proofs[proof.problem.key] = proof
+
+    def never_filled(self, problem: Problem) -> bool:
+        """Return whether a problem is that a result lacks a value which the conversion has set in no result at all."""
+        return problem.rule is Rule.STRICTER_SCHEMA and bool(problem.field) and problem.field not in self._filled
+
+    async def _fill_rejected_fields(self) -> None:
+        """Try to get a value into the fields that are `never_filled`, which may be parsed out of another string."""
+        obj = self.generator.random(Style(density=1.0, several=0.0))
+        for syntax in SYNTAXES:
+            if any(self.never_filled(proof.problem) for proof in self.proofs.values()):
+                trip = await self.route.run(self.generator.in_syntax(obj, syntax))
+                if not trip.failure:
+                    self._note_filled(trip)
+
+    def _note_filled(self, trip: Trip) -> None:
+        self._filled.update(part.field for part in self.route.first_result(trip).walk() if part.value)
 
     def _track(self, stage: str, items: Collection[_Item]) -> Iterator[_Item]:
         self._progress.begin(f"{self.route.source.crd.kind} {self.route.name}: {stage}", len(items))
@@ -132,7 +150,7 @@ class RouteTest:
         differences = self.route.differences(obj, trip)
         self.equivalent.update(part.field for outcome, part, _ in differences if outcome is Outcome.EQUIVALENT)
         problems = await self.route.losses(obj, trip, is_generated=is_generated) + self.route.invalid_results(obj, trip)
-        self.filled.update(part.field for part in self.route.first_result(trip).walk() if part.value)
+        self._note_filled(trip)
         new = {problem.key: problem for problem in problems if problem.key not in self.proofs}
         # The problems must be reported even if the test ends before their objects have shrunk.
         for key, problem in new.items():
