@@ -112,7 +112,7 @@ def _copy_host_to_user(spec: dict) -> None:
         spec["user"] = spec["host"]
 
 
-def _stash(*names: str) -> Callable[[dict, str], dict]:
+def _stash(*names: str, overwrites: bool = True) -> Callable[[dict, str], dict]:
     """Return a conversion that keeps some fields of v1 in an annotation of v2, and restores them from it."""
 
     def convert(obj: dict, api_version: str) -> dict:
@@ -122,10 +122,24 @@ def _stash(*names: str) -> Callable[[dict, str], dict]:
             annotations[STASH] = json.dumps({name: spec[name] for name in names if name in spec})
             spec.pop("zone", None)
         elif stashed := json.loads(annotations.pop(STASH, "{}")):
-            obj["spec"] = spec | stashed
+            obj["spec"] = spec | stashed if overwrites else stashed | spec
         return obj | {"apiVersion": api_version}
 
     return convert
+
+
+def _stash_by_index(obj: dict, api_version: str) -> dict:
+    """Keep the zone of each pool of v1 in an annotation of v2, in the order of the list."""
+    annotations = obj["metadata"].setdefault("annotations", {})
+    pools = (obj.get("spec") or {}).get("pools") or []
+    if api_version.endswith("v2"):
+        annotations[STASH] = json.dumps([pool.pop("zone", None) for pool in pools])
+    elif STASH in annotations:
+        zones = json.loads(annotations.pop(STASH))
+        for index, pool in enumerate(pools):
+            if zones[index] is not None:
+                pool["zone"] = zones[index]
+    return obj | {"apiVersion": api_version}
 
 
 def _replace_annotations(obj: dict, api_version: str) -> dict:
@@ -206,6 +220,24 @@ BROKEN = {
     "sorts a list": Case((_HOSTS, _HOSTS), by_spec(move("hosts", "hosts", sorted)), "value-changed", "spec.hosts"),
     "replaces the annotations": Case((SIZE, SIZE), _replace_annotations, "value-lost", "metadata.annotations"),
     "restores too much": Case((ZONED, SIZE), _stash("size", "zone"), "edit-reverted", "spec.size"),
+    "restores a removed field": Case(
+        (ZONED, SIZE), _stash("size", "zone", overwrites=False), "edit-reverted", "spec.size"
+    ),
+    "restores by index": Case(
+        (struct({"pools": array(ZONED)}), struct({"pools": array(SIZE)})),
+        _stash_by_index,
+        "conversion-fails",
+        "spec.pools",
+    ),
+    "crashes on a string": Case(
+        (LOGIN, LOGIN), by_spec(lambda spec: spec.get("host") and None.name), "conversion-fails", "spec.host"
+    ),
+    "miscounts hours": Case(
+        (struct({"timeout": string(pattern="^[0-9]+[smh]$")}),) * 2,
+        by_spec(move("timeout", "timeout", lambda text: text.replace("h", "m"))),
+        "value-changed",
+        "spec.timeout",
+    ),
     "converts only from and to one version": Case((SIZE, SIZE, SIZE), _only_through_v1, "conversion-fails"),
     "shares an annotation": Case(
         (SIZE, struct({"size": integer(), "two": string()}), struct({"size": integer(), "three": string()})),

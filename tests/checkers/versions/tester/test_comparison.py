@@ -69,6 +69,7 @@ def differences(schema, before, after):
         (array(string(), **SET), ["a", "b"], ["b", "a"], "EQUIVALENT"),
         (mapping(string()), {"a": ""}, {}, "LOST"),
         (mapping(string()), {"a": "x"}, {"a": "x", "b": "y"}, "ADDED"),
+        ({"type": "object"}, {}, ABSENT, "AMBIGUOUS"),
         (ITEM, ABSENT, {}, "EQUIVALENT"),
     ],
 )
@@ -81,6 +82,14 @@ def test_the_items_of_a_map_list_are_matched_by_key():
     after = [{"name": "b"}, {"name": "a", "port": 1}]
     assert differences(array(ITEM, **keyed("name")), before, after) == [
         ("EQUIVALENT", "spec.x"),
+        ("LOST", "spec.x[*].port"),
+    ]
+
+
+def test_an_added_item_does_not_hide_a_loss_in_another():
+    after = [{"name": "new"}, {"name": "a"}]
+    assert differences(array(ITEM, **keyed("name")), [{"name": "a", "port": 1}], after) == [
+        ("CHANGED", "spec.x"),
         ("LOST", "spec.x[*].port"),
     ]
 

@@ -131,7 +131,7 @@ def test_required_values_need_different_syntaxes():
 
 def _only_known_hosts(spec):
     if spec.get("host", "db") != "db":
-        raise ValueError("unknown host")
+        raise ValueError(f"unknown host {spec['host']}")
 
 
 def test_the_test_goes_on_without_a_field_for_which_no_value_works():
@@ -225,6 +225,24 @@ def test_a_time_limit_before_the_first_object_is_an_error():
 def test_an_unserved_storage_version_is_on_the_route():
     crd = crdkit.load(manifest(version(SIZE, served=False), version(LOGIN, "v2")))
     assert found(crdkit.check_conversion(crd)) == {("value-lost", "spec.host"), ("value-lost", "spec.user")}
+
+
+def test_a_schema_without_fields_can_be_tested():
+    root = PRESERVE | {"type": "object"}
+    report = crdkit.check_conversion(crdkit.load(manifest(version(root=root), version(name="v2", root=root))))
+    assert report.findings == []
+    assert report.objects > 0
+
+
+def test_a_pruned_timestamp_in_bare_metadata_is_harmless():
+    schema = struct({"metadata": {"type": "object"}})
+    function = by_spec(lambda spec: spec.get("metadata", {}).update(creationTimestamp=None))
+    assert Case((schema, schema), function).check().findings == []
+
+
+def test_an_object_of_the_user_may_have_a_generated_name():
+    obj = widget({"size": 1}, metadata={"generateName": "one-"}, status={"ready": True})
+    assert CORRECT["renames"].check(objects=[obj]).findings == []
 
 
 def test_bad_arguments():

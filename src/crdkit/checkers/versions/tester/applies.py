@@ -124,10 +124,11 @@ class Applies:
         (error,) = await self._apply(smallest, [second], field)
         source = route.source.version.name
         other = route.other.version.name
-        message = f"server-side apply in {source} fails if the object also has a field manager in {other}"
+        effect = f"server-side apply in {source} once the object also has a field manager in {other}"
+        message = f"the conversion breaks {effect}"
         detail = "again"
         if field:
-            message += ", and this field is left out"
+            message = f"the conversion fails without this field, which breaks {effect}"
             detail = f"again, without {format_path(field)}"
         created = (await route.run(smallest)).views[:1]
         steps = (

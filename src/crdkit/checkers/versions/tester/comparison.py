@@ -73,7 +73,9 @@ def _compare(part: Part, after: Json) -> Iterator[Difference]:
         return
     values = [value for value in (before, after) if value is not ABSENT and value is not None]
     if _is_empty(before) and _is_empty(after):
-        yield Difference(Outcome.EQUIVALENT, part, after)
+        # An object that cannot have any fields, such as selfSigned: {}, has no meaning apart from its presence.
+        is_marker = before == {} and not (part.node.properties or part.node.values)
+        yield Difference(Outcome.AMBIGUOUS if is_marker else Outcome.EQUIVALENT, part, after)
     elif all(isinstance(value, dict) for value in values) and (part.node.properties or len(values) > 1):
         yield from _compare_objects(part, after)
     elif isinstance(before, list) and isinstance(after, list):
@@ -106,6 +108,10 @@ def _compare_lists(part: Part, after: list[Json]) -> Iterator[Difference]:
     before = part.value
     if len(before) != len(after):
         yield Difference(_outcome(part.node, before, after), part, after)
+        if part.node.schema.list_map_keys:  # The difference in length must not hide those in the common items.
+            returned = {_identity(part, item): item for item in after}
+            for child in part.children():
+                yield from _compare(child, returned.get(_identity(part, child.value), child.value))
         return
     in_order = _in_original_order(part, after)
     if in_order != after:
@@ -118,18 +124,19 @@ def _compare_lists(part: Part, after: list[Json]) -> Iterator[Difference]:
 
 def _in_original_order(part: Part, after: list[Json]) -> list[Json]:
     """Return the items of ``after`` in the order of the list ``part`` if they are the same, or have the same keys."""
-    keys = part.node.schema.list_map_keys
-
-    def identity(item: Json) -> bytes:
-        if keys and isinstance(item, dict):
-            item = [item.get(key) for key in keys]
-        return fingerprint(item) or b""
-
-    identities = list(map(identity, part.value))
-    if sorted(identities) != sorted(map(identity, after)):
+    identities = [_identity(part, item) for item in part.value]
+    if sorted(identities) != sorted(_identity(part, item) for item in after):
         return after
-    items = {identity(item): item for item in after}
+    items = {_identity(part, item): item for item in after}
     return [items[key] for key in identities]
+
+
+def _identity(part: Part, item: Json) -> bytes:
+    """Return the keys of an item of the list ``part``, or the whole item if the list has none."""
+    keys = part.node.schema.list_map_keys
+    if keys and isinstance(item, dict):
+        item = [item.get(key) for key in keys]
+    return fingerprint(item) or b""
 
 
 def _outcome(node: Node, before: Json, after: Json) -> Outcome:

@@ -8,10 +8,12 @@ from typing import Final
 
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apiserver.conversion.converter import Converter
+from crdkit.apiserver.conversion.converter import Converter, webhook_error
 from crdkit.apiserver.conversion.webhook import WebhookConverter
 from crdkit.apiserver.webhooks.caller import UnresolvedService
 
+_HANGING_SECONDS: Final = 5
+"""A call that has taken this long when the time limit ends it counts as a failure."""
 _SYSTEM_METADATA: Final = {
     "uid": "00000000-0000-4000-8000-000000000000",
     "creationTimestamp": "2025-01-01T00:00:00Z",
@@ -45,13 +47,17 @@ class TimedConverter:
     async def convert(self, obj: JsonObject, api_version: str) -> JsonObject:
         """Convert an object, with the metadata that the server would have given it."""
         self.check_time()
-        obj = obj | {"metadata": _SYSTEM_METADATA | obj["metadata"]}
+        if obj.get("metadata"):  # Server-side apply may have removed it.
+            obj = obj | {"metadata": _SYSTEM_METADATA | obj["metadata"]}
         if not isinstance(self._converter, WebhookConverter):  # A function may run without an event loop.
             return await self._converter.convert(obj, api_version)
+        remaining = self._deadline - time.monotonic()
         try:
-            async with asyncio.timeout(self._deadline - time.monotonic()):
+            async with asyncio.timeout(remaining):
                 return await self._converter.convert(obj, api_version)
         except TimeoutError as error:
+            if remaining > _HANGING_SECONDS:
+                raise webhook_error(obj, f"did not respond within {remaining:.0f} seconds") from error
             raise OutOfTime from error
         except ConversionFailed as error:
             if _is_connection_failure(error.__cause__):

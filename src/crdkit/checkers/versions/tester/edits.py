@@ -1,10 +1,15 @@
-"""Tests that a conversion which keeps data in an annotation does not undo a client's edit with that data."""
+"""Tests that a conversion which keeps data in an annotation copes with a client that edits the object.
+
+The client sends the annotation back unchanged, so the data in it is then out of date.
+"""
 
 from __future__ import annotations
 
-from crdkit.apimachinery.meta.errors import ConversionFailed
+from collections.abc import Callable
+from typing import NamedTuple
+
+from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apiserver.conversion.converter import convert_and_prune
 from crdkit.checkers.samples.nodes import SchemaPath, format_path
 from crdkit.checkers.versions.tester.fields import Part, replaced, subfields, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
@@ -13,94 +18,130 @@ from crdkit.checkers.versions.tester.routes import Route
 from crdkit.checkers.versions.tester.shrinking import shrink
 
 
-class Edits:
-    """Edits objects in the first version of a ``route``, after they were written in its other version.
+class Edit(NamedTuple):
+    """One ``field`` to edit, and the function that returns its new value, or its old one if it does not apply."""
 
-    ``reverse`` is the route that starts in that other version, and ``origin`` is its generator.
+    field: SchemaPath
+    change: Callable[[Part], Json]
+
+
+class _Result(NamedTuple):
+    """A ``problem`` that shows if a client sends the object ``edited``."""
+
+    problem: Problem
+    edited: JsonObject
+    value: Json
+
+
+class Edits:
+    """Edits objects in the first version of a ``route``, whose ``generator`` supplies the new values.
+
+    The objects come from ``source``, and were written along ``origin``, which is the same or the opposite route.
     """
 
-    def __init__(self, route: Route, generator: ObjectGenerator, reverse: Route, origin: ObjectGenerator) -> None:
+    def __init__(self, route: Route, generator: ObjectGenerator, origin: Route, source: ObjectGenerator) -> None:
         self._route = route
         self._generator = generator
-        self._reverse = reverse
         self._origin = origin
+        self._source = source
 
-    async def reverted_fields(self, obj: JsonObject) -> list[SchemaPath]:
-        """Change all values in the view of an object of the other version, and return the fields that change back."""
+    async def failing_edits(self, obj: JsonObject) -> list[Edit]:
+        """Change all values of an object, remove them, and add to its lists. Return the edits that go wrong."""
         view = await self._view(obj)
         if view is None:
             return []
-        parts = [part for part in whole(self._generator.root, view).walk() if not subfields(part.node)]
-        return list(dict.fromkeys(part.field for part in await self._reverted(view, parts)))
+        parts = list(whole(self._generator.root, view).walk())
+        edits = []
+        for change in (self._other_value, _removed, self._with_another_item):
+            edits += [Edit(result.problem.field, change) for result in await self._try(view, parts, change)]
+        return list(dict.fromkeys(edits))
 
-    async def prove(self, obj: JsonObject, field: SchemaPath) -> Proof | None:
-        """Return the proof that an edit of ``field`` alone is undone, or None if it is not."""
-        if await self._edit(obj, field) is None:
+    async def prove(self, obj: JsonObject, edit: Edit) -> Proof | None:
+        """Return the proof that an edit goes wrong by itself, or None if it does not."""
+        result = await self._try_alone(obj, edit)
+        if result is None:
             return None
 
-        async def is_reverted(candidate: JsonObject) -> bool:
-            return self._reverse.accepts(candidate) and await self._edit(candidate, field) is not None
+        async def goes_wrong(candidate: JsonObject) -> bool:
+            nonlocal result
+            found = await self._try_alone(candidate, edit) if self._origin.accepts(candidate) else None
+            result = found or result
+            return found is not None
 
-        smallest = await shrink(self._origin, obj, is_reverted)
-        edit = await self._edit(smallest, field)
-        if edit is None:
-            return None
-        view, part = edit
-        value = self._other_value(part)
-        source = self._route.source.version.name
-        other = self._reverse.source.version.name
-        steps = [
-            *self._route.storage_steps(),
-            Step(Verb.CREATE, other),
-            Step(Verb.UPDATE, source, replaced(view, part.path, value), f"with {format_path(field)}: {show(value)}"),
-            *self._route.steps(Rule.VALUE_CHANGED)[len(self._route.storage_steps()) + 1 :],
-        ]
-        message = f"an edit in {source} is undone if the object was written in {other}"
-        problem = Problem(Rule.EDIT_REVERTED, field, message, f"{show(value)} comes back as {show(part.value)}")
-        return Proof(problem, smallest, tuple(steps))
+        smallest = await shrink(self._source, obj, goes_wrong, result.problem.path)
+        version = self._route.source.version.name
+        steps = [*self._route.storage_steps(), Step(Verb.CREATE, self._origin.source.version.name)]
+        if self._origin is self._route:
+            steps += self._route.visit_steps()
+        steps.append(
+            Step(Verb.UPDATE, version, result.edited, f"with {show(result.value)} in {format_path(edit.field)}")
+        )
+        return Proof(result.problem, smallest, (*steps, *self._route.visit_steps(), Step(Verb.GET, version)))
 
     async def _view(self, obj: JsonObject) -> JsonObject | None:
-        """Return an object in the route's first version, or None if its conversion adds no annotation."""
-        try:
-            view, _ = await convert_and_prune(
-                self._route.converter, self._reverse.decode(obj), self._route.source.version
-            )
-        except ConversionFailed:
-            return None  # The test of the reverse route reports it.
+        """Return an object as a client of the route's first version reads it, or None if it has no new annotation."""
+        trip = await self._origin.run(obj)
+        if trip.failure:
+            return None  # The test of that route reports it.
+        view = trip.views[-1] if self._origin is self._route else trip.views[0]
         if (view["metadata"].get("annotations") or {}) == (obj["metadata"].get("annotations") or {}):
             return None
         return view
 
-    async def _edit(self, obj: JsonObject, field: SchemaPath) -> tuple[JsonObject, Part] | None:
-        """Return the view of an object and its part in ``field``, if an edit of that part is undone."""
+    def _other_value(self, part: Part) -> Json:
+        if subfields(part.node):
+            return part.value
+        return next((value for value in self._generator.usable(part.node) if value != part.value), part.value)
+
+    def _with_another_item(self, part: Part) -> Json:
+        if part.node.items is None or not isinstance(part.value, list):
+            return part.value
+        return [*part.value, self._generator.shallow(part.node.items)]
+
+    async def _try_alone(self, obj: JsonObject, edit: Edit) -> _Result | None:
         view = await self._view(obj)
         if view is None:
             return None
-        parts = [part for part in whole(self._generator.root, view).walk() if part.field == field]
-        reverted = await self._reverted(view, parts[:1])
-        return (view, reverted[0]) if reverted else None
+        parts = [part for part in whole(self._generator.root, view).walk() if part.field == edit.field]
+        return next(iter(await self._try(view, parts[:1], edit.change)), None)
 
-    def _other_value(self, part: Part) -> Json:
-        return next((value for value in self._generator.usable(part.node) if value != part.value), part.value)
-
-    async def _reverted(self, view: JsonObject, parts: list[Part]) -> list[Part]:
-        """Change some parts of an object, and return those that have their old value after the round trip.
-
-        If the server would reject the edit or the conversion fails, the parts are tried in halves.
-        """
-        parts = [part for part in parts if self._other_value(part) != part.value]
+    async def _try(self, view: JsonObject, parts: list[Part], change: Callable[[Part], Json]) -> list[_Result]:
+        """Change some parts of an object at once. If the server rejects that or the conversion fails, try halves."""
+        values = {part.path: change(part) for part in parts}
+        parts = [part for part in parts if values[part.path] != part.value]
         if not parts:
             return []
         edited = view
         for part in parts:
-            edited = replaced(edited, part.path, self._other_value(part))
-        is_status = parts[0].path[0] == "status" and self._route.source.version.has_status
-        update = self._route.source.write(edited, view, "status" if is_status else "")
-        trip = await self._route.run(edited) if update.accepted else None
-        if trip is None or trip.failure:
+            edited = replaced(edited, part.path, values[part.path])
+        route = self._route
+        version = route.source.version
+        is_status = parts[0].path[0] == "status" and version.has_status
+        is_accepted = route.source.write(edited, view, "status" if is_status else "").accepted
+        trip = await route.run(edited) if is_accepted else None
+        if trip and not trip.failure:
+            returned = {difference.part.path: difference.after for difference in route.differences(edited, trip)}
+            reverted = [part for part in parts if part.path in returned and returned[part.path] == part.value]
+            return [_Result(self._reverted(part, values[part.path]), edited, values[part.path]) for part in reverted]
+        if len(parts) > 1:
             middle = len(parts) // 2
-            if not middle:
-                return []
-            return await self._reverted(view, parts[:middle]) + await self._reverted(view, parts[middle:])
-        returned = {difference.part.path: difference.after for difference in self._route.differences(edited, trip)}
-        return [part for part in parts if part.path in returned and returned[part.path] == part.value]
+            return await self._try(view, parts[:middle], change) + await self._try(view, parts[middle:], change)
+        # A failure that does not need the annotation belongs to the ordinary round trip.
+        if not (trip and trip.failure) or (await route.run(replaced(edited, ("metadata", "annotations"), {}))).failure:
+            return []
+        (part,) = parts
+        message = f"the conversion fails after an edit in {version.name}, because of the annotation that it added"
+        problem = Problem(Rule.CONVERSION_FAILS, part.field, message, trip.failure.message, part.path)
+        return [_Result(problem, edited, values[part.path])]
+
+    def _reverted(self, part: Part, value: Json) -> Problem:
+        edited_in = self._route.source.version.name
+        message = f"an edit in {edited_in} is undone if the object was written in {self._origin.source.version.name}"
+        result = f"{show(value)} comes back as {show(part.value)}"
+        return Problem(Rule.EDIT_REVERTED, part.field, message, result, part.path)
+
+
+def _removed(part: Part) -> Json:
+    """Return `ABSENT` for an optional scalar whose removal has a meaning, and the value of any other part."""
+    is_removable = part.is_optional and isinstance(part.field[-1], str) and not part.node.schema.has_default
+    return ABSENT if is_removable and part.value and not subfields(part.node) else part.value

@@ -1,7 +1,8 @@
 """Finds out why an object cannot be converted, so that the test can name the field and go on without the cause.
 
 The cause is found by experiment: it is what has to be changed in a smallest failing object for the failure to go away.
-Error messages are only compared with each other, to notice that one failure has given way to the next.
+Error messages are compared with each other, to notice that one failure has given way to the next. Their words decide
+nothing.
 """
 
 from __future__ import annotations
@@ -98,8 +99,8 @@ class Diagnosis:
             if repair.part.value is ABSENT:
                 return [repair]
             # If a second value gives the same error, that error is about something else.
-            is_suspect = not self._generator.has_tested(repair.part.node, repair.part.value)
-            if is_suspect and await self._failure(repair.apply(obj, -1)) == other:
+            is_untested = not self._generator.has_tested(repair.part.node, repair.part.value)
+            if is_untested and await self._failure(repair.apply(obj, -1)) == other:
                 return [repair]
         return []
 
@@ -111,8 +112,9 @@ class Diagnosis:
         made_up = [part for part in scalars if generator.is_made_up(part)]
         for part in made_up:
             yield from self._other_values(part)
+        untested = [part for part in made_up if not generator.has_tested(part.node, part.value)]
         for syntax in SYNTAXES:
-            yield from self._in_syntax(made_up, syntax)
+            yield from self._in_syntax(untested or made_up, syntax)
         for parent in (whole(generator.root, obj), *parts):
             for name in subfields(parent.node):
                 child = parent.child(name) if isinstance(name, str) and isinstance(parent.value, dict) else None
@@ -149,9 +151,9 @@ class Diagnosis:
         """Return the changes to several required strings, if only giving all of them one syntax helps."""
         generator = self._generator
         made_up = [part for part in parts if generator.is_made_up(part)]
-        suspects = [part for part in made_up if not generator.has_tested(part.node, part.value)]
-        for syntax in SYNTAXES if len(suspects) > 1 else ():
-            repairs = list(self._in_syntax(suspects, syntax))
+        untested = [part for part in made_up if not generator.has_tested(part.node, part.value)]
+        for syntax in SYNTAXES if len(untested) > 1 else ():
+            repairs = list(self._in_syntax(untested, syntax))
             repaired = obj
             for repair in repairs:
                 repaired = repair.apply(repaired)
@@ -178,7 +180,7 @@ class Diagnosis:
         if not (is_arbitrary and is_generated):
             message = f"the conversion {failure.direction} fails if this field {_condition(part)}"
             return Problem(Rule.CONVERSION_FAILS, part.field, message, failure.message)
-        advice = "constrain it"
+        advice = "convert them, or constrain the field"
         if repair.syntax:
             advice = f"it expects {repair.syntax.name}, so add {repair.syntax.constraint}"
         return _unparsable(part, failure, advice)
@@ -193,23 +195,25 @@ class Diagnosis:
         if innermost:
             self._generator.exclude(innermost.node)
         for part in parts if is_generated else ():
-            if await self._is_unparsable(obj, part, failure, is_needed=part is innermost):
+            if await self._is_unparsable(obj, part, failure):
                 return [_unparsable(part, failure, "no value that it accepts was found, so constrain it")]
         if innermost is None:
             return []
         message = f"the conversion {failure.direction} fails if this field is set"
         return [Problem(Rule.CONVERSION_FAILS, innermost.field, message, failure.message)]
 
-    async def _is_unparsable(self, obj: JsonObject, part: Part, failure: Failure, *, is_needed: bool) -> bool:
-        """Return whether a failure is due to a made-up string or structure, although no other value helps."""
+    async def _is_unparsable(self, obj: JsonObject, part: Part, failure: Failure) -> bool:
+        """Return whether a failure is due to a made-up string or structure, although no other value helps.
+
+        That is so if the error depends on the value. The same error for all values is more likely a crash.
+        """
         node = part.node
         if not isinstance(part.value, str | dict | list) or not self._generator.is_made_up(part):
             return False
         if node.schema.format or node.schema.has_default:  # The conversion also fails with what the schema names.
             return False
-        if is_needed:
-            return True
-        others = [value for value in self._generator.usable(node) if value != part.value]
+        values = self._generator.values(node)
+        others = [value for value in (*values.ordinary, *values.unusual) if value != part.value]
         return bool(others) and await self._failure(replaced(obj, part.path, others[0])) != failure
 
 

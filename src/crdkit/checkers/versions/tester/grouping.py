@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Iterator
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.samples.nodes import SchemaPath
 from crdkit.checkers.versions.tester.fields import is_within
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.route_test import RouteTest
+
+_ONE_FIX: Final = (Rule.APPLY_FAILS, Rule.ZERO_VALUE_LOST, Rule.EDIT_REVERTED)
+"""The errors whose fields all need the same remedy."""
 
 
 class Proven(NamedTuple):
@@ -61,7 +64,7 @@ def _lost_fields(test: RouteTest) -> list[SchemaPath]:
 def _marks(test: RouteTest, proof: Proof) -> Iterator[Hashable]:
     """Yield the marks of a problem's cause. Problems that have one in common are reported together."""
     problem = proof.problem
-    if problem.rule.severity is Severity.WARNING or problem.rule in (Rule.ZERO_VALUE_LOST, Rule.EDIT_REVERTED):
+    if problem.rule.severity is Severity.WARNING or problem.rule in _ONE_FIX:
         yield problem.message
     elif problem.rule not in DIFFERENCES:
         yield problem.message, _declaration(test, problem, problem.field)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final, NamedTuple
@@ -58,25 +59,31 @@ class Results:
         Raises `NoInput` for a malformed document, an invalid CRD or custom resource, or an unreachable webhook.
         """
         deadline = time.monotonic() + settings.time_limit
-        # Each CRD gets an equal share of the time that is left, so the large ones come last.
-        targets = sorted(self._read(inputs, settings.kube_version), key=lambda target: len(str(target.document.value)))
+        targets = self._read(inputs, settings.kube_version)
+        progress.begin("Testing conversions", sum(target.test.total_steps for target in targets))
         caller = HttpCaller(settings.services)
+        factory = ConverterFactory(caller)
+        unreachable = []
+
+        async def run(test: ConversionTest) -> ConversionReport:
+            try:
+                converter = converter_for(test.crd, settings.function, factory)
+                return await test.run(converter, settings.seed, deadline, progress)
+            except Unreachable as error:
+                unreachable.append(str(error))
+                return test.not_run(str(error))
+
         try:
-            factory = ConverterFactory(caller)
-            for index, target in enumerate(targets):
-                share = (deadline - time.monotonic()) / (len(targets) - index)
-                converter = converter_for(target.test.crd, settings.function, factory)
-                report = await target.test.run(converter, settings.seed, time.monotonic() + share, progress)
-                self._tested.append((target, report))
-                if not target.test.crd.uses_webhook and settings.function is None:
-                    self._report.add_hint(f"{target.subject.name} has no webhook, so only its apiVersion is converted")
-        except Unreachable as error:
-            if not self._tested:
-                raise NoInput(str(error)) from error
-            self._tested += [(target, target.test.not_run(str(error))) for target in targets[len(self._tested) :]]
+            # While one CRD waits for its webhook, another can generate and compare objects.
+            reports = await asyncio.gather(*(run(target.test) for target in targets))
         finally:
             await caller.close()
-        self._tested.sort(key=lambda entry: entry[0].subject.number)
+        if unreachable and len(unreachable) == len(targets):
+            raise NoInput(unreachable[0])
+        self._tested = list(zip(targets, reports, strict=True))
+        for target in targets:
+            if not target.test.crd.uses_webhook and settings.function is None:
+                self._report.add_hint(f"{target.subject.name} has no webhook, so only its apiVersion is converted")
 
     def _read(self, inputs: Iterable[Input], kube: KubeVersion) -> list[_Target]:
         targets = []

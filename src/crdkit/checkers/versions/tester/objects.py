@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.samples.generator import Generator
 from crdkit.checkers.samples.nodes import Node, SchemaPath
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.fields import Part, all_fields, replaced, subfields, whole
+from crdkit.checkers.versions.tester.fields import Part, all_fields, is_within, replaced, subfields, whole
 from crdkit.checkers.versions.tester.values import Syntax, Values, ValueSource, is_arbitrary
 
 _SEVERAL: Final = 2
@@ -23,6 +23,8 @@ _LONGEST: Final = 3
 _MAX_SAMPLE_VALUES: Final = 10
 _REPAIR_ATTEMPTS: Final = 30
 _EMBEDDING_ATTEMPTS: Final = 100
+_MAP_KEYS: Final = {1: "example.com/Key2"}
+"""The keys of a map that are not plain words, by position."""
 _METADATA: Final = {"labels": {"example.com/label": "kept"}, "annotations": {"example.com/annotation": "kept"}}
 
 
@@ -67,7 +69,7 @@ class _Builder(Generator):
     def minimal(self, node: Node) -> Json:
         if node not in self._owner.paths:
             return super().minimal(node)
-        if not subfields(node):
+        if node is not self._owner.root and not subfields(node):
             return next(iter(self._owner.usable(node)), super().minimal(node))
         value = super().minimal(node)
         if node.items and not value and self._owner.avoids(node, value):
@@ -249,10 +251,10 @@ class ObjectGenerator:
         """Return whether `exclude` has ruled out a field, or one that contains it, for good."""
         field = self.paths[node]
         excluded = (self.paths[other] for other, count in self._exclusions.items() if count > 1)
-        return any(field[: len(parent)] == parent for parent in excluded)
+        return any(is_within(field, parent) for parent in excluded)
 
     def _choices(self, node: Node) -> Iterator[Json]:
-        if not subfields(node):
+        if node is not self.root and not subfields(node):
             ordinary = self.usable(node)
             is_tested = any(self.has_tested(node, value) for value in ordinary)
             if node.finite_values:
@@ -332,7 +334,7 @@ class ObjectGenerator:
         items = [self.draw(child, sparse if index else style) for index in range(size)]
         if node.items:
             return items
-        return {f"key{index + 1}": item for index, item in enumerate(items)}
+        return {_MAP_KEYS.get(index, f"key{index + 1}"): item for index, item in enumerate(items)}
 
     def _valid_subset(self, node: Node, value: Json) -> Json:
         """Return a valid value for a field with as many of the subfields or items of the invalid ``value`` as fit."""

@@ -59,11 +59,11 @@ class Rule(enum.Enum):
     EDIT_REVERTED = (
         Severity.ERROR,
         "The conversion restores an old value from an annotation, over the one that a client has just written.",
-        "Restore only the fields that the client's version does not have.",
+        "Restore only what the client's version cannot hold, and remove the annotation when you read it.",
     )
     RESULT_PRUNED = (
         Severity.ERROR,
-        "The server drops the field, and server-side apply fails as soon as both versions have a field manager.",
+        "The server drops the field. With field managers in both versions, applies fail or managedFields are lost.",
         "Add the field to the schema, or leave it out of the converted object.",
     )
     RESULT_REJECTED = (
@@ -74,7 +74,7 @@ class Rule(enum.Enum):
     UNPARSABLE_VALUE = (
         Severity.WARNING,
         "One stored object that cannot be converted fails every list in the other version.",
-        "Constrain the field in the schema, so that the server rejects such a value.",
+        "Convert such values, or reject them in the schema. In a released version, a new rule is a breaking change.",
     )
     UNUSUAL_VALUE = (
         Severity.WARNING,

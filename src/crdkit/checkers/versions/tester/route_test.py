@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from typing import Final, TypeVar
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.progress import Progress
-from crdkit.checkers.samples.nodes import SchemaPath
+from crdkit.checkers.samples.nodes import Node, SchemaPath
 from crdkit.checkers.versions.tester.applies import Applies
 from crdkit.checkers.versions.tester.comparison import Outcome
 from crdkit.checkers.versions.tester.edits import Edits
 from crdkit.checkers.versions.tester.failures import Diagnosis
-from crdkit.checkers.versions.tester.fields import is_within
+from crdkit.checkers.versions.tester.fields import all_fields, is_within
 from crdkit.checkers.versions.tester.objects import FULL, ObjectGenerator, Style
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, DIFFERENCES, Key, Problem, Proof, Rule
 from crdkit.checkers.versions.tester.routes import Failure, Route, Trip
@@ -32,6 +32,11 @@ _MAX_REPEATED_FAILURES: Final = 3
 """After so many failures without a new cause, the test goes on to its next object."""
 
 _Item = TypeVar("_Item")
+
+
+def count_steps(root: Node) -> int:
+    """Return about how often a `RouteTest` advances the progress, if its first version has the schema ``root``."""
+    return len(_STYLES) + len(_UNUSUAL_STYLES) + 2 * len(list(all_fields(root)))
 
 
 class RouteTest:
@@ -58,27 +63,27 @@ class RouteTest:
     async def run_random(self) -> None:
         """Test the user's objects, the smallest object, and random ones."""
         generator = self.generator
-        for sample in self._track("your objects", self._samples):
+        for sample in self._samples:
             await self._test(sample, is_generated=False)
         await self._test_until_converted(partial(generator.minimal, generator.root))
-        for style in self._track("random objects", _STYLES):
+        for style in self._track(_STYLES):
             await self._test_until_converted(partial(generator.random, style))
 
     async def run_untested(self) -> None:
         """Test what the random objects have missed, and then unusual values."""
         generator = self.generator
-        for node in self._track("single fields", generator.paths):
+        for node in self._track(generator.paths):
             for generate in generator.untested(node):
                 await self._test_until_converted(generate)
         await self._fill_rejected_fields()
         self._has_unusual_values = True
-        for style in self._track("unusual values", _UNUSUAL_STYLES):
+        for style in self._track(_UNUSUAL_STYLES):
             await self._test_until_converted(partial(generator.random, style))
 
     async def run_applies(self) -> None:
         """Test the incomplete objects of server-side apply."""
         applies = Applies(self.route, self.generator)
-        for node in self._track("server-side apply", self.generator.paths):
+        for node in self._track(self.generator.paths):
             # A pruned field fails every apply, and has been reported.
             is_known = any(rule is Rule.RESULT_PRUNED for rule, _, _ in self.proofs)
             if node.properties and not self.generator.is_excluded(node):
@@ -86,21 +91,18 @@ class RouteTest:
                     if proof.problem.field or not is_known:
                         self.proofs.setdefault(proof.problem.key, proof)
 
-    async def run_edits(self, reverse: RouteTest) -> None:
-        """Test edits of the objects that ``reverse``, the test of the opposite route, generates."""
-        edits = Edits(self.route, self.generator, reverse.route, reverse.generator)
-        for style in self._track("edits", _EDITED_STYLES):
-            obj = reverse.generator.random(style)
-            if not reverse.route.accepts(obj):
-                continue
-            for field in await edits.reverted_fields(obj):
-                reported = (
-                    other
-                    for rule, other, _ in self.proofs
-                    if rule in (*DIFFERENCES, Rule.ZERO_VALUE_LOST, Rule.EDIT_REVERTED)
-                )
-                if not any(is_within(field, other) for other in reported) and (proof := await edits.prove(obj, field)):
-                    self.proofs[proof.problem.key] = proof
+    async def run_edits(self, origin: RouteTest) -> None:
+        """Test edits of the objects of ``origin``, which is this test or that of the opposite route."""
+        edits = Edits(self.route, self.generator, origin.route, origin.generator)
+        explaining = (*DIFFERENCES, Rule.ZERO_VALUE_LOST, Rule.DEFAULT_ADDED, Rule.EDIT_REVERTED)
+        for style in _EDITED_STYLES:
+            obj = origin.generator.random(style)
+            for edit in await edits.failing_edits(obj) if origin.route.accepts(obj) else ():
+                reported = (field for rule, field, _ in self.proofs if rule in explaining)
+                if not any(is_within(edit.field, field) for field in reported) and (
+                    proof := await edits.prove(obj, edit)
+                ):
+                    self.proofs.setdefault(proof.problem.key, proof)
 
     def never_filled(self, problem: Problem) -> bool:
         """Return whether a problem is that a result lacks a value which the conversion has set in no result at all."""
@@ -118,8 +120,7 @@ class RouteTest:
     def _note_filled(self, trip: Trip) -> None:
         self._filled.update(part.field for part in self.route.first_result(trip).walk() if part.value)
 
-    def _track(self, stage: str, items: Collection[_Item]) -> Iterator[_Item]:
-        self._progress.begin(f"{self.route.source.crd.kind} {self.route.name}: {stage}", len(items))
+    def _track(self, items: Iterable[_Item]) -> Iterator[_Item]:
         for item in items:
             yield item
             self._progress.advance()

@@ -154,8 +154,9 @@ class Route:
         target = self.samplers[1]
         message = f"the conversion from {self.versions[0].name} returns this field, which {target.version.name} lacks"
         for path in trip.pruned:
-            if not path.startswith("metadata."):
-                part = locate(whole(target.root, trip.views[0]), path)
+            part = locate(whole(target.root, trip.views[0]), path)
+            # Server-side apply accepts any field in an object without properties, such as Go's creationTimestamp.
+            if part.node.properties and not path.startswith("metadata."):
                 yield Problem(
                     Rule.RESULT_PRUNED, part.field, message, f".{path}: field not declared in schema", part.path
                 )
@@ -195,15 +196,18 @@ class Route:
     def steps(self, rule: Rule) -> tuple[Step, ...]:
         """Return the requests with which a client runs into a problem that this route has found."""
         source = self.versions[0].name
-        other = self.other.version
         steps = [*self.storage_steps(), Step(Verb.CREATE, source)]
         if rule is Rule.RESULT_PRUNED and self.versions[1].served:
             return *steps, Step(Verb.LABEL, self.versions[1].name), Step(Verb.APPLY, source)
         if rule in (Rule.RESULT_REJECTED, Rule.STRICTER_SCHEMA):
             return *steps, Step(Verb.COPY, self.versions[self._first_served()].name)
-        if any(version.storage for version in self.versions) and not other.storage:
-            steps.append(Step(Verb.UPDATE, other.name))
-        return *steps, Step(Verb.GET, source)
+        return *steps, *self.visit_steps(), Step(Verb.GET, source)
+
+    def visit_steps(self) -> list[Step]:
+        """Return the request that takes a stored object through the other version, unless storing it has done so."""
+        if self.other.version.storage or self.storage_steps():
+            return []
+        return [Step(Verb.UPDATE, self.other.version.name)]
 
     def storage_steps(self) -> list[Step]:
         """Return the change to the CRD after which the server takes this route, if one is needed."""

@@ -10,6 +10,7 @@ from typing import Final, TypeAlias
 
 from crdkit.apimachinery.meta.offload import run_sync
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import value_at
 from crdkit.apiserver.conversion.converter import Converter, NoneConverter
 from crdkit.apiserver.conversion.function import ConversionFunction, FunctionConverter
 from crdkit.checkers.dry_run.crd import CRD, NeedsWebhook
@@ -21,11 +22,11 @@ from crdkit.checkers.versions.tester.fields import all_fields, subfields
 from crdkit.checkers.versions.tester.grouping import group_by_cause
 from crdkit.checkers.versions.tester.problems import ABOUT_THE_RESULT, Proof, Rule
 from crdkit.checkers.versions.tester.results import ConversionFinding, ConversionReport
-from crdkit.checkers.versions.tester.route_test import RouteTest
+from crdkit.checkers.versions.tester.route_test import RouteTest, count_steps
 from crdkit.checkers.versions.tester.routes import Route, write_errors
 
 TIME_LIMIT_SECONDS: Final = 300.0
-_SAMPLE_METADATA: Final = ("name", "generateName", "namespace", "labels", "annotations")
+_SAMPLE_METADATA: Final = ("name", "namespace", "labels", "annotations")
 
 _Tests: TypeAlias = dict[tuple[str, ...], RouteTest]
 """The test of each route, by the names of its versions."""
@@ -72,15 +73,21 @@ class ConversionTest:
         """Whether there is anything to convert."""
         return bool(self._routes())
 
+    @property
+    def total_steps(self) -> int:
+        """About how often `run` advances the progress."""
+        return sum(count_steps(self._samplers[route[0]].root) for route in self._routes())
+
     def add_sample(self, obj: JsonObject) -> None:
         """Add one of the user's objects. Raises `ValueError` unless a client could write it."""
         version = self.crd.stored.require_version(str(obj.get("apiVersion") or ""))
         if not version.served:
             raise ValueError(f"{version.name} is not served")
-        if errors := write_errors(self._samplers[version.name], obj):
+        kept = {name: value for name in _SAMPLE_METADATA if (value := value_at(obj, "metadata", name))}
+        sample = obj | {"metadata": {"name": "example"} | kept}
+        if errors := write_errors(self._samplers[version.name], sample):
             raise ValueError(f"not valid in {version.name}: {errors[0]}")
-        metadata = {name: value for name, value in obj["metadata"].items() if name in _SAMPLE_METADATA and value}
-        self._samples[version.name].append(self.crd.prune(obj | {"metadata": {"name": "example"} | metadata}))
+        self._samples[version.name].append(self.crd.prune(sample))
 
     def _routes(self) -> list[tuple[str, ...]]:
         """Return the names of the versions on each route.
@@ -134,6 +141,7 @@ class ConversionTest:
             if reverse and rest == [source]:
                 await test.run_applies()
                 await test.run_edits(reverse)
+                await test.run_edits(test)
 
     def _report(self, tests: _Tests, findings: list[ConversionFinding]) -> ConversionReport:
         exercised = []

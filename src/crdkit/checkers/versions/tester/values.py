@@ -32,6 +32,7 @@ class Syntax(NamedTuple):
 
     ``example`` turns a number into a string, ``constraint`` says how a schema can demand the syntax, and ``format``
     is the OpenAPI format that does. ``unusual`` is a value that a conversion might parse and yet not keep.
+    ``units`` has ordinary values in other units.
     """
 
     name: str
@@ -39,11 +40,19 @@ class Syntax(NamedTuple):
     constraint: str = "a pattern"
     format: str = ""
     unusual: str = ""
+    units: tuple[str, ...] = ()
 
 
 SYNTAXES: Final = (
-    Syntax("a duration", lambda n: f"{n * 60 + 1}s", "the rule duration(self) >= duration('0s')", "duration", "1500ms"),
-    Syntax("a quantity", lambda n: f"{n}Mi", "the rule isQuantity(self)", unusual="1500m"),
+    Syntax(
+        "a duration",
+        lambda n: f"{n * 60 + 1}s",
+        "the rule duration(self) >= duration('0s')",
+        "duration",
+        "1500ms",
+        ("30m", "2h"),
+    ),
+    Syntax("a quantity", lambda n: f"{n}Mi", "the rule isQuantity(self)", unusual="1500m", units=("2Gi",)),
     Syntax("a number", str),
     Syntax("a timestamp", lambda n: f"{_time(n)}Z", "format: date-time", "date-time"),
     Syntax("a timestamp with microseconds", lambda n: f"{_time(n)}.000001Z"),
@@ -119,6 +128,7 @@ class ValueSource:
         if schema.type == "string" or schema.int_or_string:
             strings = self._strings(node, name)
             ordinary += strings.ordinary
+            boundary += strings.boundary
             unusual += strings.unusual
         if schema.format == "int64":
             boundary.append(_BEYOND_32_BITS + self._next())
@@ -131,7 +141,7 @@ class ValueSource:
         """Return the values of a string field in one syntax. There are none if the schema forbids that syntax."""
         ordinary = [syntax.example(self._next()) for _ in range(_VALUES_PER_FIELD)]
         unusual = [syntax.unusual] if syntax.unusual else []
-        return Values(_accepted(node, ordinary), [], _accepted(node, unusual))
+        return Values(_accepted(node, ordinary), _accepted(node, syntax.units), _accepted(node, unusual))
 
     def _next(self) -> int:
         self._counter += 1

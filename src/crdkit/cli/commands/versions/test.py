@@ -69,4 +69,10 @@ def test(
     if fail_on.unchecked:
         report.findings += coverage.as_errors(report)
     failed = report.fails_at(Severity(fail_on.severity))
-    reporting.finish(report, output, failed=failed, verbose=verbose, hint="the input has no CRD with two versions")
+    reporting.finish(
+        report,
+        output,
+        failed=failed,
+        verbose=verbose,
+        hint="the input has no CRD with two versions that are served or stored",
+    )
