@@ -205,15 +205,16 @@ class Diagnosis:
     async def _is_unparsable(self, obj: JsonObject, part: Part, failure: Failure) -> bool:
         """Return whether a failure is due to a made-up string or structure, although no other value helps.
 
-        That is so if the error depends on the value. The same error for all values is more likely a crash.
+        For a string, the error must depend on the value. The same error for all strings is more likely a crash.
         """
         node = part.node
         if not isinstance(part.value, str | dict | list) or not self._generator.is_made_up(part):
             return False
         if node.schema.format or node.schema.has_default:  # The conversion also fails with what the schema names.
             return False
-        values = self._generator.values(node)
-        others = [value for value in (*values.ordinary, *values.unusual) if value != part.value]
+        if is_free_form(node):
+            return True
+        others = [value for value in self._generator.values(node).ordinary if value != part.value]
         return bool(others) and await self._failure(replaced(obj, part.path, others[0])) != failure
 
 
