@@ -11,6 +11,9 @@ import crdkit
 
 NAMES = [
     "ConversionFailed",
+    "ConversionFinding",
+    "ConversionReport",
+    "check_conversion",
     "CRD",
     "InvalidCRD",
     "KubeVersion",
