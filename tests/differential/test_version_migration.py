@@ -131,11 +131,12 @@ class Apps:
         self.name = f"{self.singular}s.example.com"
         self.function: Callable[[Json, str], Json] = convert
         self.conversion: Json = None
+        self.schemas = {"v1": V1, "v2": V2}
 
     def manifest(self, storage: str, served: dict[str, bool]) -> Json:
         crd = build_crd(self.singular, {}, versions=tuple(served), storage=storage)
         for version in crd["spec"]["versions"]:
-            version["schema"] = {"openAPIV3Schema": struct(**(V1 if version["name"] == "v1" else V2))}
+            version["schema"] = {"openAPIV3Schema": struct(**self.schemas[version["name"]])}
             version |= {"served": served[version["name"]], "subresources": {"status": {}}}
         crd["spec"]["conversion"] = self.conversion
         return crd
@@ -395,6 +396,57 @@ def test_moved_fields_of_a_removed_version_are_reported_until_it_is_back(apps: A
     apps.release("v2", v1=False, v2=True)
     apps.assert_migrates()
     assert apps.owners()["deployer"] == spec_fields("replicas")
+
+
+PAIRS = keyed("name", value=STRING | {"default": ""})
+MAP = {"type": "object", "additionalProperties": STRING}
+ATOMIC_PAIRS = {"type": "array", "items": PAIRS["items"]}
+ITEMS = [{"name": "a", "value": "1"}, {"name": "b", "value": "2"}]
+MERGE_TYPE_CHANGES = {
+    "atomic-to-map-list": (ATOMIC_PAIRS, PAIRS, ITEMS),
+    "map-list-to-atomic": (PAIRS, ATOMIC_PAIRS, ITEMS),
+    "other-keys": (PAIRS, PAIRS | {"x-kubernetes-list-map-keys": ["name", "value"]}, ITEMS),
+    "atomic-to-set": (STRINGS, SET, ["a", "b"]),
+    "atomic-to-granular-map": (MAP | {"x-kubernetes-map-type": "atomic"}, MAP, {"a": "1", "b": "2"}),
+}
+
+
+def release_without_webhook(apps: Apps, old: Json, new: Json) -> None:
+    """Install a CRD in which ``spec.field`` has the schema ``old`` in v1 and ``new`` in v2."""
+    apps.conversion = {"strategy": "None"}
+    apps.schemas = {"v1": {"spec": struct(field=old)}, "v2": {"spec": struct(field=new)}}
+    apps.release("v1", v1=True, v2=True)
+
+
+@pytest.mark.parametrize("change", MERGE_TYPE_CHANGES)
+def test_manager_keeps_a_field_whose_merge_type_changes_without_a_webhook(apps: Apps, change: str) -> None:
+    old, new, value = MERGE_TYPE_CHANGES[change]
+    release_without_webhook(apps, old, new)
+    apps.apply("deployer", "v1", spec={"field": value})
+    apps.release("v2", v1=False, v2=True)
+    apps.apply("deployer", "v2", "b", spec={"field": value})
+    apps.assert_migrates()
+    assert apps.owners("a") == apps.owners("b")
+
+
+@pytest.mark.parametrize("change", MERGE_TYPE_CHANGES)
+def test_changed_merge_type_of_a_removed_version_is_reported(apps: Apps, change: str) -> None:
+    old, new, value = MERGE_TYPE_CHANGES[change]
+    release_without_webhook(apps, old, new)
+    apps.apply("deployer", "v1", spec={"field": value})
+    apps.release("v2", v1=False, v2=True)
+    apps.update("editor", "v2", metadata={"labels": {"a": "b"}})
+    apps.client.call("PATCH", f"{CRDS}/{apps.name}/status", {"status": {"storedVersions": ["v2"]}}, content_type=MERGE)
+    apps.release("v2", v2=True)
+    apps.assert_blocked('default/a: cannot determine where the fields of field manager "deployer" have moved; add v1')
+
+
+def test_list_of_two_managers_that_becomes_atomic_without_a_webhook_is_reported(apps: Apps) -> None:
+    release_without_webhook(apps, PAIRS, ATOMIC_PAIRS)
+    apps.apply("ann", "v1", spec={"field": ITEMS[:1]})
+    apps.apply("bob", "v1", spec={"field": ITEMS[1:]})
+    apps.release("v2", v1=False, v2=True)
+    apps.assert_blocked('default/a: spec.field combines fields of the field managers "ann" and "bob"')
 
 
 def test_diff_reports_managers_that_need_a_removed_webhook(apps: Apps, tmp_path: Path) -> None:

@@ -16,7 +16,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, value_at
 from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.managedfields import type_converter
-from crdkit.apiserver.managedfields.entries import ManagedFields
+from crdkit.apiserver.managedfields.entries import ManagedFields, VersionedSet
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import EMPTY, FieldSet, Path
 from crdkit.apiserver.managedfields.typed.list_items import InvalidListItem
@@ -28,6 +28,7 @@ from crdkit.checkers.versions.migration.managed_fields import (
     replace_entries,
     version_name,
 )
+from crdkit.checkers.versions.migration.merge_types import fits_merge_types, merge_types_differ
 from crdkit.checkers.versions.migration.object_fields import CONVERTIBLE_METADATA, Field, list_fields
 from crdkit.checkers.versions.migration.ownership import Ownership, OwnershipResolver
 from crdkit.checkers.versions.migration.probes import Prober, Sources
@@ -92,11 +93,13 @@ class EntryConverter:
 
         The result has the latest state of the object, if that had to be read again.
         """
-        if not self._old_entries(obj) or not uses_webhook(self._crd):
+        if not self._old_entries(obj) or self._crd["spec"].get("preserveUnknownFields"):
             return _conversion(obj, self._same_paths(obj))
-        if self.names_removed_version(obj):
-            return _conversion(obj, self._same_paths(obj, *self._describe_removed_versions(obj)))
         try:
+            if self.names_removed_version(obj):
+                return _conversion(obj, self._same_paths(obj, *self._describe_removed_versions(obj)))
+            if not uses_webhook(self._crd) and not any(map(self._changes_merge_type, self._old_entries(obj).values())):
+                return _conversion(obj, self._same_paths(obj))
             return self._convert_by_dry_runs(path, obj)
         except InvalidListItem as error:
             return _conversion(obj, self._same_paths(obj, f"{UNDETERMINED}: {error}"))
@@ -116,8 +119,21 @@ class EntryConverter:
             f"cannot determine where the fields of field manager {manager} have moved;"
             f" add {' and '.join(map(version_name, removed))} to the CRD again, with served: false"
             for manager, entry in self._old_entries(obj).items()
-            if present_fields(entry.fields, obj) != entry.fields
+            if not self._keeps_paths(entry, obj)
         ]
+
+    def _changes_merge_type(self, entry: VersionedSet) -> bool:
+        return merge_types_differ(entry.fields, self._types[entry.api_version], self._types[self._api_version])
+
+    def _keeps_paths(self, entry: VersionedSet, obj: JsonObject) -> bool:
+        """Return whether an entry appears to mean the same in the new version, without asking the server."""
+        present = present_fields(entry.fields, obj)
+        if uses_webhook(self._crd) and present != entry.fields:
+            return False
+        if entry.api_version in self._versions:
+            return not self._changes_merge_type(entry)
+        owned = sets.union_all([other.fields for other in read_entries(obj).values()])
+        return fits_merge_types(_convertible(present), self._fields(obj), owned)
 
     def _convert_by_dry_runs(self, path: str, obj: JsonObject) -> Conversion:
         for _ in range(_ATTEMPTS):

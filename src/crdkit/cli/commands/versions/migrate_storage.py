@@ -12,7 +12,6 @@ from crdkit.checkers.remote.client import ApiError, Client, Unreachable
 from crdkit.checkers.remote.kubeconfig import ConfigError, default_paths, load_context
 from crdkit.checkers.report.formats import counted
 from crdkit.checkers.versions.migration import migrator
-from crdkit.checkers.versions.migration.entry_conversion import uses_webhook
 from crdkit.checkers.versions.migration.migrator import Migration
 from crdkit.cli import options, reporting
 
@@ -65,8 +64,6 @@ def _report_losses(client: Client, migration: Migration) -> bool:
     crd = migration.crd
     name = crd["metadata"]["name"]
     losses = migrator.predict_losses(crd)
-    if not (losses or uses_webhook(crd)):
-        return False
     with reporting.progress() as progress:
         progress.begin(f"Listing {name}")
         try:
@@ -74,10 +71,9 @@ def _report_losses(client: Client, migration: Migration) -> bool:
         except ApiError as error:
             reporting.warn(f"{name}: cannot check what would be lost: {error}")
             return True
-        if uses_webhook(crd):
-            progress.begin(f"Checking the field managers of {name}", len(objects))
-            problems = migration.check_ownership(objects, progress.advance)
-            losses = [f"{_describe_objects(affected)}: {problem}" for problem, affected in problems.items()]
+        progress.begin(f"Checking the field managers of {name}", len(objects))
+        problems = migration.check_ownership(objects, progress.advance)
+        losses += [f"{_describe_objects(affected)}: {problem}" for problem, affected in problems.items()]
     if not objects:
         return False
     for loss in losses:
@@ -102,9 +98,13 @@ def _migrate(client: Client, migration: Migration, *, dry_run: bool, force: bool
             click.echo(f"{name}: {error}", err=True)
             return False
         if dry_run:
+            count = sum(bool(reference.other_versions) for reference in objects)
+            if not (count or migrator.needs_migration(crd)):
+                click.echo(f"{name}: nothing to migrate")
+                return True
             stored = ", ".join(crd["status"]["storedVersions"])
             click.echo(f"{name}: {counted(len(objects), 'object')}, stored as {stored}, to be stored as {target}")
-            if count := sum(bool(reference.other_versions) for reference in objects):
+            if count:
                 click.echo(f"{name}: the managedFields of {counted(count, 'object')} name another version")
             return not (objects and (migrator.needs_migration(crd) or migrator.has_stale_entries(crd, objects)))
         progress.begin(f"Migrating {name}", len(objects))

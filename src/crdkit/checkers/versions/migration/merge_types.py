@@ -1,0 +1,50 @@
+"""Detects lists and maps that two API versions merge differently, so that their parts have other managedFields paths."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from crdkit.apiserver.managedfields.fieldpath import sets
+from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet
+from crdkit.apiserver.managedfields.typed.schema import Type
+from crdkit.checkers.versions.migration.object_fields import Field
+
+
+def merge_types_differ(fields: FieldSet, old: Type, new: Type) -> bool:
+    """Return whether a FieldsV1 set names a list or map that is atomic in only one schema, or has other list keys."""
+    if old.map and new.map and old.map.atomic != new.map.atomic:
+        return True
+    if old.list and new.list and (old.list.atomic, set(old.list.keys)) != (new.list.atomic, set(new.list.keys)):
+        return True
+    for element, children in fields.items():
+        if element == sets.SELF:
+            continue
+        old_child = _child_type(old, element)
+        new_child = _child_type(new, element)
+        if old_child and new_child and merge_types_differ(children, old_child, new_child):
+            return True
+    return False
+
+
+def _child_type(type_: Type, element: str) -> Type | None:
+    if element.startswith("f:"):
+        return type_.map.fields.get(element[2:], type_.map.values) if type_.map else None
+    return type_.list.items if type_.list else None
+
+
+def fits_merge_types(entry: FieldSet, fields: Sequence[Field], owned: FieldSet) -> bool:
+    """Return whether a FieldsV1 set of an unknown schema could have been written for an object with these ``fields``.
+
+    ``owned`` has the fields of all managers. A list or map was probably atomic if ``entry`` names nothing inside it,
+    and it has a value that is neither owned nor a default.
+    """
+    paths = set(sets.paths(entry))
+    if not paths <= {path for field in fields for path in (field.path, *field.keys)}:
+        return False
+    leaves = paths - {path[:length] for path in paths for length in range(len(path))}
+    for field in fields:
+        if field.is_granular or not field.value or field.value == field.schema.default or sets.has(owned, field.path):
+            continue
+        if any(field.path[:length] in leaves for length in range(len(field.path))):
+            return False
+    return True
