@@ -366,6 +366,41 @@ def test_field_that_is_converted_back_to_another_field_is_reported(apps: Apps) -
     )
 
 
+@pytest.mark.parametrize("value", ["", "default"])
+def test_one_way_move_of_a_zero_or_default_value_is_reported(apps: Apps, value: str) -> None:
+    def replace_legacy(obj: Json, api_version: str) -> Json:
+        if "legacy" in obj.get("spec", {}):
+            obj["spec"]["same"] = obj["spec"].pop("legacy")
+        return obj | {"apiVersion": api_version}
+
+    apps.apply("deployer", "v1", spec={"legacy": value})
+    apps.function = replace_legacy
+    apps.schemas["v2"] = {"spec": struct(same=STRING | {"default": "default"}, left=STRING)}
+    apps.release("v2", v1=False, v2=True)
+    apps.assert_blocked(
+        'default/a: cannot determine where spec.legacy of field manager "deployer" has moved;'
+        " spec.same would have no manager"
+    )
+
+
+def test_webhook_may_omit_and_add_zero_values(apps: Apps) -> None:
+    def convert_like_go(obj: Json, api_version: str) -> Json:
+        obj["spec"] = {name: value for name, value in obj.get("spec", {}).items() if value}
+        converted = convert(obj, api_version)
+        converted["spec"].setdefault("same", "")
+        for item in converted["spec"].get("endpoints", ()):
+            item.setdefault("note", "")
+        return converted
+
+    spec = {"size": 0, "image": "", "paused": False, "hosts": [], "env": {}, "left": "x", "ports": [{"name": "http"}]}
+    apps.apply("deployer", "v1", spec=spec)
+    apps.function = convert_like_go
+    apps.release("v2", v1=False, v2=True)
+    apps.assert_migrates()
+    endpoints = {'k:{"id":"http"}': {".": {}, "f:id": {}}}
+    assert apps.owners() == {"deployer": {"f:spec": {"f:right": {}, "f:endpoints": endpoints}}}
+
+
 def test_webhook_that_rejects_every_change_to_a_field_is_reported(apps: Apps) -> None:
     def require_web(obj: Json, api_version: str) -> Json:
         converted = convert(obj, api_version)

@@ -18,7 +18,7 @@ from crdkit.apimachinery.meta.version import DEFAULT
 from crdkit.apiserver.managedfields import type_converter
 from crdkit.apiserver.managedfields.entries import ManagedFields, VersionedSet
 from crdkit.apiserver.managedfields.fieldpath import sets
-from crdkit.apiserver.managedfields.fieldpath.sets import EMPTY, FieldSet, Path
+from crdkit.apiserver.managedfields.fieldpath.sets import EMPTY, FieldSet
 from crdkit.apiserver.managedfields.typed.list_items import InvalidListItem
 from crdkit.apiserver.managedfields.typed.schema import Type
 from crdkit.checkers.remote.client import ApiError, Client
@@ -31,7 +31,7 @@ from crdkit.checkers.versions.migration.managed_fields import (
 from crdkit.checkers.versions.migration.merge_types import fits_merge_types, merge_types_differ
 from crdkit.checkers.versions.migration.object_fields import CONVERTIBLE_METADATA, Field, list_fields
 from crdkit.checkers.versions.migration.ownership import Ownership, OwnershipResolver
-from crdkit.checkers.versions.migration.probes import Prober, Sources
+from crdkit.checkers.versions.migration.probes import Prober
 
 UNDETERMINED: Final = "cannot determine the field managers"
 _ATTEMPTS: Final = 5
@@ -174,17 +174,20 @@ class EntryConverter:
         fields = self._fields(obj)
         has_status = value_at(self._versions[self._api_version], "subresources", "status") is not None
         probers: dict[str, Prober] = {}
-        observed: dict[Path, Sources | None] = {}
-        for field in fields:
-            if field.is_container and field.value:
-                continue
+
+        def prober(field: Field) -> Prober:
             endpoint = f"{path}/status" if has_status and field.path[0] == "f:status" else path
             if endpoint not in probers:
                 probers[endpoint] = Prober(self._client, endpoint, obj, old)
-            observed[field.path] = probers[endpoint].sources(field)
+            return probers[endpoint]
+
+        observed = {
+            field.path: prober(field).sources(field) for field in fields if not (field.is_container and field.value)
+        }
+        omitted = (source for field in fields for source in prober(field).sources_of_unset(field))
         taken = [entry.fields for entry in read_entries(obj).values() if entry.api_version == self._api_version]
         types = {entry.api_version: self._types[entry.api_version] for entry in old.values()}
-        return OwnershipResolver(fields, observed, old, types, sets.union_all([EMPTY, *taken])).resolve()
+        return OwnershipResolver(fields, observed, old, types, sets.union_all([EMPTY, *taken])).resolve(omitted)
 
 
 def _conversion(obj: JsonObject, ownership: Ownership) -> Conversion:

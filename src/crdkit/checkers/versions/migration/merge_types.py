@@ -1,4 +1,4 @@
-"""Detects lists and maps that two API versions merge differently, so that their parts have other managedFields paths."""
+"""Detects lists and maps that two API versions merge differently, which changes their managedFields paths."""
 
 from __future__ import annotations
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.managedfields.entries import APPLY, ManagedFields, ManagerId
@@ -58,12 +58,15 @@ class OwnershipResolver:
         self._find_sources_of_values()
         self._find_sources_of_items()
 
-    def resolve(self) -> Ownership:
-        """Return what each manager owns in the new version."""
+    def resolve(self, omitted: Iterable[Source]) -> Ownership:
+        """Return what each manager owns in the new version.
+
+        ``omitted`` has the old fields whose counterparts the object does not set. It is read only as far as necessary.
+        """
         fields = {manager: sets.from_paths(*self._owned_paths(manager)) for manager in self._old}
         owned = sets.union_all([self._taken, *fields.values()])
         unowned = [self._fields[path] for path in self._observed if not sets.has(owned, path)]
-        return Ownership(fields, list(self._describe_undetermined(unowned)), list(self._describe_merged()))
+        return Ownership(fields, list(self._describe_undetermined(unowned, omitted)), list(self._describe_merged()))
 
     def _is_container(self, manager: ManagerId, path: Path) -> bool:
         """Return whether an old field only holds others. An empty object that a manager applied is a value instead."""
@@ -140,7 +143,7 @@ class OwnershipResolver:
         field = self._fields[path]
         return (path, *field.keys) if field.is_granular else (path,)
 
-    def _describe_undetermined(self, unowned: Sequence[Field]) -> Iterator[str]:
+    def _describe_undetermined(self, unowned: Sequence[Field], omitted: Iterable[Source]) -> Iterator[str]:
         """Yield a message for each manager that may have lost one of the ``unowned`` fields.
 
         An old field without a counterpart is harmless by itself: a conversion may drop it, or omit its empty value.
@@ -149,27 +152,57 @@ class OwnershipResolver:
             if self._observed[field.path] is None and field.is_replaceable and field.value:
                 yield f"cannot determine the field manager of {_format(field.path)}: no change to it can be converted"
         candidates = [field.path for field in unowned if self._may_have_moved(field)]
-        if not candidates:
-            return
-        # The removal of an item also removes the old fields of a candidate inside it.
-        assigned = [sources for path, sources in self._sources.items() if not _contains_any(path, candidates)]
-        explained = set().union(*assigned)
-        for source in sorted(self._managers.keys() - explained):
-            item = enclosing_item(source.path)
-            if not (is_item_or_key(source.path) and _contains_any(item, [other.path for other in explained])):
-                for manager in self._managers[source]:
-                    yield (
-                        f"cannot determine where {_format(source.path)} of field manager {manager} has moved;"
-                        f" {_format(candidates[0])} would have no manager"
-                    )
+        lost = self._unexplained(candidates)
+        if not lost:
+            # Defaulting and Go webhooks add such values everywhere, so they need more evidence.
+            candidates = [field.path for field in unowned if _is_zero_or_default(field)]
+            lost = self._without_counterpart(self._unexplained(candidates), omitted)
+        for source in sorted(lost):
+            for manager in self._managers[source]:
+                yield (
+                    f"cannot determine where {_format(source.path)} of field manager {manager} has moved;"
+                    f" {_format(candidates[0])} would have no manager"
+                )
 
     def _may_have_moved(self, field: Field) -> bool:
-        """Return whether a field without a manager could still be the counterpart of an old field."""
+        """Return whether a field without a manager is likely to be the counterpart of an old field."""
         if self._observed[field.path] is None:
             return True
         if not field.value or field.value == field.schema.default:
             return False
         return field.path[0] != "f:metadata"  # Admission often adds labels and annotations.
+
+    def _unexplained(self, candidates: Sequence[Path]) -> set[Source]:
+        """Return the owned old fields that may have moved to one of the ``candidates``."""
+        if not candidates:
+            return set()
+        # The removal of an item also removes the old fields of a candidate inside it.
+        assigned = [sources for path, sources in self._sources.items() if not _contains_any(path, candidates)]
+        explained = set().union(*assigned)
+        paths = [source.path for source in explained]
+        return {
+            source
+            for source in self._managers.keys() - explained
+            if not (is_item_or_key(source.path) and _contains_any(enclosing_item(source.path), paths))
+        }
+
+    def _without_counterpart(self, sources: set[Source], omitted: Iterable[Source]) -> set[Source]:
+        """Return those of the old fields that hold a value, and that no unset field of the new version converts to."""
+        remaining = {source for source in sources if self._holds_value(source)}
+        if remaining:
+            for source in omitted:
+                remaining.discard(source)
+                if not remaining:
+                    break
+        return remaining
+
+    def _holds_value(self, source: Source) -> bool:
+        """Return whether an old field is a declared property other than a list key or an empty object or list."""
+        type_ = declared_type(self._types[source.api_version], source.path)
+        if not type_ or is_item_or_key(source.path):
+            return False
+        atom = type_.map or type_.list
+        return bool(type_.scalar or (atom and atom.atomic))
 
     def _describe_merged(self) -> Iterator[str]:
         """Yield a message for each field whose parts had different managers, if one of them uses server-side apply."""
@@ -186,6 +219,12 @@ class OwnershipResolver:
 
 def _is_item_with_content(field: Field) -> bool:
     return field.is_item and field.is_granular and bool(field.value)
+
+
+def _is_zero_or_default(field: Field) -> bool:
+    if field.is_granular or field.path[0] == "f:metadata":
+        return False
+    return not field.value or bool(field.value == field.schema.default)
 
 
 def _item_depth(path: Path) -> int:

@@ -7,6 +7,7 @@ a change amounts to in those versions. The client needs no access to the convers
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from http import HTTPStatus
 from itertools import islice
 from typing import Final, NamedTuple, TypeAlias
@@ -19,7 +20,7 @@ from crdkit.apiserver.managedfields.fieldpath.sets import Path
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.versions.migration.managed_fields import read_entries
-from crdkit.checkers.versions.migration.object_fields import Field, other_values
+from crdkit.checkers.versions.migration.object_fields import Field, other_values, unset_properties
 
 FIELD_MANAGER: Final = "crdkit-migrate-storage"
 _MAX_VALUES: Final = 200
@@ -89,6 +90,12 @@ class Prober:
         changed = self._change(field, field.value)
         removed = None if changed else self._remove(field)
         return changed if removed is None else removed
+
+    def sources_of_unset(self, field: Field) -> Iterator[Source]:
+        """Yield the owned fields of other versions that change when a property is added to ``field``."""
+        for content in unset_properties(field):
+            sources = self._apply(content) or {}
+            yield from (source for source, is_conflict in sources.items() if is_conflict)
 
     def _change(self, field: Field, original: Json) -> Sources | None:
         found: Sources | None = None
