@@ -104,7 +104,9 @@ def _structs_at(root: Node, path: SchemaPath) -> Iterator[_Struct]:
     """Yield the built-in structs that the object at ``path`` may be, starting with those that its parents imply."""
     for depth in range(1, len(path) + 1):
         node = root.find(path[:depth])
-        for outer in _recognize(node) if node and node.properties else ():
+        if node is None or not node.properties:
+            continue
+        for outer in _recognize(node):
             struct: _Struct | None = outer
             for step in path[depth:]:
                 if struct and isinstance(step, str):

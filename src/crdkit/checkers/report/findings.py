@@ -112,7 +112,7 @@ class Report:
     hints: list[str] = field(default_factory=list)
     """Advice on how to check what was skipped."""
     noun: str = "object"
-    """What the summary calls the things that were checked."""
+    """The summary's noun for the things that were checked."""
     statistics: dict[str, int] = field(default_factory=dict)
     """Further numbers for ``-o json``."""
 

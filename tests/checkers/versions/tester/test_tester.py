@@ -1,4 +1,4 @@
-"""What `crdkit.check_conversion` finds in whole conversions."""
+"""The findings of `crdkit.check_conversion` for whole conversions."""
 
 import time
 

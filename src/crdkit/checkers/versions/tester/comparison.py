@@ -21,7 +21,7 @@ _ZERO_TIME: Final = "0001-01-01T00:00:00Z"
 
 
 class Outcome(enum.Enum):
-    """What became of a value."""
+    """The effect of a round trip on a value."""
 
     LOST = enum.auto()
     CHANGED = enum.auto()

@@ -152,7 +152,9 @@ class Diagnosis:
         generator = self._generator
         made_up = [part for part in parts if generator.is_made_up(part)]
         untested = [part for part in made_up if not generator.has_tested(part.node, part.value)]
-        for syntax in SYNTAXES if len(untested) > 1 else ():
+        if len(untested) <= 1:
+            return []
+        for syntax in SYNTAXES:
             repairs = list(self._in_syntax(untested, syntax))
             repaired = obj
             for repair in repairs:
@@ -194,8 +196,8 @@ class Diagnosis:
         innermost = optional[-1] if optional else None
         if innermost:
             self._generator.exclude(innermost.node)
-        for part in parts if is_generated else ():
-            if await self._is_unparsable(obj, part, failure):
+        for part in parts:
+            if is_generated and await self._is_unparsable(obj, part, failure):
                 return [_unparsable(part, failure, "no value that it accepts was found, so constrain it")]
         if innermost is None:
             return []

@@ -116,7 +116,7 @@ RULES: Final = {rule.id: rule for rule in Rule}
 
 
 class Verb(enum.Enum):
-    """What a client does in one step. The value describes it; ``{}`` stands for the version."""
+    """A client's action in one step. The value describes it; ``{}`` stands for the version."""
 
     STORE = "make {} the storage version"
     CREATE = "create the object in {}"

@@ -97,7 +97,9 @@ class RouteTest:
         explaining = (*DIFFERENCES, Rule.ZERO_VALUE_LOST, Rule.DEFAULT_ADDED, Rule.EDIT_REVERTED)
         for style in _EDITED_STYLES:
             obj = origin.generator.random(style)
-            for edit in await edits.failing_edits(obj) if origin.route.accepts(obj) else ():
+            if not origin.route.accepts(obj):
+                continue
+            for edit in await edits.failing_edits(obj):
                 reported = (field for rule, field, _ in self.proofs if rule in explaining)
                 if not any(is_within(edit.field, field) for field in reported) and (
                     proof := await edits.prove(obj, edit)

@@ -47,7 +47,7 @@ class Failure(NamedTuple):
 
 @dataclass
 class Trip:
-    """What happened to one object on a `Route`."""
+    """The results of converting one object along a `Route`."""
 
     views: list[JsonObject] = field(default_factory=list)
     """The object as a client would read it after each conversion."""
