@@ -45,7 +45,11 @@ def convert(request):
     """Return the response to a ConversionReview's request."""
     version = request["desiredAPIVersion"]
     for shirt in request["objects"]:
-        shirt["spec"][COLOR_FIELDS[version]] = shirt["spec"].pop(COLOR_FIELDS[shirt["apiVersion"]])
+        # Server-side apply also converts parts of objects, so any field can be missing.
+        shirt.setdefault("metadata", {})
+        spec = shirt.get("spec") or {}
+        if COLOR_FIELDS[shirt["apiVersion"]] in spec:
+            spec[COLOR_FIELDS[version]] = spec.pop(COLOR_FIELDS[shirt["apiVersion"]])
         shirt["apiVersion"] = version
     return {"result": {"status": "Success"}, "convertedObjects": request["objects"]}
 
