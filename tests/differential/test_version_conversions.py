@@ -12,7 +12,7 @@ from tests.differential.test_version_releases import Cluster
 from tests.support.conversion_webhook import conversion_webhook
 
 CASES = BROKEN | QUESTIONABLE
-FAILURES = ("conversion-fails", "unparsable-value", "apply-fails", "result-pruned")
+FAILURES = ("conversion-fails", "unparsable-value", "apply-fails", "metadata-required", "result-pruned")
 REJECTIONS = ("result-rejected", "stricter-schema")
 
 
@@ -86,7 +86,7 @@ def check_difference(finding, result):
     before = values_at(sent, steps)
     after = values_at(result, steps)
     assert before != after
-    if finding.field != "metadata.annotations":  # The result names a single annotation.
+    if finding.field not in ("metadata.annotations", "spec.config"):  # The result names a single key.
         assert any(
             finding.result.startswith(f"{show(old)} comes back as {show(new)}") for old in before for new in after
         )

@@ -46,7 +46,7 @@ def by_spec(up: Callable[[dict], Any] = dict, down: Callable[[dict], Any] = dict
     def convert(obj: dict, api_version: str) -> dict:
         if obj.get("spec") is not None:
             (up if api_version.endswith("v2") else down)(obj["spec"])
-        return obj | {"apiVersion": api_version}
+        return {"metadata": {}} | obj | {"apiVersion": api_version}
 
     return convert
 
@@ -116,7 +116,7 @@ def _stash(*names: str, overwrites: bool = True) -> Callable[[dict, str], dict]:
     """Return a conversion that keeps some fields of v1 in an annotation of v2, and restores them from it."""
 
     def convert(obj: dict, api_version: str) -> dict:
-        annotations = obj["metadata"].setdefault("annotations", {})
+        annotations = obj.setdefault("metadata", {}).setdefault("annotations", {})
         spec = obj.get("spec") or {}
         if api_version.endswith("v2"):
             annotations[STASH] = json.dumps({name: spec[name] for name in names if name in spec})
@@ -261,6 +261,33 @@ QUESTIONABLE = {
         by_spec(move("hosts", "hosts", ",".join), move("hosts", "hosts", lambda text: text.split(","))),
         "unusual-value",
         "spec.hosts",
+    ),
+    "passes metadata on": Case(
+        (SIZE, SIZE), lambda obj, api_version: obj | {"apiVersion": api_version}, "metadata-required", "metadata"
+    ),
+    "merges equal items": Case(
+        (_HOSTS, _HOSTS),
+        by_spec(move("hosts", "hosts", lambda hosts: list(dict.fromkeys(hosts)))),
+        "unusual-value",
+        "spec.hosts",
+    ),
+    "ignores the time zone": Case(
+        (struct({"start": string(format="date-time")}),) * 2,
+        by_spec(move("start", "start", lambda text: text[:19] + "Z")),
+        "unusual-value",
+        "spec.start",
+    ),
+    "rounds a number": Case(
+        (struct({"ratio": {"type": "number"}}),) * 2,
+        by_spec(move("ratio", "ratio", lambda number: round(number, 6))),
+        "unusual-value",
+        "spec.ratio",
+    ),
+    "copies only declared fields": Case(
+        (struct({"config": SIZE | PRESERVE}),) * 2,
+        by_spec(move("config", "config", lambda config: {key: config[key] for key in config.keys() & {"size"}})),
+        "unusual-value",
+        "spec.config",
     ),
     "omits zero": Case((SIZE, SIZE), by_spec(_omit_zero), "ambiguous-value", "spec.size"),
     "has a default in one version": Case(

@@ -14,6 +14,7 @@ from typing import Final
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.managedfields import kinds
 from crdkit.apiserver.managedfields.manager import FieldManager
 from crdkit.checkers.samples.nodes import Node, SchemaPath, format_path
@@ -37,7 +38,7 @@ class Applies:
         self._main = kinds.custom(source, versions)
         self._status = kinds.custom(source, versions, subresource="status")
         other = route.other.version
-        self._creator = kinds.custom(other, kinds.CRDVersions(other), subresource="")
+        self._other = kinds.custom(other, kinds.CRDVersions(other, route.converter.convert))
 
     async def test(self, node: Node) -> list[Proof]:
         """Leave out, in turn, each subfield of ``node`` that a stored object always has, and return the failures."""
@@ -55,6 +56,57 @@ class Applies:
         if complete_error:
             return [await self._prove(obj, ())]
         return [await self._prove(obj, (*field, name)) for name, error in zip(names, errors, strict=True) if error]
+
+    async def test_without_metadata(self) -> Proof | None:
+        """Let a field manager that owns a label change to the other version, and return the failure if there is one.
+
+        The server removes all of ``metadata`` with that label, and converts what is left.
+        """
+        route = self._route
+        example = self._small_object()
+        if example is None:
+            return None
+        plain = route.decode(example)
+        labeled = replaced(plain, ("metadata", "labels"), {"app": "example"})
+        converted, error = await self._change_version(plain, labeled)
+        _, other_error = await self._change_version(plain, plain)
+        if not error or other_error:  # A failure that does not need the label has a finding of its own.
+            return None
+        source = route.source.version.name
+        other = route.other.version.name
+        message = "the conversion fails for an object without metadata, which server-side apply can send"
+        steps = (
+            Step(Verb.CREATE, source),
+            Step(Verb.APPLY, source, labeled, "and a label"),
+            Step(Verb.APPLY, other, converted, "and that label"),
+        )
+        return Proof(Problem(Rule.METADATA_REQUIRED, ("metadata",), message, error), example, steps)
+
+    def _small_object(self) -> JsonObject | None:
+        """Return a small valid object with a field that its creator can own, or None if there is none."""
+        generator = self._generator
+        for node, field in generator.paths.items():
+            if field and field[0] != "status" and not subfields(node) and not generator.is_excluded(node):
+                obj = generator.around(node, generator.minimal(node))
+                if obj and self._route.accepts(obj):
+                    return obj
+        return None
+
+    async def _change_version(self, created: JsonObject, applied: JsonObject) -> tuple[JsonObject, str]:
+        """Create an object, and apply another over it in each version. Return that one, converted, and any error."""
+        trip = await self._route.run(applied)
+        if trip.failure:
+            return applied, ""  # The round trip reports it.
+        converted = trip.views[0] | {"metadata": applied["metadata"]}
+        live = deep_copy(created)
+        self._main.create(live, "creator", _TIME)
+        try:
+            live = await self._main.apply(live, applied, "applier", force=True, now=_TIME)
+            stored = replaced(trip.views[0], ("metadata", "managedFields"), live["metadata"].get("managedFields"))
+            await self._other.apply(stored, converted, "applier", force=True, now=_TIME)
+        except StatusError as error:
+            return converted, str(error)
+        return converted, ""
 
     def _can_be_missing(self, parent: SchemaPath, name: str) -> bool:
         """Return whether a subfield is in every stored object, but not in every object that is converted."""
@@ -87,7 +139,7 @@ class Applies:
             return [""] * len(second_objects)
         created = trip.views[0]
         self._route.other.version.compiled.apply_defaults(created)
-        self._creator.create(created, "creator", _TIME)
+        self._other.create(created, "creator", _TIME)
         live = trip.views[-1]
         live["metadata"]["managedFields"] = created["metadata"].get("managedFields")
         apply = partial(self._manager(field).apply, manager="applier", force=True, now=_TIME)

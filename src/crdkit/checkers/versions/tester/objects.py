@@ -16,7 +16,7 @@ from crdkit.checkers.samples.generator import Generator
 from crdkit.checkers.samples.nodes import Node, SchemaPath
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.fields import Part, all_fields, is_within, replaced, subfields, whole
-from crdkit.checkers.versions.tester.values import Syntax, Values, ValueSource, is_arbitrary
+from crdkit.checkers.versions.tester.values import Syntax, Values, ValueSource, is_arbitrary, is_free_form
 
 _SEVERAL: Final = 2
 _LONGEST: Final = 3
@@ -25,20 +25,23 @@ _REPAIR_ATTEMPTS: Final = 30
 _EMBEDDING_ATTEMPTS: Final = 100
 _MAP_KEYS: Final = {1: "example.com/Key2"}
 """The keys of a map that are not plain words, by position."""
+_UNDECLARED: Final = {"undeclared": "kept"}
 _METADATA: Final = {"labels": {"example.com/label": "kept"}, "annotations": {"example.com/annotation": "kept"}}
 
 
 class Style(NamedTuple):
     """The probabilities with which an object is generated.
 
-    ``density`` is that of an optional field being set, and ``boundary`` that of a value being zero or empty. Optional
-    objects, lists and maps are set down to ``depth`` levels.
+    ``density`` is that of an optional field being set, and ``boundary`` that of a value being zero or empty.
+    A list has ``several`` items, or one that is ``repeated``. Optional objects, lists and maps are set down to
+    ``depth`` levels.
     """
 
     density: float
     boundary: float = 0.0
     unusual: float = 0.0
     several: float = 0.3
+    repeated: float = 0.0
     depth: int = 1000
 
 
@@ -188,9 +191,13 @@ class ObjectGenerator:
         return is_arbitrary(part.node, part.value)
 
     def has_unusual_value(self, obj: JsonObject) -> bool:
-        """Return whether any field of an object has one of its unusual values."""
-        scalars = (part for part in whole(self.root, obj).walk() if not subfields(part.node))
-        return any(part.value in self.values(part.node).unusual for part in scalars)
+        """Return whether any field of an object has one of its unusual values, or a list repeats an item."""
+        return any(map(self._is_unusual, whole(self.root, obj).walk()))
+
+    def _is_unusual(self, part: Part) -> bool:
+        if not subfields(part.node):
+            return part.value in self.values(part.node).unusual
+        return isinstance(part.value, list) and any(part.value.count(item) > 1 for item in part.value)
 
     def _not_avoided(self, node: Node, values: list[Json]) -> list[Json]:
         return [value for value in values if not self.avoids(node, value)]
@@ -305,6 +312,8 @@ class ObjectGenerator:
             is_needed = name in node.required or self.avoids(child, ABSENT)
             if is_needed or self._is_drawn(child, style):
                 fields[name] = self.draw(child, style._replace(depth=style.depth - 1))
+        if style.unusual and is_free_form(node) and self._random.random() < style.unusual:
+            fields |= _UNDECLARED
         return fields
 
     def _is_drawn(self, node: Node, style: Style) -> bool:
@@ -333,6 +342,9 @@ class ObjectGenerator:
         sparse = style._replace(density=style.density / 2, several=0.0)
         items = [self.draw(child, sparse if index else style) for index in range(size)]
         if node.items:
+            repeated = [*items, *items[:1]]
+            if style.repeated and self._random.random() < style.repeated and node.accepts(repeated):
+                return repeated
             return items
         return {_MAP_KEYS.get(index, f"key{index + 1}"): item for index, item in enumerate(items)}
 

@@ -71,6 +71,11 @@ class Rule(enum.Enum):
         "Clients get an object that breaks their version's schema, and that cannot be restored from a backup.",
         "Return an object that is valid in the requested version.",
     )
+    METADATA_REQUIRED = (
+        Severity.WARNING,
+        "Server-side apply converts an object without metadata if a field manager that owns a label changes version.",
+        "Accept an object without metadata, and return it with empty metadata.",
+    )
     UNPARSABLE_VALUE = (
         Severity.WARNING,
         "One stored object that cannot be converted fails every list in the other version.",

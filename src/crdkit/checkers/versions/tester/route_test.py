@@ -26,7 +26,10 @@ _STYLES: Final = (
     *[Style(density=1.0, boundary=0.3)] * 4,
     *[Style(density, boundary) for density in (0.3, 0.5, 0.7, 0.9) for boundary in (0.0, 0.2)] * 6,
 )
-_UNUSUAL_STYLES: Final = (Style(density=1.0, unusual=0.5, several=0.0),) * 8
+_UNUSUAL_STYLES: Final = (
+    *[Style(density=1.0, unusual=0.5, several=0.0)] * 8,
+    *[Style(density=1.0, several=0.0, repeated=0.5)] * 4,
+)
 _EDITED_STYLES: Final = (*[Style(density=1.0, several=0.0)] * 2, *[Style(density=0.7, boundary=0.2, several=0.0)] * 4)
 _MAX_REPEATED_FAILURES: Final = 3
 """After so many failures without a new cause, the test goes on to its next object."""
@@ -90,6 +93,8 @@ class RouteTest:
                 for proof in await applies.test(node):
                     if proof.problem.field or not is_known:
                         self.proofs.setdefault(proof.problem.key, proof)
+        if failure := await applies.test_without_metadata():
+            self.proofs[failure.problem.key] = failure
 
     async def run_edits(self, origin: RouteTest) -> None:
         """Test edits of the objects of ``origin``, which is this test or that of the opposite route."""

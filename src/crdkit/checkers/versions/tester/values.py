@@ -21,6 +21,8 @@ _MAX_CANDIDATES: Final = 200
 _UNUSUAL_TEXT: Final = ' Two words, a=b; c:d/e/f.g_h-i "é" '
 _LONG_TEXT: Final = "long" * 70
 _BEYOND_32_BITS: Final = 2**32
+_MANY_DIGITS: Final = 0.123456789012
+_IN_TIME_ZONE: Final = "2025-06-01T01:30:00+05:30"
 
 
 def _time(number: int) -> str:
@@ -54,7 +56,7 @@ SYNTAXES: Final = (
     ),
     Syntax("a quantity", lambda n: f"{n}Mi", "the rule isQuantity(self)", unusual="1500m", units=("2Gi",)),
     Syntax("a number", str),
-    Syntax("a timestamp", lambda n: f"{_time(n)}Z", "format: date-time", "date-time"),
+    Syntax("a timestamp", lambda n: f"{_time(n)}Z", "format: date-time", "date-time", _IN_TIME_ZONE),
     Syntax("a timestamp with microseconds", lambda n: f"{_time(n)}.000001Z"),
     Syntax("a host and port", lambda n: f"host{n}.example.com:{1024 + n}"),
     Syntax("an API group and version", lambda n: f"group{n}.example.com/v1"),
@@ -116,7 +118,7 @@ class ValueSource:
         if node.finite_values or schema.enum:
             return Values(_accepted(node, node.finite_values or schema.enum), _accepted(node, boundary), [])
         if is_free_form(node):
-            others = [f"text{self._next()}", [self._next()]]
+            others = [[self._content(node)], f"text{self._next()}", [self._next()]]
             return Values(
                 _accepted(node, [self._content(node)]), _accepted(node, [{}, *boundary]), _accepted(node, others)
             )
@@ -125,6 +127,8 @@ class ValueSource:
         if schema.type in ("integer", "number") or schema.int_or_string:
             ordinary += self._numbers(node)
             unusual.append(-self._next())
+        if schema.type == "number":
+            unusual.append(int(schema.minimum or 0) + _MANY_DIGITS)
         if schema.type == "string" or schema.int_or_string:
             strings = self._strings(node, name)
             ordinary += strings.ordinary
