@@ -93,6 +93,11 @@ def _omit_zero(spec: dict) -> None:
         del spec["size"]
 
 
+def _reject_undeclared(spec: dict) -> None:
+    if spec.get("config", {}).keys() - {"size"}:
+        raise ValueError("unknown field")
+
+
 def _expect_status(obj: dict, api_version: str) -> dict:
     return obj | {"apiVersion": api_version, "status": obj["status"]}
 
@@ -223,6 +228,8 @@ BROKEN = {
     "restores a removed field": Case(
         (ZONED, SIZE), _stash("size", "zone", overwrites=False), "edit-reverted", "spec.size"
     ),
+    "restores a removed list": Case((_HOSTS, _HOSTS), _stash("hosts", overwrites=False), "edit-reverted", "spec.hosts"),
+    "restores a removed section": Case((_TLS, _TLS), _stash("tls", overwrites=False), "edit-reverted", "spec.tls"),
     "restores by index": Case(
         (struct({"pools": array(ZONED)}), struct({"pools": array(SIZE)})),
         _stash_by_index,
@@ -289,6 +296,15 @@ QUESTIONABLE = {
         "unusual-value",
         "spec.config",
     ),
+    "rejects undeclared fields": Case(
+        (struct({"config": SIZE | PRESERVE}),) * 2, by_spec(_reject_undeclared), "unparsable-value", "spec.config"
+    ),
+    "sorts a list with keys": Case(
+        (struct({"pools": array(_NAMED, **keyed("name"))}),) * 2,
+        by_spec(move("pools", "pools", lambda pools: sorted(pools, key=lambda pool: pool["name"]))),
+        "ambiguous-value",
+        "spec.pools",
+    ),
     "omits zero": Case((SIZE, SIZE), by_spec(_omit_zero), "ambiguous-value", "spec.size"),
     "has a default in one version": Case(
         (SIZE, struct({"size": integer(default=2)})), None, "default-added", "spec.size"
@@ -302,7 +318,7 @@ _EVERYTHING = struct(
         "memory": QUANTITY,
         "timeout": _DURATION,
         "started": string(format="date-time"),
-        "ports": array(struct({"name": string(), "port": integer()}, required=["name"]), **keyed("name")),
+        "ports": array(integer(), **{"x-kubernetes-list-type": "set"}),
         "labels": mapping(string()),
         "config": PRESERVE,
         "either": struct({"a": integer(), "b": integer()}, "has(self.a) != has(self.b)"),

@@ -81,7 +81,7 @@ def test_the_items_of_a_map_list_are_matched_by_key():
     before = [{"name": "a", "port": 1}, {"name": "b", "port": 2}]
     after = [{"name": "b"}, {"name": "a", "port": 1}]
     assert differences(array(ITEM, **keyed("name")), before, after) == [
-        ("EQUIVALENT", "spec.x"),
+        ("AMBIGUOUS", "spec.x"),
         ("LOST", "spec.x[*].port"),
     ]
 

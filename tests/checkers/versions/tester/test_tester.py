@@ -50,6 +50,21 @@ def test_a_correct_conversion_has_no_finding(name):
     assert (report.findings, report.not_exercised) == ([], [])
 
 
+def test_an_undeclared_field_that_the_other_version_prunes_is_no_error():
+    report = Case((SIZE | PRESERVE, SIZE), None).check()
+    assert (("unusual-value", "spec") in found(report), report.errors) == (True, [])
+
+
+def test_a_section_that_the_conversion_always_adds_is_not_a_reverted_edit():
+    def convert(obj, api_version):
+        obj.setdefault("metadata", {}).setdefault("annotations", {})["example.com/converted"] = "yes"
+        obj.setdefault("spec", {}).setdefault("limits", {}).setdefault("size", 0)
+        return obj | {"apiVersion": api_version}
+
+    limits = struct({"limits": SIZE})
+    assert Case((limits, limits), convert).check().errors == []
+
+
 def test_values_with_the_same_meaning_are_counted():
     equivalent = CORRECT["normalizes"].check().equivalent
     assert {"v1 spec.memory", "v1 spec.timeout", "v1 spec.started", "v1 spec.ports", "v1 spec.labels"} <= {*equivalent}

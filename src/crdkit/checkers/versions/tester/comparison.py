@@ -31,6 +31,10 @@ class Outcome(enum.Enum):
     EQUIVALENT = enum.auto()
 
 
+_REORDERED: Final = {"set": Outcome.EQUIVALENT, "map": Outcome.AMBIGUOUS}
+"""The effect of another order, by list type. The order of items with keys can matter, as in a container's ``env``."""
+
+
 class Difference(NamedTuple):
     """A ``part`` of the original object, and its value ``after`` the round trip. Either value may be `ABSENT`."""
 
@@ -115,8 +119,7 @@ def _compare_lists(part: Part, after: list[Json]) -> Iterator[Difference]:
         return
     in_order = _in_original_order(part, after)
     if in_order != after:
-        is_ordered = part.node.schema.list_type not in ("set", "map")
-        yield Difference(Outcome.CHANGED if is_ordered else Outcome.EQUIVALENT, part, after)
+        yield Difference(_REORDERED.get(part.node.schema.list_type, Outcome.CHANGED), part, after)
     for index, item in enumerate(in_order):
         child = part.child(index) or part._replace(path=(*part.path, index), value=before[index])
         yield from _compare(child, item)

@@ -14,7 +14,7 @@ from crdkit.checkers.samples.nodes import SchemaPath, format_path
 from crdkit.checkers.versions.tester.fields import Part, replaced, subfields, whole
 from crdkit.checkers.versions.tester.objects import ObjectGenerator
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, Step, Verb, show
-from crdkit.checkers.versions.tester.routes import Route
+from crdkit.checkers.versions.tester.routes import Route, Trip
 from crdkit.checkers.versions.tester.shrinking import shrink
 
 
@@ -52,8 +52,12 @@ class Edits:
             return []
         parts = list(whole(self._generator.root, view).walk())
         edits = []
-        for change in (self._other_value, _removed, self._with_another_item):
+        for change in (self._other_value, self._with_another_item):
             edits += [Edit(result.problem.field, change) for result in await self._try(view, parts, change)]
+        # Removing a section also removes the fields in it, so each level needs an attempt of its own.
+        for depth in sorted({len(part.path) for part in parts}):
+            level = [part for part in parts if len(part.path) == depth]
+            edits += [Edit(result.problem.field, _removed) for result in await self._try(view, level, _removed)]
         return list(dict.fromkeys(edits))
 
     async def prove(self, obj: JsonObject, edit: Edit) -> Proof | None:
@@ -120,19 +124,40 @@ class Edits:
         is_accepted = route.source.write(edited, view, "status" if is_status else "").accepted
         trip = await route.run(edited) if is_accepted else None
         if trip and not trip.failure:
-            returned = {difference.part.path: difference.after for difference in route.differences(edited, trip)}
-            reverted = [part for part in parts if part.path in returned and returned[part.path] == part.value]
+            reverted = await self._restored(parts, edited, trip)
             return [_Result(self._reverted(part, values[part.path]), edited, values[part.path]) for part in reverted]
         if len(parts) > 1:
             middle = len(parts) // 2
             return await self._try(view, parts[:middle], change) + await self._try(view, parts[middle:], change)
         # A failure that does not need the annotation belongs to the ordinary round trip.
-        if not (trip and trip.failure) or (await route.run(replaced(edited, ("metadata", "annotations"), {}))).failure:
+        if not (trip and trip.failure) or (await self._run_without_annotations(edited)).failure:
             return []
         (part,) = parts
         message = f"the conversion fails after an edit in {version.name}, because of the annotation that it added"
         problem = Problem(Rule.CONVERSION_FAILS, part.field, message, trip.failure.message, part.path)
         return [_Result(problem, edited, values[part.path])]
+
+    async def _restored(self, parts: list[Part], edited: JsonObject, trip: Trip) -> list[Part]:
+        """Return the edited ``parts`` that have their old value after a trip, but only because of an annotation."""
+        paths = [difference.part.path for difference in self._route.differences(edited, trip)]
+        different = [part for part in parts if any(path[: len(part.path)] == part.path for path in paths)]
+        restored = self._with_old_value(different, trip)
+        if not restored:
+            return []
+        plain = await self._run_without_annotations(edited)
+        if plain.failure:
+            return restored
+        recreated = self._with_old_value(restored, plain)
+        return [part for part in restored if part not in recreated]
+
+    def _with_old_value(self, parts: list[Part], trip: Trip) -> list[Part]:
+        if not parts:
+            return []
+        returned = {part.path: part.value for part in whole(self._generator.root, trip.views[-1]).walk()}
+        return [part for part in parts if returned.get(part.path, ABSENT) == part.value]
+
+    async def _run_without_annotations(self, obj: JsonObject) -> Trip:
+        return await self._route.run(replaced(obj, ("metadata", "annotations"), {}))
 
     def _reverted(self, part: Part, value: Json) -> Problem:
         edited_in = self._route.source.version.name
@@ -142,6 +167,7 @@ class Edits:
 
 
 def _removed(part: Part) -> Json:
-    """Return `ABSENT` for an optional scalar whose removal has a meaning, and the value of any other part."""
+    """Return `ABSENT` for an optional field whose removal has a meaning, and the value of any other part."""
     is_removable = part.is_optional and isinstance(part.field[-1], str) and not part.node.schema.has_default
-    return ABSENT if is_removable and part.value and not subfields(part.node) else part.value
+    is_top_section = len(part.path) == 1 and bool(subfields(part.node))
+    return ABSENT if is_removable and part.value and not is_top_section else part.value

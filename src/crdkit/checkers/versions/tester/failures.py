@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.versions.tester.fields import Part, replaced, subfields, whole
-from crdkit.checkers.versions.tester.objects import ObjectGenerator
+from crdkit.checkers.versions.tester.objects import ObjectGenerator, undeclared_path
 from crdkit.checkers.versions.tester.problems import Problem, Proof, Rule, show
 from crdkit.checkers.versions.tester.routes import Failure, Route
 from crdkit.checkers.versions.tester.shrinking import shrink
@@ -65,6 +65,8 @@ class Diagnosis:
         parts = list(whole(self._generator.root, smallest).walk())
         if len(parts) > _MAX_PARTS:
             return [self.unexplained(smallest, failure)]
+        if is_generated and (problem := await self._undeclared(smallest, failure)):
+            return [Proof(problem, smallest, self._route.steps(problem.rule))]
         repairs = await self._find_repairs(smallest, parts, failure if is_stable else None)
         problems = [self._learn(repair, failure, is_generated=is_generated) for repair in repairs]
         if not problems:
@@ -80,6 +82,15 @@ class Diagnosis:
         """Return whether an error stays the same if something else changes. One that quotes the object does not."""
         metadata = obj["metadata"] | {"labels": (obj["metadata"].get("labels") or {}) | {"example.com/other": "yes"}}
         return await self._failure(obj | {"metadata": metadata}) == failure
+
+    async def _undeclared(self, obj: JsonObject, failure: Failure) -> Problem | None:
+        """Describe a failure that goes away without the made-up undeclared fields, or return None for another."""
+        top = whole(self._generator.root, obj)
+        for part in filter(undeclared_path, (top, *top.walk())):
+            obj = replaced(obj, undeclared_path(part), ABSENT)
+            if await self._failure(obj) is None:
+                return _unparsable(part, failure, "convert undeclared fields, or stop preserving them")
+        return None
 
     async def _find_repairs(self, obj: JsonObject, parts: list[Part], failure: Failure | None) -> list[_Repair]:
         """Return the changes that make a failure go away. With ``failure``, another one may take its place."""

@@ -15,7 +15,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.samples.generator import Generator
 from crdkit.checkers.samples.nodes import Node, SchemaPath
 from crdkit.checkers.samples.sampler import Sampler
-from crdkit.checkers.versions.tester.fields import Part, all_fields, is_within, replaced, subfields, whole
+from crdkit.checkers.versions.tester.fields import Part, Path, all_fields, is_within, replaced, subfields, whole
 from crdkit.checkers.versions.tester.values import Syntax, Values, ValueSource, is_arbitrary, is_free_form
 
 _SEVERAL: Final = 2
@@ -25,7 +25,7 @@ _REPAIR_ATTEMPTS: Final = 30
 _EMBEDDING_ATTEMPTS: Final = 100
 _MAP_KEYS: Final = {1: "example.com/Key2"}
 """The keys of a map that are not plain words, by position."""
-_UNDECLARED: Final = {"undeclared": "kept"}
+_UNDECLARED: Final = "undeclared"
 _METADATA: Final = {"labels": {"example.com/label": "kept"}, "annotations": {"example.com/annotation": "kept"}}
 
 
@@ -58,6 +58,13 @@ def shape(node: Node, value: Json) -> str:
     if node.properties:
         return "minimal" if value.keys() <= {*node.required} else "set"
     return ("empty", "one", "several")[min(len(value), _SEVERAL)]
+
+
+def undeclared_path(part: Part) -> Path:
+    """Return the path of the undeclared field that was made up for an object, or an empty path if it has none."""
+    if isinstance(part.value, dict) and _UNDECLARED in part.value.keys() - part.node.properties.keys():
+        return *part.path, _UNDECLARED
+    return ()
 
 
 class _Builder(Generator):
@@ -191,11 +198,14 @@ class ObjectGenerator:
         return is_arbitrary(part.node, part.value)
 
     def has_unusual_value(self, obj: JsonObject) -> bool:
-        """Return whether any field of an object has one of its unusual values, or a list repeats an item."""
-        return any(map(self._is_unusual, whole(self.root, obj).walk()))
+        """Return whether an object has an unusual value, a repeated list item or a made-up undeclared field."""
+        top = whole(self.root, obj)
+        return any(map(self._is_unusual, (top, *top.walk())))
 
     def _is_unusual(self, part: Part) -> bool:
-        if not subfields(part.node):
+        if undeclared_path(part):
+            return True
+        if part.path and not subfields(part.node):
             return part.value in self.values(part.node).unusual
         return isinstance(part.value, list) and any(part.value.count(item) > 1 for item in part.value)
 
@@ -313,7 +323,7 @@ class ObjectGenerator:
             if is_needed or self._is_drawn(child, style):
                 fields[name] = self.draw(child, style._replace(depth=style.depth - 1))
         if style.unusual and is_free_form(node) and self._random.random() < style.unusual:
-            fields |= _UNDECLARED
+            fields[_UNDECLARED] = "kept"
         return fields
 
     def _is_drawn(self, node: Node, style: Style) -> bool:
