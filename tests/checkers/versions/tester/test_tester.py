@@ -104,7 +104,7 @@ def test_a_failure_does_not_hide_other_problems():
         spec = obj["spec"]
         seconds(spec.get("timeout", "1s"))
         spec.pop("size", None)
-        return obj | {"apiVersion": api_version, "status": obj["status"]}
+        return {"metadata": {}} | obj | {"apiVersion": api_version, "status": obj["status"]}
 
     report = Case((TIMEOUT, TIMEOUT), convert).check()
     assert found(report) == {
