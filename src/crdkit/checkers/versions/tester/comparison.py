@@ -119,7 +119,7 @@ def _compare_lists(part: Part, after: list[Json]) -> Iterator[Difference]:
         return
     in_order = _in_original_order(part, after)
     if in_order != after:
-        yield Difference(_REORDERED.get(part.node.schema.list_type, Outcome.CHANGED), part, after)
+        yield Difference(_REORDERED.get(part.node.schema.list_type or "atomic", Outcome.CHANGED), part, after)
     for index, item in enumerate(in_order):
         child = part.child(index) or part._replace(path=(*part.path, index), value=before[index])
         yield from _compare(child, item)
