@@ -305,6 +305,12 @@ QUESTIONABLE = {
         "ambiguous-value",
         "spec.pools",
     ),
+    "omits an empty string": Case(
+        (struct({"zone": string(default="west")}),) * 2,
+        by_spec(lambda spec: spec.pop("zone") if spec.get("zone") == "" else None),
+        "ambiguous-value",
+        "spec.zone",
+    ),
     "omits zero": Case((SIZE, SIZE), by_spec(_omit_zero), "ambiguous-value", "spec.size"),
     "has a default in one version": Case(
         (SIZE, struct({"size": integer(default=2)})), None, "default-added", "spec.size"

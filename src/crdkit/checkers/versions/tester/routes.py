@@ -126,6 +126,8 @@ class Route:
             if part.path in defaulted and part.value is ABSENT:
                 rule = Rule.DEFAULT_ADDED
                 message = "gets a default in {}"
+            elif part.path in defaulted and part.value == "":  # By convention, that is a string which is not set.
+                rule, message = _DIFFERENCES[Outcome.AMBIGUOUS]
             elif part.path in defaulted:
                 rule = Rule.ZERO_VALUE_LOST
                 message = "the default replaces a zero or empty value in {}"
