@@ -17,6 +17,7 @@ ERROR = Finding(
     Subject("k/a.yaml", 0, f"{SERVICE} (rendered from k)"), 5, Severity.ERROR, "spec.ports[0].port", "Invalid value: 0"
 )
 REPEATED = replace(ERROR, field="", message="also defined at a.yaml:1; the last definition is used")
+CHANGE = replace(ERROR, field="spec.ports[*].name", message='pattern "^a[123]$" added', rule="breaking")
 BROKEN = Finding(
     Subject("k/a.yaml", 0), 1, Severity.ERROR, "", f"'helm template' failed: {Path.cwd()}/k/a.yaml:3:7: line 3: bad"
 )
@@ -33,6 +34,9 @@ BROKEN = Finding(
         (ERROR, {"severity": Severity.WARNING}, False),
         (ERROR, {"rule": "a"}, False),
         (replace(ERROR, message='Invalid value: "a:1"'), {"message": 'Invalid value: "a:2"'}, False),
+        (replace(ERROR, message="ports[0] is wrong"), {"message": "ports[1] is wrong"}, True),
+        (replace(ERROR, message="Invalid value: [1]"), {"message": "Invalid value: [2]"}, False),
+        (CHANGE, {"message": 'pattern "^a[12]$" added'}, False),
         (REPEATED, {"message": "also defined at /repo/b.yaml:2; the last definition is used"}, True),
         (BROKEN, {"subject": Subject(str(Path("k/a.yaml").absolute()), 0)}, True),
         (

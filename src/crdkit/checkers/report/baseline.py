@@ -15,7 +15,7 @@ from crdkit.checkers.report.findings import Finding
 from crdkit.checkers.report.formats import finding_json
 
 _ANY_OBJECT: Final = "*"
-_INDEX: Final = re.compile(r"\[[0-9]+\]")
+_INDEX: Final = re.compile(r"(?<=[\w\]])\[[0-9]+\]")
 _RENDERED_FROM: Final = re.compile(r" \(rendered from .*")
 _OTHER_PLACE: Final = re.compile(r"^(also defined) at [^;]*+")
 _POSITION: Final = re.compile(r":[0-9]++|\bline [0-9]++")
@@ -81,4 +81,10 @@ def _without_places(finding: JsonObject) -> JsonObject:
 
 def _identity(entry: JsonObject) -> tuple[str, ...]:
     """Return the values by which findings are compared."""
-    return entry.get("object") or entry["file"], *(_INDEX.sub("[]", entry.get(key, "")) for key in _KEYS[1:])
+    field = entry.get("field", "")
+    rule = entry.get("rule", "")
+    message = entry.get("message", "")
+    # The API server's errors, and findings in a list, can repeat a path. Other brackets may belong to a quoted schema.
+    if not rule or _INDEX.search(field):
+        message = _INDEX.sub("[]", message)
+    return entry.get("object") or entry["file"], entry.get("severity", ""), rule, _INDEX.sub("[]", field), message
