@@ -220,12 +220,23 @@ def test_set_of_objects_fails_server_side_apply(cluster):
     assert cause in cluster.apply("v1", {}).body["message"]
 
 
-def test_field_that_only_the_storage_version_gains_affects_only_the_clients_that_set_it(cluster):
+@pytest.mark.parametrize("served", [True, False])
+def test_field_that_only_the_storage_version_gains_cannot_be_applied(cluster, served):
     cluster.install(version(A), version(A, "v2"))
     assert cluster.apply("v2", {"a": 1}).status == 201
-    assert cluster.install(version(AB), version(A, "v2")) == []
+    other = version(A, "v2", served=served)
+    cluster.install(version(A), other)
+    assert only(cluster.install(version(AB), other), "server-side apply cannot set").verdict == "review"
     assert ".spec.b: field not declared in schema" in cluster.apply("v1", {"a": 1, "b": 2}).body["message"]
     assert cluster.apply("v1", {"a": 2}).status == 200
+
+
+def test_update_that_sets_a_field_which_another_version_lacks_deletes_all_managed_fields(cluster):
+    cluster.install(version(A), version(A, "v2"))
+    assert cluster.apply("v2", {"a": 1}).status == 201
+    assert only(cluster.install(version(AB), version(A, "v2")), "v2 lacks this field")
+    patched = cluster.send("PATCH", cluster.path("v1"), {"spec": {"b": 2}}, "application/merge-patch+json")
+    assert (patched.body["spec"], patched.body["metadata"].get("managedFields")) == ({"a": 1, "b": 2}, None)
 
 
 def test_storage_version_that_lacks_a_field_deletes_it_from_older_objects(cluster):

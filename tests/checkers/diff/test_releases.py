@@ -120,7 +120,8 @@ def test_loss_is_proven_with_a_value_that_the_default_does_not_restore():
     ("stored", "other", "expected"),
     [
         (AB, AB, [("compatible", "v1", "spec.b"), ("compatible", "v2", "spec.b")]),
-        (AB, A, [("compatible", "v1", "spec.b"), ("compatible", "v2", "spec.b")]),
+        (AB, A, [("compatible", "v1", "spec.b"), ("review", "v2", "spec.b")]),
+        (struct({"a": number()}), A, [("compatible", "v1", "spec.a"), ("review", "v2", "spec.a")]),
         (A, AB, [("compatible", "v2", "spec.b"), ("review", "v2", "spec.b")]),
         (
             AB,
@@ -139,11 +140,15 @@ def test_mismatch_is_reported_once_by_the_release_that_brings_it_about(stored, o
     assert changes(new, new) == []
 
 
-def test_fields_that_only_the_storage_version_gains_are_one_compatible_entry():
+@pytest.mark.parametrize("served", [True, False])
+def test_fields_that_only_the_storage_version_gains_are_one_entry_to_review(served):
     larger = struct({name: integer() for name in "abcd"})
-    entries = group(changes(two_versions(A, A), two_versions(larger, A)))
+    other = version(A, "v2", served=served)
+    new = manifest(version(larger), other)
+    assert changes(new, new) == []
+    entries = group(changes(manifest(version(A), other), new))
     (entry,) = [entry for entry in entries if entry.first.version == "v2"]
-    assert (entry.first.label, len(entry.places)) == ("compatible", 3)
+    assert (entry.first.label, len(entry.places)) == ("review", 3)
     assert "server-side apply cannot set the data" in entry.first.message
 
 

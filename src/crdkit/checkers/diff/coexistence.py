@@ -25,7 +25,6 @@ _EFFECTS: Final = {
 def new_mismatches(old: CRD, new: CRD, edits: Sequence[Change]) -> Iterator[Change]:
     """Yield a change for each mismatch that a release brings about. ``edits`` are its changes to single versions."""
     reported = {(edit.version, edit.path, edit.aspect) for edit in edits if edit.verdict is not Verdict.COMPATIBLE}
-    harmless = {(edit.version, edit.path, edit.aspect) for edit in edits if edit.verdict is Verdict.COMPATIBLE}
     storage = new.stored.storage_version.name
     old_storage = storage_sampler(old)
     old_defaults = [mismatch for mismatch in find_mismatches(old) if _conflicting_defaults(mismatch)]
@@ -33,24 +32,30 @@ def new_mismatches(old: CRD, new: CRD, edits: Sequence[Change]) -> Iterator[Chan
         name = mismatch.other.version.name
         if _has_new_default(mismatch, old, old_defaults):
             yield _default_change(mismatch)
-        if not (is_in_use(old, name) or is_in_use(new, name)) or _existed(mismatch, old_storage):
+        if not _is_new(mismatch, old_storage):
             continue
         change = _describe(mismatch, old_storage)
-        if reported & {(name, change.path, change.aspect), (storage, change.path, change.aspect)}:
-            continue
-        # What the storage version gains is of no concern to the existing clients of the other versions.
-        cause = Aspect.ADDITION if mismatch.aspect is Aspect.REMOVAL else change.aspect
-        if (storage, change.path, cause) in harmless and is_in_use(old, name) and not change.proof:
-            change = replace(change, verdict=Verdict.COMPATIBLE)
-        yield change
+        if not reported & {(name, change.path, change.aspect), (storage, change.path, change.aspect)}:
+            yield change
+
+
+def _is_new(mismatch: Mismatch, old_storage: Sampler) -> bool:
+    """Return whether a mismatch affects the clients of the new release, and did not affect those of the old one."""
+    old = old_storage.crd
+    name = mismatch.other.version.name
+    if is_in_use(old, name):
+        return old.uses_webhook or not _existed(mismatch, old_storage)
+    if is_in_use(mismatch.other.crd, name):
+        return True
+    # An unserved version still keeps server-side apply from setting a new field, while managedFields name it.
+    is_new_field = mismatch.aspect is Aspect.REMOVAL and old_storage.root.find(mismatch.path) is None
+    return is_new_field and old.stored.version(name) is not None
 
 
 def _existed(mismatch: Mismatch, old_storage: Sampler) -> bool:
-    """Return whether the clients of the old release were already exposed to a mismatch."""
+    """Return whether the old release, which has no conversion webhook, had the same mismatch."""
     old = old_storage.crd
     name = mismatch.other.version.name
-    if old.uses_webhook or not is_in_use(old, name):
-        return False
     own = Sampler(old, name).root.find(mismatch.path)
     counterparts = [old_storage]
     # Unlike a missing field, a differing one has the same effect whichever version is stored.
