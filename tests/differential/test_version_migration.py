@@ -261,7 +261,7 @@ def test_each_manager_owns_what_it_would_have_applied_in_the_new_version(apps: A
 
 def test_manager_can_change_and_delete_moved_fields_after_the_old_version_is_removed(apps: Apps) -> None:
     ports = [{"name": "http", "number": 80}, {"name": "dns", "number": 53}]
-    apps.apply("deployer", "v1", spec={"size": 3, "hostPort": "a:1", "ports": ports, "legacy": "x"})
+    apps.apply("deployer", "v1", spec={"size": 3, "hostPort": "a:1", "ports": ports})
     apps.apply("other", "v1", spec={"image": "web"})
     apps.release("v2", v1=False, v2=True)
     apps.assert_migrates()
@@ -344,9 +344,7 @@ def test_field_that_the_webhook_does_not_convert_back_is_reported(apps: Apps) ->
         apps.apply("deployer", "v1", name, spec={"size": 3, "image": "web"})
     apps.release("v2", v1=False, v2=True)
     apps.function = forget_size
-    apps.assert_blocked(
-        'default/a and 1 other object: cannot determine where spec.size of field manager "deployer" has moved'
-    )
+    apps.assert_blocked('default/a and 1 other object: cannot find spec.size of field manager "deployer"')
     assert apps.migrate("--force").exit_code == 0
     assert apps.owners() == {"deployer": {"f:spec": {"f:template": {"f:image": {}}}}}
 
@@ -360,45 +358,102 @@ def test_field_that_is_converted_back_to_another_field_is_reported(apps: Apps) -
     apps.apply("deployer", "v1", spec={"legacy": "a b"})
     apps.function = replace_legacy
     apps.release("v2", v1=False, v2=True)
-    apps.assert_blocked(
-        'default/a: cannot determine where spec.legacy of field manager "deployer" has moved;'
-        ' spec.labels[="a"] would have no manager'
-    )
+    apps.assert_blocked('default/a: cannot find spec.legacy of field manager "deployer"')
 
 
-@pytest.mark.parametrize("value", ["", "default"])
-def test_one_way_move_of_a_zero_or_default_value_is_reported(apps: Apps, value: str) -> None:
+@pytest.mark.parametrize(("value", "is_served"), [("", False), ("", True), ("default", False)])
+def test_one_way_move_between_fields_of_both_versions_is_reported(apps: Apps, value: str, *, is_served: bool) -> None:
     def replace_legacy(obj: Json, api_version: str) -> Json:
-        if "legacy" in obj.get("spec", {}):
+        if api_version.endswith("v2") and "legacy" in obj.get("spec", {}):
             obj["spec"]["same"] = obj["spec"].pop("legacy")
         return obj | {"apiVersion": api_version}
 
     apps.apply("deployer", "v1", spec={"legacy": value})
     apps.function = replace_legacy
-    apps.schemas["v2"] = {"spec": struct(same=STRING | {"default": "default"}, left=STRING)}
+    apps.schemas["v2"] = {"spec": struct(same=STRING | {"default": "default"}, legacy=STRING)}
+    apps.release("v2", v1=is_served, v2=True)
+    apps.assert_blocked('default/a: cannot find spec.legacy of field manager "deployer"')
+
+
+def omit_zero_values(obj: Json, api_version: str) -> Json:
+    """Convert as a webhook does whose Go types have ``omitempty``."""
+    obj["spec"] = {name: value for name, value in obj.get("spec", {}).items() if value}
+    return convert(obj, api_version)
+
+
+def test_webhook_may_omit_zero_values_that_can_still_be_read(apps: Apps) -> None:
+    spec = {"size": 0, "image": "", "paused": False, "hosts": [], "env": {}, "left": "x"}
+    apps.apply("deployer", "v1", spec=spec)
+    apps.function = omit_zero_values
     apps.release("v2", v1=False, v2=True)
-    apps.assert_blocked(
-        'default/a: cannot determine where spec.legacy of field manager "deployer" has moved;'
-        " spec.same would have no manager"
-    )
+    apps.assert_blocked('default/a: cannot find spec.size of field manager "deployer"')
+    apps.release("v2", v1=True, v2=True)
+    apps.assert_migrates()
+    assert apps.owners() == {"deployer": spec_fields("right")}
 
 
-def test_webhook_may_omit_and_add_zero_values(apps: Apps) -> None:
-    def convert_like_go(obj: Json, api_version: str) -> Json:
-        obj["spec"] = {name: value for name, value in obj.get("spec", {}).items() if value}
+def test_webhook_may_add_zero_values(apps: Apps) -> None:
+    def add_zero_values(obj: Json, api_version: str) -> Json:
         converted = convert(obj, api_version)
         converted["spec"].setdefault("same", "")
         for item in converted["spec"].get("endpoints", ()):
             item.setdefault("note", "")
         return converted
 
-    spec = {"size": 0, "image": "", "paused": False, "hosts": [], "env": {}, "left": "x", "ports": [{"name": "http"}]}
-    apps.apply("deployer", "v1", spec=spec)
-    apps.function = convert_like_go
+    apps.apply("deployer", "v1", spec={"ports": [{"name": "http"}]})
+    apps.function = add_zero_values
     apps.release("v2", v1=False, v2=True)
     apps.assert_migrates()
-    endpoints = {'k:{"id":"http"}': {".": {}, "f:id": {}}}
-    assert apps.owners() == {"deployer": {"f:spec": {"f:right": {}, "f:endpoints": endpoints}}}
+    assert apps.owners() == {"deployer": {"f:spec": {"f:endpoints": {'k:{"id":"http"}': {".": {}, "f:id": {}}}}}}
+
+
+def test_owned_field_that_the_webhook_drops_is_lost_only_when_forced(apps: Apps) -> None:
+    apps.apply("deployer", "v1", spec={"size": 3, "legacy": "x"})
+    apps.release("v2", v1=False, v2=True)
+    apps.assert_blocked('default/a: cannot find spec.legacy of field manager "deployer"')
+    assert apps.migrate("--force").exit_code == 0
+    apps.release("v2", v1=True, v2=True)
+    assert apps.client.call("GET", apps.path("v1"))["spec"] == {"size": 3}
+
+
+@pytest.mark.parametrize(
+    ("spec", "path", "result"),
+    [
+        ({"steps": [{"run": "make"}]}, "spec.steps[*].run", {"steps": [{}]}),
+        ({"paused": False}, "spec.paused", {"paused": True}),
+    ],
+)
+def test_lost_value_of_a_served_version_is_reported(apps: Apps, spec: Json, path: str, result: Json) -> None:
+    def lose_values(obj: Json, api_version: str) -> Json:
+        obj["spec"] = {name: value for name, value in obj.get("spec", {}).items() if value}
+        if "steps" in obj["spec"]:
+            obj["spec"]["steps"] = [{} for _ in obj["spec"]["steps"]]
+        return obj | {"apiVersion": api_version}
+
+    apps.apply("deployer", "v1", spec=spec | {"same": "x"})
+    apps.function = lose_values
+    paused = BOOLEAN | {"default": True} if "paused" in spec else BOOLEAN
+    apps.schemas["v2"] = {"spec": struct(same=STRING, paused=paused, steps={"type": "array", "items": struct()})}
+    apps.release("v2", v1=True, v2=True)
+    apps.assert_blocked(f"default/a: {path} would be lost")
+    assert apps.migrate("--force").exit_code == 0
+    assert apps.client.call("GET", apps.path("v1"))["spec"] == result | {"same": "x"}
+
+
+def test_unchanged_fields_that_are_hard_to_observe_keep_their_managers(apps: Apps) -> None:
+    schema = struct(
+        free={"x-kubernetes-preserve-unknown-fields": True},
+        fixed=keyed("name") | {"maxItems": 5, "x-kubernetes-validations": [{"rule": "self == oldSelf"}]},
+        filled=struct(size=INTEGER | {"default": 1}),
+    )
+    apps.schemas = {"v1": {"spec": schema}, "v2": {"spec": schema}}
+    apps.function = lambda obj, api_version: obj | {"apiVersion": api_version}
+    apps.release("v1", v1=True, v2=True)
+    apps.apply("deployer", "v1", spec={"fixed": [{"name": "a"}], "filled": {}})
+    entries = apps.update("editor", "v1", spec={"free": {"a": {"b": 1}}})["metadata"]["managedFields"]
+    apps.release("v2", v1=False, v2=True)
+    apps.assert_migrates()
+    assert apps.owners() == {entry["manager"]: entry["fieldsV1"] for entry in entries}
 
 
 def test_webhook_that_rejects_every_change_to_a_field_is_reported(apps: Apps) -> None:

@@ -23,6 +23,7 @@ from crdkit.apiserver.managedfields.typed.list_items import InvalidListItem
 from crdkit.apiserver.managedfields.typed.schema import Type
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.versions.migration.managed_fields import (
+    is_empty_at,
     present_fields,
     read_entries,
     replace_entries,
@@ -30,8 +31,9 @@ from crdkit.checkers.versions.migration.managed_fields import (
 )
 from crdkit.checkers.versions.migration.merge_types import fits_merge_types, merge_types_differ
 from crdkit.checkers.versions.migration.object_fields import CONVERTIBLE_METADATA, Field, list_fields
-from crdkit.checkers.versions.migration.ownership import Ownership, OwnershipResolver
-from crdkit.checkers.versions.migration.probes import Prober
+from crdkit.checkers.versions.migration.ownership import Ownership, resolve_ownership
+from crdkit.checkers.versions.migration.probes import Prober, Source
+from crdkit.checkers.versions.migration.sources import Observations, OldFields
 
 UNDETERMINED: Final = "cannot determine the field managers"
 _ATTEMPTS: Final = 5
@@ -137,25 +139,41 @@ class EntryConverter:
 
     def _convert_by_dry_runs(self, path: str, obj: JsonObject) -> Conversion:
         for _ in range(_ATTEMPTS):
-            shape = self._shape(obj)
+            empty = self._read_empty_fields(path, obj)
+            shape = self._shape(obj, empty)
             uid = obj["metadata"]["uid"]
             if shape in self._known:
                 return _conversion(obj, self._known[shape])
             try:
-                ownership = self._probe(path, obj)
+                ownership = self._probe(path, obj, empty)
             except ApiError as error:
                 ownership = self._same_paths(obj, f"{UNDETERMINED}: {error}")
             obj = self._client.call("GET", path)
-            if self._shape(obj) == shape and obj["metadata"]["uid"] == uid:
+            if self._shape(obj, empty) == shape and obj["metadata"]["uid"] == uid:
                 if not ownership.undetermined:  # That may be due to this object's values.
                     self._known[shape] = ownership
                 return _conversion(obj, ownership)
         return _conversion(obj, self._same_paths(obj, f"{UNDETERMINED}: other clients keep changing the object"))
 
+    def _read_empty_fields(self, path: str, obj: JsonObject) -> list[Source]:
+        """Return the fields of old entries that are empty or absent in their own version, if that can be read."""
+        entries = self._old_entries(obj).values()
+        empty = []
+        for api_version in sorted({entry.api_version for entry in entries}):
+            if not self._versions[api_version]["served"]:
+                continue
+            try:
+                old = self._client.call("GET", path.replace(self._api_version, api_version, 1))
+            except ApiError:
+                continue  # These fields then count as having values, as those of an unserved version do.
+            owned = sets.union_all([entry.fields for entry in entries if entry.api_version == api_version])
+            empty += [Source(api_version, field) for field in sets.paths(owned) if is_empty_at(old, field)]
+        return empty
+
     def _fields(self, obj: JsonObject) -> list[Field]:
         return list_fields(obj, self._types[self._api_version], self._schemas[self._api_version])
 
-    def _shape(self, obj: JsonObject) -> bytes:
+    def _shape(self, obj: JsonObject, empty: Sequence[Source]) -> bytes:
         """Return a hash of an object's fields and managers, its enum values, and which values are empty or false."""
         fields = [
             [field.pointer, *field.path, field.value if field.schema.enum else bool(field.value)]
@@ -165,13 +183,14 @@ class EntryConverter:
             [*manager, entry.api_version, _convertible(entry.fields)]
             for manager, entry in sorted(read_entries(obj).items())
         ]
-        return hashlib.sha256(json.encode([fields, entries])).digest()
+        empty_paths = [[source.api_version, *source.path] for source in empty]
+        return hashlib.sha256(json.encode([fields, entries, empty_paths])).digest()
 
-    def _probe(self, path: str, obj: JsonObject) -> Ownership:
+    def _probe(self, path: str, obj: JsonObject, empty: Sequence[Source]) -> Ownership:
         old = {
             manager: entry.with_fields(_convertible(entry.fields)) for manager, entry in self._old_entries(obj).items()
         }
-        fields = self._fields(obj)
+        fields = {field.path: field for field in self._fields(obj)}
         has_status = value_at(self._versions[self._api_version], "subresources", "status") is not None
         probers: dict[str, Prober] = {}
 
@@ -181,13 +200,15 @@ class EntryConverter:
                 probers[endpoint] = Prober(self._client, endpoint, obj, old)
             return probers[endpoint]
 
-        observed = {
-            field.path: prober(field).sources(field) for field in fields if not (field.is_container and field.value)
+        effects = {
+            field.path: prober(field).effects(field)
+            for field in fields.values()
+            if not (field.is_container and field.value)
         }
-        omitted = (source for field in fields for source in prober(field).sources_of_unset(field))
         taken = [entry.fields for entry in read_entries(obj).values() if entry.api_version == self._api_version]
         types = {entry.api_version: self._types[entry.api_version] for entry in old.values()}
-        return OwnershipResolver(fields, observed, old, types, sets.union_all([EMPTY, *taken])).resolve(omitted)
+        observed = Observations(fields, effects, sets.union_all([EMPTY, *taken]))
+        return resolve_ownership(observed, OldFields(old, types, empty))
 
 
 def _conversion(obj: JsonObject, ownership: Ownership) -> Conversion:
@@ -196,7 +217,7 @@ def _conversion(obj: JsonObject, ownership: Ownership) -> Conversion:
         manager: sets.union(owned, _fixed_metadata(entries[manager].fields))
         for manager, owned in ownership.fields.items()
     }
-    return Conversion(obj, replace_entries(obj, fields), [*ownership.undetermined, *ownership.merged])
+    return Conversion(obj, replace_entries(obj, fields), [*ownership.undetermined, *ownership.losses])
 
 
 def _fixed_metadata(fields: FieldSet) -> FieldSet:

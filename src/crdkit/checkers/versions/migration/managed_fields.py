@@ -14,7 +14,7 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apiserver.managedfields import entries
 from crdkit.apiserver.managedfields.entries import ManagedFields, ManagerId, VersionedSet
 from crdkit.apiserver.managedfields.fieldpath import sets
-from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet
+from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet, Path
 
 
 def entry_versions(obj: JsonObject) -> set[str]:
@@ -63,6 +63,14 @@ def present_fields(fields: FieldSet, value: Json) -> FieldSet:
             if below or not children:
                 kept[key] = below
     return kept
+
+
+def is_empty_at(obj: JsonObject, path: Path) -> bool:
+    """Return whether the field at a managedFields path is absent, null, empty, zero or false."""
+    value: Json = obj
+    for key in path:
+        value = _select(value, key)
+    return value is ABSENT or not value
 
 
 def _select(value: Json, key: str) -> Json:

@@ -23,6 +23,7 @@ from crdkit.apiserver.conversion.losses import find_pruned_fields
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, MERGE_PATCH
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.versions.migration.entry_conversion import UNDETERMINED, EntryConverter, uses_webhook
+from crdkit.checkers.versions.migration.lost_values import find_lost_values
 from crdkit.checkers.versions.migration.managed_fields import entry_versions
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER, apply_configuration
 
@@ -146,8 +147,8 @@ class Migration:
         self._version = _write_version(crd) or storage_version(crd)
         self._converter = EntryConverter(client, crd, self._version, kept=(self._version, storage_version(crd)))
 
-    def check_ownership(self, objects: Sequence[ObjectReference], advance: Callable[[], None]) -> dict[str, list[str]]:
-        """Return the reasons why field managers could lose fields, each with the objects that it applies to."""
+    def check(self, objects: Sequence[ObjectReference], advance: Callable[[], None]) -> dict[str, list[str]]:
+        """Return the reasons why values or field managers could be lost, each with the objects that it applies to."""
         affected: dict[str, list[str]] = {}
         with _in_parallel(self._check_object, objects) as results:
             for reference, problems in results:
@@ -175,13 +176,31 @@ class Migration:
         result.failures = result.failures or _trim_stored_versions(self._client, self.crd)
         return result
 
-    def _path(self, reference: ObjectReference) -> str:
-        return f"{_collection_path(self.crd, self._version, reference.namespace)}/{reference.name}"
+    def _path(self, reference: ObjectReference, version: str) -> str:
+        return f"{_collection_path(self.crd, version, reference.namespace)}/{reference.name}"
 
-    def _check_object(self, reference: ObjectReference) -> Sequence[str]:
+    def _check_object(self, reference: ObjectReference) -> list[str]:
+        return [*self._check_values(reference), *self._check_managers(reference)]
+
+    def _check_values(self, reference: ObjectReference) -> Iterator[str]:
+        if not uses_webhook(self.crd):  # predict_losses covers such a CRD.
+            return
+        target = storage_version(self.crd)
+        for version in _served_versions(self.crd):
+            if version == target or version not in _stored_versions(self.crd):
+                continue
+            try:
+                for path in find_lost_values(self._client, self._path(reference, version)):
+                    yield f"{path} would be lost: the webhook does not convert it from {version} to {target} and back"
+            except ApiError as error:
+                # After a conflict, another client has already saved the object in the storage version.
+                if error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT):
+                    yield f"cannot check which values would be lost: {error}"
+
+    def _check_managers(self, reference: ObjectReference) -> Sequence[str]:
         if not reference.other_versions:
             return ()
-        path = self._path(reference)
+        path = self._path(reference, self._version)
         try:
             return self._converter.convert(path, self._client.call("GET", path)).problems
         except ApiError as error:
@@ -201,7 +220,7 @@ class Migration:
 
     def _rewrite(self, reference: ObjectReference, *, force: bool) -> MigrationResult:
         """Save one object with converted managedFields, unless another client writes it first. Raises `ApiError`."""
-        path = self._path(reference)
+        path = self._path(reference, self._version)
         obj = self._client.call("GET", path)
         current = _reference(self.crd, obj)
         if current.resource_version != reference.resource_version and not current.other_versions:

@@ -48,6 +48,11 @@ class Field:
         return self.is_granular and not self.is_item
 
     @property
+    def is_metadata(self) -> bool:
+        """Whether it belongs to the labels or annotations."""
+        return self.path[0] == "f:metadata"
+
+    @property
     def identity(self) -> Json:
         """The part of a list item that distinguishes it from the other items. It is None for other fields."""
         if self.path[-1].startswith("f:"):
@@ -164,29 +169,6 @@ def _other_letter(match: re.Match[str]) -> str:
     return letter.upper() if match[0].isupper() else letter
 
 
-def unset_properties(field: Field) -> Iterator[JsonObject]:
-    """Yield a server-side apply configuration for each declared property that ``field`` does not set."""
-    if not field.is_granular or not isinstance(field.value, dict):
-        return
-    for name, schema in field.schema.properties.items():
-        if name not in field.value:
-            yield field.configuration({name: _sample(schema)})
-
-
-def _sample(schema: Structural) -> Json:
-    """Return a value in which all declared properties are set, and none is empty or false."""
-    if schema.enum:
-        return next(filter(None, schema.enum), schema.enum[0])
-    if schema.type == "array":
-        return [_sample(schema.items or _NO_SCHEMA)]
-    if schema.type == "object":
-        properties = {"a": schema.values} if schema.values else schema.properties
-        return {name: _sample(child) for name, child in properties.items()}
-    if schema.format == "date-time":
-        return "2001-01-01T00:00:00Z"
-    return {"boolean": True, "integer": 1, "number": 1}.get(schema.type, "1")
-
-
 def declared_type(root: Type, path: Path) -> Type | None:
     """Return the type of the property at ``path``, or None if that is a list item, a map entry or not in the schema."""
     type_: Type | None = root
@@ -208,6 +190,11 @@ def enclosing_item(path: Path) -> Path:
     while path and path[-1].startswith("f:"):
         path = path[:-1]
     return path
+
+
+def contains(outer: Path, inner: Path) -> bool:
+    """Return whether the field at ``inner`` is somewhere inside the one at ``outer``."""
+    return len(inner) > len(outer) and inner[: len(outer)] == outer
 
 
 def is_item_or_key(path: Path) -> bool:

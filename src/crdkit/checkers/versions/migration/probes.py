@@ -7,11 +7,11 @@ a change amounts to in those versions. The client needs no access to the convers
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from http import HTTPStatus
 from itertools import islice
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
+from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import value_at
 from crdkit.apiserver.managedfields.entries import APPLY, ManagedFields
@@ -20,7 +20,7 @@ from crdkit.apiserver.managedfields.fieldpath.sets import Path
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH
 from crdkit.checkers.remote.client import ApiError, Client
 from crdkit.checkers.versions.migration.managed_fields import read_entries
-from crdkit.checkers.versions.migration.object_fields import Field, other_values, unset_properties
+from crdkit.checkers.versions.migration.object_fields import Field, other_values
 
 FIELD_MANAGER: Final = "crdkit-migrate-storage"
 _MAX_VALUES: Final = 200
@@ -36,8 +36,22 @@ class Source(NamedTuple):
     path: Path
 
 
-Sources: TypeAlias = dict[Source, bool]
-"""The old fields that a request affected, each with whether it was a conflict, which shows that its value changed."""
+@record
+class Effects:
+    """The owned fields of other versions that a request affected. It is false if there are none."""
+
+    changed: frozenset[Source] = frozenset()
+    """The fields that were in conflict, which shows that their values changed."""
+    removed: frozenset[Source] = frozenset()
+    """The fields that their managers lost."""
+
+    @property
+    def affected(self) -> frozenset[Source]:
+        """The changed and the removed fields."""
+        return self.changed | self.removed
+
+    def __bool__(self) -> bool:
+        return bool(self.affected)
 
 
 def _owned_fields(managed: ManagedFields) -> set[Source]:
@@ -70,9 +84,9 @@ class Prober:
         }
         self._send(apply_configuration(obj, {}), APPLY_PATCH)
         # A patch adds the defaults that the stored version lacks, which can change an atomic value.
-        self._always_lost = self._lost_fields(self._patch([])) or {}
+        self._always_lost = self._lost_fields(self._patch([])) or Effects()
 
-    def sources(self, field: Field) -> Sources | None:
+    def effects(self, field: Field) -> Effects | None:
         """Return the owned fields of other versions that change with ``field``, or None if no request could show that.
 
         A change of value is preferred to a removal, because it shows even if the new object would be invalid.
@@ -91,41 +105,36 @@ class Prober:
         removed = None if changed else self._remove(field)
         return changed if removed is None else removed
 
-    def sources_of_unset(self, field: Field) -> Iterator[Source]:
-        """Yield the owned fields of other versions that change when a property is added to ``field``."""
-        for content in unset_properties(field):
-            sources = self._apply(content) or {}
-            yield from (source for source, is_conflict in sources.items() if is_conflict)
-
-    def _change(self, field: Field, original: Json) -> Sources | None:
-        found: Sources | None = None
+    def _change(self, field: Field, original: Json) -> Effects | None:
+        found: Effects | None = None
         is_scalar = not isinstance(original, dict | list)
         for value in islice(other_values(original, field.schema), _MAX_VALUES):
-            sources = self._apply(field.configuration(value))
-            if sources is None:
+            effects = self._apply(field.configuration(value))
+            if effects is None:
                 continue
-            found = sources | (found or {})
+            found = Effects(found.changed | effects.changed, found.removed | effects.removed) if found else effects
             # The parts of an atomic value that has moved may come from different fields.
-            if found and (is_scalar or all(source.path == field.path for source in found)):
+            if found and (is_scalar or all(source.path == field.path for source in found.affected)):
                 break
         return found
 
-    def _apply(self, content: JsonObject) -> Sources | None:
+    def _apply(self, content: JsonObject) -> Effects | None:
         try:
             return self._lost_fields(self._send(apply_configuration(self._obj, content), APPLY_PATCH))
         except ApiError as error:
             causes = value_at(error.status, "details", "causes")
             if error.code == HTTPStatus.CONFLICT and causes:
                 conflicts = {(cause.get("message"), cause.get("field")) for cause in causes}
-                return {source: True for conflict, source in self._by_conflict.items() if conflict in conflicts}
-            return {} if error.code in _REJECTED_CONTENT else None
+                changed = [source for conflict, source in self._by_conflict.items() if conflict in conflicts]
+                return Effects(changed=frozenset(changed))
+            return Effects() if error.code in _REJECTED_CONTENT else None
 
-    def _remove(self, field: Field) -> Sources | None:
+    def _remove(self, field: Field) -> Effects | None:
         try:
             lost = self._lost_fields(self._patch([{"op": "remove", "path": field.pointer}]))
         except ApiError:
             return None
-        return lost and dict.fromkeys(lost.keys() - self._always_lost.keys(), False)
+        return None if lost is None else Effects(removed=lost.removed - self._always_lost.removed)
 
     def _patch(self, operations: list[JsonObject]) -> JsonObject:
         # If a conversion fails, the write succeeds without any managedFields. This entry is missing only in that case.
@@ -140,9 +149,9 @@ class Prober:
             [*operations, {"op": "add", "path": "/metadata/managedFields/-", "value": marker}], JSON_PATCH
         )
 
-    def _lost_fields(self, response: JsonObject) -> Sources | None:
+    def _lost_fields(self, response: JsonObject) -> Effects | None:
         remaining = read_entries(response)
-        return dict.fromkeys(self._owned - _owned_fields(remaining), False) if remaining else None
+        return Effects(removed=frozenset(self._owned - _owned_fields(remaining))) if remaining else None
 
     def _send(self, body: Json, patch_type: str) -> JsonObject:
         path = f"{self._path}?dryRun=All&fieldManager={FIELD_MANAGER}"

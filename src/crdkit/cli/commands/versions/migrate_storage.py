@@ -38,8 +38,8 @@ def migrate_storage(
     Name each CRD in full, such as crontabs.stable.example.com. Without names, the command lists the objects of all
     CRDs, and migrates each CRD that has an old version in status.storedVersions, or entries for an unserved version.
 
-    Nothing is written without --force if a field's manager cannot be determined, or if a CRD without a conversion
-    webhook has fields that its storage version lacks.
+    Nothing is written without --force if a field would be lost, or if its manager cannot be determined. The check of
+    a conversion webhook is more thorough while the old version is still served, so use --dry-run before that ends.
 
     Exits with 0 on success, 1 if objects remain to be migrated, and 2 if the cluster could not be accessed.
     """
@@ -71,8 +71,8 @@ def _report_losses(client: Client, migration: Migration) -> bool:
         except ApiError as error:
             reporting.warn(f"{name}: cannot check what would be lost: {error}")
             return True
-        progress.begin(f"Checking the field managers of {name}", len(objects))
-        problems = migration.check_ownership(objects, progress.advance)
+        progress.begin(f"Checking the objects of {name}", len(objects))
+        problems = migration.check(objects, progress.advance)
         losses += [f"{_describe_objects(affected)}: {problem}" for problem, affected in problems.items()]
     if not objects:
         return False
