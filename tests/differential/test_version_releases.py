@@ -8,7 +8,7 @@ from itertools import count
 import pytest
 
 import crdkit
-from crdkit.checkers.diff.crds import diff_crds
+from crdkit.checkers.diff.release.crds import diff_crds
 from tests.checkers.manifests.repository import write
 from tests.checkers.widgets import SET, array, integer, keyed, manifest, string, struct, version
 from tests.cli.commands.test_diff import run

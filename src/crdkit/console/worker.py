@@ -16,7 +16,7 @@ from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta.status import failure
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.diff.crds import diff_versions
+from crdkit.checkers.diff.release.crds import diff_versions
 from crdkit.checkers.samples.sampler import sample
 from crdkit.console import playground
 from crdkit.console.analysis import analyze

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.checkers.diff.terms import Term
+from crdkit.checkers.diff.expressions.terms import Term
 from crdkit.checkers.samples.hints import Hints
 from crdkit.checkers.samples.nodes import SchemaPath
 

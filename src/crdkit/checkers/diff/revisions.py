@@ -10,8 +10,8 @@ from pathlib import Path
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.diff.changes import Change, Verdict
-from crdkit.checkers.diff.charts import moves_in_chart, skipped_by_upgrade
-from crdkit.checkers.diff.crds import diff_crds
+from crdkit.checkers.diff.release.charts import moves_in_chart, skipped_by_upgrade
+from crdkit.checkers.diff.release.crds import diff_crds
 from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
 from crdkit.checkers.manifests import files, git, loading, sources
 from crdkit.checkers.manifests.documents import Document, NoInput, parsed

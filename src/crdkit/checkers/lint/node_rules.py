@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from crdkit.apiextensions.schema import structural
-from crdkit.checkers.diff.schemas import is_set_of_objects
+from crdkit.checkers.diff.schema.schemas import is_set_of_objects
 from crdkit.checkers.lint.rules import Node, Rules, Violation
 from crdkit.checkers.report.findings import Severity
 from crdkit.checkers.report.formats import abbreviate

@@ -8,10 +8,10 @@ from typing import Any
 
 import click
 
-from crdkit.checkers.diff import findings
 from crdkit.checkers.diff.changes import Change, Verdict
 from crdkit.checkers.diff.objects import ObjectReport, check_objects
-from crdkit.checkers.diff.output import DiffReport
+from crdkit.checkers.diff.report import findings
+from crdkit.checkers.diff.report.output import DiffReport
 from crdkit.checkers.diff.revisions import Revision, compared_names, diff_revisions
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.options import ReadOptions

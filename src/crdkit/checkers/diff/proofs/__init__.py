@@ -1,0 +1,1 @@
+"""The search for example objects that prove a change breaking."""

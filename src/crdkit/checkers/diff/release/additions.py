@@ -1,0 +1,93 @@
+"""Finds what clients cannot use in a version or a list that a release adds."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from crdkit.checkers.diff.changes import Aspect, Change, Proof, Verdict
+from crdkit.checkers.diff.proofs import release_proofs
+from crdkit.checkers.diff.release.versions import is_in_use, storage_sampler
+from crdkit.checkers.diff.schema.schemas import is_set_of_objects
+from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.samples.nodes import Element, Node, SchemaPath, format_path
+from crdkit.checkers.samples.sampler import Sampler
+
+_SCALE: Final = "subresources.scale"
+_SCALE_FIELDS: Final = {
+    "specReplicasPath": "the field for desired replicas",
+    "statusReplicasPath": "the field for observed replicas",
+    "labelSelectorPath": "the label selector for autoscalers",
+}
+
+
+def missing_settings(old: CRD, added: Sampler) -> Iterator[Change]:
+    """Yield a change for each subresource or selectable field that ``old`` offers and an added version lacks."""
+    name = added.version.name
+    shares_fields = not (old.uses_webhook or added.crd.uses_webhook)
+    own = _settings(added, shares_fields=shares_fields)
+    holders: dict[tuple[str, str], list[str]] = {}
+    for other in old.stored.versions:
+        if other.name != name and is_in_use(old, other.name):
+            for setting in _settings(Sampler(old, other.name), shares_fields=shares_fields):
+                holders.setdefault(setting, []).append(other.name)
+    for (path, description), names in holders.items():
+        is_in_missing_scale = path.startswith(f"{_SCALE}.") and not added.version.scale
+        if (path, description) not in own and not is_in_missing_scale:
+            message = f"the added version lacks {description} of {', '.join(names)}"
+            yield Change(old.name, None, f"spec.versions[{name}].{path}", Verdict.REVIEW, message)
+
+
+def _settings(sampler: Sampler, *, shares_fields: bool) -> list[tuple[str, str]]:
+    """Return the path and a description of each subresource, working scale path and selectable field of a version.
+
+    ``shares_fields`` says that a field has the same path in all versions, so that the scale paths must be equal.
+    """
+    version = sampler.version
+    settings = [("selectableFields", f"the selectable field {path}") for path in version.selectable_fields]
+    if version.has_status:
+        settings.append(("subresources.status", "the status subresource"))
+    if version.scale:
+        settings.append((_SCALE, "the scale subresource"))
+        for (keyword, noun), json_path in zip(_SCALE_FIELDS.items(), version.scale, strict=True):
+            if json_path and sampler.root.find(tuple(json_path.removeprefix(".").split("."))):
+                settings.append((f"{_SCALE}.{keyword}", f"{noun} ({json_path})" if shares_fields else noun))
+    return settings
+
+
+def added_sets(old: CRD, new: Sampler) -> Iterator[Change]:
+    """Yield a change for each set of objects in a served version that was not a list in that version of ``old``."""
+    name = new.version.name
+    previous = Sampler(old, name) if name in old.versions else None
+    for path in _sets_of_objects(new.root, ()):
+        node = previous.root.find(path) if previous else None
+        if node and node.schema.type == "array":
+            continue
+        proof = _prove_set(path, old, previous, new)
+        yield Change(
+            old.name,
+            name,
+            format_path(path),
+            Verdict.BREAKING if proof else Verdict.REVIEW,
+            "the added list is a set of objects or lists, but server-side apply supports only sets of scalars",
+            proof,
+            aspect=Aspect.TOPOLOGY,
+            fails_apply=True,
+        )
+
+
+def _sets_of_objects(node: Node, path: SchemaPath) -> Iterator[SchemaPath]:
+    if is_set_of_objects(node.schema):
+        yield path
+    for step, child in node.children.items():
+        yield from _sets_of_objects(child, (*path, step))
+
+
+def _prove_set(path: SchemaPath, old: CRD, previous: Sampler | None, new: Sampler) -> Proof | None:
+    """Prove that server-side apply fails for an existing object, whose list has a default or has items already."""
+    if previous is None and new.crd.uses_webhook:
+        return None
+    source = previous or storage_sampler(old)
+    defaults = release_proofs.defaults_that_set((*path, Element.ITEM), new.root)
+    proofs = (release_proofs.apply_again(default, source, new) for default in defaults)
+    return release_proofs.apply_list(path, source, new) or next(filter(None, proofs), None)

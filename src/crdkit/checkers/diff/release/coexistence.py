@@ -1,0 +1,140 @@
+"""Reports the mismatches between the versions of a CRD that a new release has and the old one did not."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Final
+
+from crdkit.checkers.diff.changes import Aspect, Change, Proof, Verdict
+from crdkit.checkers.diff.proofs import release_proofs
+from crdkit.checkers.diff.release.mismatches import DESCRIPTIONS, Mismatch, differing_aspects, find_mismatches
+from crdkit.checkers.diff.release.versions import is_in_use, storage_sampler
+from crdkit.checkers.dry_run.crd import CRD
+from crdkit.checkers.samples.nodes import Element, SchemaPath, format_path
+from crdkit.checkers.samples.sampler import Sampler
+
+_EFFECTS: Final = {
+    Aspect.TYPE: "stored values can have the wrong type, which fails server-side apply",
+    Aspect.TOPOLOGY: "server-side apply through one version can fail for a value that the other accepts",
+    Aspect.DEFAULT: "the value depends on the version that writes the object",
+    Aspect.NULLABLE: "a null can be lost",
+}
+
+
+def new_mismatches(old: CRD, new: CRD, edits: Sequence[Change]) -> Iterator[Change]:
+    """Yield a change for each mismatch that a release brings about. ``edits`` are its changes to single versions."""
+    reported = {(edit.version, edit.path, edit.aspect) for edit in edits if edit.verdict is not Verdict.COMPATIBLE}
+    storage = new.stored.storage_version.name
+    old_storage = storage_sampler(old)
+    old_defaults = [mismatch for mismatch in find_mismatches(old) if _conflicting_defaults(mismatch)]
+    for mismatch in find_mismatches(new):
+        name = mismatch.other.version.name
+        if _has_new_default(mismatch, old, old_defaults):
+            yield _default_change(mismatch)
+        if not _is_new(mismatch, old_storage):
+            continue
+        change = _describe(mismatch, old_storage)
+        if not reported & {(name, change.path, change.aspect), (storage, change.path, change.aspect)}:
+            yield change
+
+
+def _is_new(mismatch: Mismatch, old_storage: Sampler) -> bool:
+    """Return whether a mismatch affects the clients of the new release, and did not affect those of the old one."""
+    old = old_storage.crd
+    name = mismatch.other.version.name
+    if is_in_use(old, name):
+        return old.uses_webhook or not _existed(mismatch, old_storage)
+    if is_in_use(mismatch.other.crd, name):
+        return True
+    # An unserved version still keeps server-side apply from setting a new field, while managedFields name it.
+    is_new_field = mismatch.aspect is Aspect.REMOVAL and old_storage.root.find(mismatch.path) is None
+    return is_new_field and old.stored.version(name) is not None
+
+
+def _existed(mismatch: Mismatch, old_storage: Sampler) -> bool:
+    """Return whether the old release, which has no conversion webhook, had the same mismatch."""
+    old = old_storage.crd
+    name = mismatch.other.version.name
+    own = Sampler(old, name).root.find(mismatch.path)
+    counterparts = [old_storage]
+    # Unlike a missing field, a differing one has the same effect whichever version is stored.
+    if mismatch.aspect in DESCRIPTIONS and mismatch.storage.version.name in old.versions:
+        counterparts.append(Sampler(old, mismatch.storage.version.name))
+    return any(mismatch.aspect in differing_aspects(own, side.root.find(mismatch.path)) for side in counterparts)
+
+
+def _describe(mismatch: Mismatch, old_storage: Sampler) -> Change:
+    other, storage, path, aspect = mismatch
+    name = other.version.name
+    storage_name = f"the storage version {storage.version.name}"
+    own = other.root.find(path)
+    stored = storage.root.find(path)
+    if own and stored:
+        difference = f"{name} has {DESCRIPTIONS[aspect](own)} but {storage_name} has {DESCRIPTIONS[aspect](stored)}"
+        return _change(mismatch, f"{difference}, so {_EFFECTS[aspect]}")
+    part = "the arbitrary fields" if path[-1] is Element.VALUE else "this field"
+    has_data = old_storage.root.find(path) is not None
+    if own and has_data:
+        proof = release_proofs.update_through(path, other, storage)
+        return _change(mismatch, f"{storage_name} lacks {part}, so updates delete the data", proof)
+    if own:
+        return _change(mismatch, f"{storage_name} lacks {part}, so the data is never stored")
+    effect = f"server-side apply cannot set the data while an object's managedFields name {name}"
+    if other.version.served:
+        effect = f"updates through {name} delete the data, and {effect}"
+    proof = release_proofs.update_through(path, storage, other) if has_data else None
+    return _change(mismatch, f"{name} lacks {part}, so {effect}", proof)
+
+
+def _change(mismatch: Mismatch, message: str, proof: Proof | None = None) -> Change:
+    path = mismatch.path
+    is_lacking = mismatch.aspect in (Aspect.REMOVAL, Aspect.ADDITION)
+    return Change(
+        mismatch.other.crd.name,
+        mismatch.other.version.name,
+        format_path(path[:-1] if is_lacking and path[-1] is Element.VALUE else path),
+        Verdict.BREAKING if proof else Verdict.REVIEW,
+        message,
+        proof,
+        declaration=message,  # One entry lists all fields with the same mismatch.
+        aspect=Aspect.REMOVAL if is_lacking else mismatch.aspect,
+        fails_apply=mismatch.aspect is Aspect.TYPE,
+    )
+
+
+def _conflicting_defaults(mismatch: Mismatch) -> list[SchemaPath]:
+    """Return the paths of the storage version's defaults that give objects a value which the other cannot hold."""
+    if mismatch.aspect not in (Aspect.REMOVAL, Aspect.TYPE):
+        return []
+    return release_proofs.defaults_that_set(mismatch.path, mismatch.storage.root)
+
+
+def _has_new_default(mismatch: Mismatch, old: CRD, old_defaults: Sequence[Mismatch]) -> bool:
+    """Return whether a default starts to conflict with a version that managedFields can name, served or not."""
+    version = mismatch.other.version
+    if not (version.served or old.stored.version(version.name)) or not _conflicting_defaults(mismatch):
+        return False
+    paths = (known.path for known in old_defaults if known.other.version.name == version.name)
+    return not any(path == mismatch.path[: len(path)] for path in paths)
+
+
+def _default_change(mismatch: Mismatch) -> Change:
+    """Report a conflicting default.
+
+    Server-side apply converts an object to each version in its managedFields, without pruning it, and fails on a field
+    that the version does not declare. Every stored object has such a default, whatever its manifest says.
+    """
+    crd = mismatch.storage.crd
+    name = mismatch.other.version.name
+    storage = mismatch.storage.version.name
+    targets = [Sampler(crd, version) for version in crd.versions if version != name]
+    defaults = _conflicting_defaults(mismatch)
+    proofs = (release_proofs.apply_again(path, mismatch.other, target) for path in defaults for target in targets)
+    problem = "lacks this field" if mismatch.aspect is Aspect.REMOVAL else "has another type for this field"
+    message = (
+        f"{name} {problem}, and the storage version gives it a default, so server-side apply through another "
+        f"version fails for the objects stored as {storage} whose managedFields name {name}"
+    )
+    change = _change(mismatch, message, next(filter(None, proofs), None))
+    return replace(change, version=storage, fails_apply=True)

@@ -1,0 +1,80 @@
+"""Turns the results of ``crdkit diff`` into findings, for baselines and the formats that all checks share."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from fnmatch import fnmatchcase
+from typing import Final
+
+from crdkit.checkers.diff.changes import NAMED_VERSION, Change, Verdict
+from crdkit.checkers.diff.objects import AffectedObject
+from crdkit.checkers.diff.schema.declarations import Entry
+from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.report.fields import manifest_path, matches_any
+from crdkit.checkers.report.findings import Finding, Severity, Subject
+
+_ADVICE: Final = {
+    "breaking": "A request that worked with the old CRD is rejected or loses fields.",
+    "review": "Existing requests still work, but storage, defaults, field ownership or the upgrade need attention.",
+    "undecided": "The change was neither proven breaking nor shown to be safe.",
+}
+
+
+def is_ignored(change: Change, paths: Sequence[str], versions: Sequence[str]) -> bool:
+    """Return whether a change is to one of ``versions``, or to a field at or below one of ``paths``.
+
+    In both, ``*`` matches any text. ``paths`` do not hide a failure of the whole object.
+    """
+    if (version := change.affected_version) and any(fnmatchcase(version, pattern) for pattern in versions):
+        return True
+    return bool(change.version) and not change.fails_apply and matches_any(change.path, paths)
+
+
+def crd_subject(name: str, document: Document) -> Subject:
+    """Return the subject of the findings about a CRD."""
+    return Subject(document.file, 0, name)
+
+
+def change_finding(change: Change, document: Document) -> Finding:
+    """Return the finding for a change that is not compatible, located in the CRD's manifest."""
+    severity = Severity.ERROR if change.verdict is Verdict.BREAKING else Severity.WARNING
+    message = f"{change.message} (in {change.version})" if change.version else change.message
+    line = document.line(_manifest_path(change, document))
+    subject = crd_subject(change.crd, document)
+    field = "" if change.path == "." else change.path
+    return Finding(subject, line, severity, field, message, change.label, _ADVICE[change.label])
+
+
+def entry_finding(entry: Entry, documents: Mapping[str, Document]) -> Finding:
+    """Return one finding for all places of a change, located at the first. ``documents`` has the CRDs by name."""
+    first = entry.first
+    places = entry.places
+    finding = change_finding(first, documents[first.crd])
+    if len(places) > 1:
+        message = f"{first.message}{entry.note} ({len(places)} places: {'; '.join(map(str, places))})"
+    elif places[0].versions:
+        message = f"{first.message}{entry.note} (in {', '.join(places[0].versions)})"
+    else:
+        message = first.message
+    return replace(finding, message=message)
+
+
+def object_finding(obj: AffectedObject) -> Finding:
+    """Return the finding for an existing object that a change affects."""
+    file, _, line = obj.source.rpartition(":")
+    subject = Subject(file, 0, f"{obj.kind} {obj.name}")
+    effect, *details = obj.describe()
+    return Finding(subject, int(line), Severity.ERROR, "", f"{effect}: {'; '.join(details)}", "affected-object")
+
+
+def _manifest_path(change: Change, document: Document) -> str:
+    if change.version:
+        return manifest_path(document.value, change.version, change.path)
+    version = change.affected_version
+    if version is None:
+        return change.path
+    names = [entry.get("name") for entry in document.value.get("spec", {}).get("versions", ())]
+    if version not in names:
+        return "spec.versions"
+    return NAMED_VERSION.sub(f"spec.versions[{names.index(version)}]", change.path)

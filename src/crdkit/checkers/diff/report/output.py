@@ -1,0 +1,193 @@
+"""The result of ``crdkit diff`` as text, Markdown or JSON."""
+
+from __future__ import annotations
+
+import json
+import textwrap
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import asdict, dataclass
+from itertools import groupby, takewhile
+from typing import Final
+
+from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.diff.changes import Change, Proof, Verdict
+from crdkit.checkers.diff.objects import AffectedObject, ObjectReport
+from crdkit.checkers.diff.report import findings
+from crdkit.checkers.diff.schema.declarations import Entry, Place, group
+from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.report.findings import Finding, Report
+from crdkit.checkers.report.formats import Output, counted, escape_markdown, finding_json, printable, render
+
+_MAX_EXAMPLE_LENGTH: Final = 1500
+_LABELS: Final = ("breaking", "review", "undecided", "compatible")
+_SEVERAL_CRDS: Final = "Several CRDs"
+"""A heading that sorts before the names of CRDs, which are in lower case."""
+
+
+@dataclass(frozen=True)
+class DiffReport:
+    """The result of ``crdkit diff``: the manifests of the compared CRDs by name, and a change for each place.
+
+    If the user supplied existing custom resources, ``objects`` says how the changes affect them.
+    """
+
+    documents: Mapping[str, Document]
+    changes: list[Change]
+    objects: ObjectReport | None = None
+    ignored: int = 0
+    """The number of places that filters or a baseline left out."""
+
+    @property
+    def verdict(self) -> Verdict:
+        """The overall verdict: that of the worst change, or breaking if any existing object is affected."""
+        return Verdict.BREAKING if self._affected else Verdict.worst(change.verdict for change in self.changes)
+
+    @property
+    def _affected(self) -> list[AffectedObject]:
+        return self.objects.affected if self.objects else []
+
+    def render(self, output: Output) -> str:
+        """Return the report in any format."""
+        if output is Output.TEXT:
+            return "\n".join(map(printable, "\n".join(self._text()).split("\n")))
+        if output is Output.MARKDOWN:
+            return "\n".join(self._markdown())
+        if output is not Output.JSON:
+            return render(self._report(self._entry_findings(output)), output)
+        result: JsonObject = {"verdict": self.verdict, "changes": [entry.as_json() for entry in group(self.changes)]}
+        if self.objects:
+            result["objects"] = asdict(self.objects)
+        # These serve as a baseline, which accepts each place by itself.
+        located = [findings.change_finding(change, self.documents[change.crd]) for change in self._notable]
+        return json.dumps(result | {"findings": list(map(finding_json, self._report(located).ordered()))}, indent=2)
+
+    @property
+    def _notable(self) -> list[Change]:
+        return [change for change in self.changes if change.verdict is not Verdict.COMPATIBLE]
+
+    def _entry_findings(self, output: Output) -> list[Finding]:
+        entries = group(self._notable)
+        if output is Output.JUNIT:  # Each CRD is a test case, which must fail if it has any of the places.
+            by_crd = ([change for change in self._notable if change.crd == name] for name in self.documents)
+            entries = [entry for changes in by_crd for entry in group(changes)]
+        return [findings.entry_finding(entry, self.documents) for entry in entries]
+
+    def _report(self, located: list[Finding]) -> Report:
+        checked = [findings.crd_subject(name, document) for name, document in self.documents.items()]
+        return Report([*located, *map(findings.object_finding, self._affected)], checked)
+
+    def _groups(self) -> Iterator[tuple[str, Iterator[Entry]]]:
+        """Group the entries by CRD and versions, with the worst first."""
+        entries = sorted(group(self.changes), key=lambda entry: (_heading(entry), _LABELS.index(entry.first.label)))
+        return groupby(entries, _heading)
+
+    def summary(self) -> str:
+        """Return a line with the numbers of CRDs, entries and affected objects."""
+        counts = Counter(entry.first.label for entry in group(self.changes))
+        labels = [label for label in _LABELS if label != "undecided" or counts[label]]
+        totals = ", ".join(f"{counts[label]} {label}" for label in labels) if counts else "no changes"
+        summary = f"{counted(len(self.documents), 'CRD')} compared: {totals}"
+        if self.ignored:
+            summary += f" ({self.ignored} ignored)"
+        if objects := self.objects:
+            summary += f"; {len(objects.affected)} of {objects.checked} objects affected"
+            if objects.skipped:
+                summary += f", {objects.skipped} of other kinds or versions skipped"
+        return summary
+
+    def _text(self) -> Iterator[str]:
+        for heading, entries in self._groups():
+            yield heading
+            for entry in entries:
+                yield f"  {entry.first.label:<10}  {_headline(entry)}"
+                yield from (f"{'':<16}at {place}" for place in _listed_places(entry))
+                if entry.first.proof:
+                    yield textwrap.indent(_example(entry.first.proof), " " * 16)
+        for obj in self._affected:
+            headline, *details = _describe_object(obj)
+            yield from (headline, *(f"  {detail}" for detail in details))
+        yield self.summary()
+
+    def _markdown(self) -> Iterator[str]:
+        yield f"## CRD changes: {self.verdict}\n\n{self.summary()}"
+        for heading, entries in self._groups():
+            yield f"\n### {heading}\n"
+            for entry in entries:
+                yield f"- **{entry.first.label}** {escape_markdown(_headline(entry))}"
+                if places := _listed_places(entry):
+                    yield _details("Places", "\n".join(f"- {escape_markdown(place)}" for place in places))
+                if entry.first.proof:
+                    yield _details("Example", f"```yaml\n{_example(entry.first.proof)}\n```")
+        if self._affected:
+            yield "\n### Existing objects\n"
+        for obj in self._affected:
+            headline, *details = map(escape_markdown, _describe_object(obj))
+            yield from (f"- {headline}", *(f"  - {detail}" for detail in details))
+
+
+def _heading(entry: Entry) -> str:
+    """Return the CRD and the versions that contain all places of an entry."""
+    places = entry.places
+    if any(place.crd != places[0].crd for place in places):
+        return _SEVERAL_CRDS
+    versions = dict.fromkeys(version for place in places for version in place.versions)
+    return places[0]._replace(versions=tuple(versions)).heading
+
+
+def _headline(entry: Entry) -> str:
+    """Return an entry's field and message. The root of an object, or a CRD as a whole, has no field."""
+    places = entry.places
+    message = entry.first.message + entry.note
+    field = _common_path(places)
+    if len(places) > 1:
+        field = f"{field} ({len(places)} places)" if field else f"{len(places)} places"
+    return f"{field}: {message}" if field else message
+
+
+def _common_path(places: Sequence[Place]) -> str:
+    """Return the path of all places, or else a pattern for the end that they share, such as ``*.tls.name``, or ""."""
+    if all(place.path == places[0].path for place in places):
+        return "" if places[0].path == "." else places[0].path
+    columns = zip(*(reversed(place.path.split(".")) for place in places), strict=False)
+    shared = [names[0] for names in takewhile(lambda names: len(set(names)) == 1, columns)]
+    return ".".join(["*", *reversed(shared)]) if shared else ""
+
+
+def _listed_places(entry: Entry) -> list[str]:
+    """Return the places of an entry that has several, without what its heading says."""
+    places = entry.places
+    heading = _heading(entry)
+    if len(places) == 1:
+        return []
+    if all(place.heading == heading and place.path != "." for place in places):
+        return [place.path for place in places]
+    return list(map(str, places))
+
+
+def _details(summary: str, content: str) -> str:
+    return textwrap.indent(f"<details><summary>{summary}</summary>\n\n{content}\n\n</details>", "  ")
+
+
+def _example(proof: Proof) -> str:
+    """Format the example object for a breaking change as YAML, with a comment that says how it now fails."""
+    lines = [f"# Accepted before, now {textwrap.shorten(proof.outcome, 400)}"]
+    if proof.subresource:
+        lines.append(f"# Written through the {proof.subresource} subresource.")
+    lines.append(_yaml(proof.example))
+    if proof.old_object and not (proof.subresource and "status" not in proof.old_object):
+        lines += ("---", "# The object before the update:", _yaml(proof.old_object))
+    return "\n".join(lines)
+
+
+def _yaml(obj: JsonObject) -> str:
+    document = yaml.encode(obj).decode().rstrip("\n")
+    if len(document) > _MAX_EXAMPLE_LENGTH:
+        return f"{document[: _MAX_EXAMPLE_LENGTH // 3]}...\n# Shortened; -o json has the whole object."
+    return document
+
+
+def _describe_object(obj: AffectedObject) -> list[str]:
+    effect, *details = obj.describe()
+    return [f"{obj.source}: {obj.kind} {obj.name} {effect}", *details]

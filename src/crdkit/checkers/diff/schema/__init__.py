@@ -1,0 +1,1 @@
+"""The differences between two schemas, and the types that they belong to."""

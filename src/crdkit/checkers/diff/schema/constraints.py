@@ -1,0 +1,247 @@
+"""Compares the schema keywords that restrict a value: bounds, pattern, format, enum, allOf, anyOf, oneOf and not."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import math
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Final
+
+from crdkit.apiextensions.schema.formats.recognized import is_recognized
+from crdkit.apiextensions.schema.structural import ABSENT, Structural
+from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.meta.values import deep_equal
+from crdkit.checkers.diff.changes import Difference, Probe, Verdict, compatible_if
+from crdkit.checkers.diff.expressions.patterns import check_inclusion
+from crdkit.checkers.samples.hints import Hints
+from crdkit.checkers.samples.nodes import Node, SchemaPath
+
+_SIZES: Final = {
+    "min_length": ("minLength", "string"),
+    "max_length": ("maxLength", "string"),
+    "min_items": ("minItems", "array"),
+    "max_items": ("maxItems", "array"),
+    "min_properties": ("minProperties", "object"),
+    "max_properties": ("maxProperties", "object"),
+}
+_JUNCTORS: Final = {"all_of": "allOf", "any_of": "anyOf", "one_of": "oneOf", "not_": "not"}
+_UNRESTRICTED_FORMATS: Final = ("int64", "double", "password")
+_FORMAT_LENGTHS: Final = {
+    "bsonobjectid": (24, 24),
+    "date": (10, 10),
+    "ssn": (11, 11),
+    **dict.fromkeys(("uuid", "uuid3", "uuid4", "uuid5"), (32, 36)),
+}
+_MAX_SHOWN_LENGTH: Final = 120
+
+
+def describe(keyword: str, old: Json, new: Json) -> str:
+    """Describe a change in words, such as ``maxLength changed from 5 to 3``. None and `ABSENT` mean not set."""
+    if old is None or old is ABSENT:
+        return f"{keyword} {show(new)} added"
+    if new is None or new is ABSENT:
+        return f"{keyword} {show(old)} removed"
+    return f"{keyword} changed from {show(old)} to {show(new)}"
+
+
+def show(value: Json) -> str:
+    """Format a value as JSON, shortened to fit in a message."""
+    shown = json.dumps(value, ensure_ascii=False, sort_keys=True)
+    return shown if len(shown) <= _MAX_SHOWN_LENGTH else f"{shown[:_MAX_SHOWN_LENGTH]}... {_digest(shown)}"
+
+
+def _digest(text: str) -> str:
+    """Return a stand-in for what a message leaves out. Messages identify changes, in baselines and in groups."""
+    return f"(digest {hashlib.sha256(text.encode(errors='replace')).hexdigest()[:8]})"
+
+
+class Constraints:
+    """Compares one field's bounds, pattern, format, enum and similar keywords between an old and a new schema."""
+
+    def __init__(self, old: Node, new: Node, path: SchemaPath) -> None:
+        self._old = old
+        self._new = new
+        self._path = path
+
+    def differences(self) -> Iterator[Difference]:
+        """Yield a difference for each changed keyword."""
+        for compare in (self._sizes, self._numbers, self._pattern, self._format, self._enum, self._junctors):
+            yield from compare(self._old.schema, self._new.schema)
+
+    def _difference(
+        self, message: str, *attributes: str, safe: bool, values: Sequence[Json] = (), size: int | None = None
+    ) -> Difference:
+        """Build the `Difference` for a change to the schema keywords named in ``attributes``, such as ``max_length``.
+
+        Set ``safe`` if every value that was valid stays valid. ``values`` and ``size`` suggest values, and a length,
+        that could prove the change breaking. For example, a ``size`` of 4 suits a maxLength lowered from 5 to 3.
+        """
+        old, new = self._old, self._new
+        keywords = {name: getattr(new.schema, name) for name in attributes}
+        changed = old.replace(validations=(), **keywords)
+        if old.finite_values:
+            safe = all(map(changed.accepts, filter(old.accepts, old.finite_values)))
+        probe = Probe(
+            self._path,
+            lambda candidate, _: not changed.accepts(candidate) and not new.accepts(candidate),
+            Hints.of(changed.schema, old.schema),
+            values=values,
+            size=size,
+        )
+        # A looser numeric bound can still reject everything, if it does not fit the format.
+        is_number = old.schema.type in ("integer", "number")
+        return Difference(self._path, compatible_if(safe), message, probe if is_number or not safe else None)
+
+    def _sizes(self, old: Structural, new: Structural) -> Iterator[Difference]:
+        for attribute, (keyword, type_) in _SIZES.items():
+            before, after = getattr(old, attribute), getattr(new, attribute)
+            if before == after:
+                continue
+            is_minimum = attribute.startswith("min")
+            safe = (
+                after is None
+                or old.type not in (type_, "")
+                or (after <= (before or 0) if is_minimum else before is not None and after >= before)
+                or self._size_is_implied(attribute, after)
+            )
+            size = None if safe else after - 1 if is_minimum else after + 1
+            yield self._difference(describe(keyword, before, after), attribute, safe=safe, size=size)
+
+    def _size_is_implied(self, attribute: str, limit: int) -> bool:
+        """Return whether a new size limit is harmless because the old schema already enforced it in another way.
+
+        ``attribute`` names the limit. For example, a ``max_length`` of 5 adds nothing to the pattern
+        ``^[a-z]{1,5}$``.
+        """
+        old = self._old
+        if (
+            old.schema.type == "string"
+            and (lengths := _FORMAT_LENGTHS.get(old.schema.format))
+            and (limit <= lengths[0] if attribute == "min_length" else limit >= lengths[1])
+        ):
+            return True
+        match attribute:
+            case "min_length" if limit == 1:
+                return not old.accepts("")
+            case "min_length" | "max_length" if old.schema.pattern:
+                count = f"{limit}," if attribute == "min_length" else f"0,{limit}"
+                return check_inclusion(old.schema.pattern, rf"^[\s\S]{{{count}}}$").proven
+            case "min_properties":
+                return limit <= len(set(old.schema.required))
+            case "max_properties":
+                return old.values is None and limit >= len(old.properties)
+            case "max_items" if old.schema.list_type == "set" and old.items:
+                return 0 < len(old.items.finite_values) <= limit and not old.items.schema.nullable
+        return False
+
+    def _numbers(self, old: Structural, new: Structural) -> Iterator[Difference]:
+        ignored = old.type not in ("integer", "number", "")
+        for name, sign in (("minimum", -1), ("maximum", 1)):
+            attributes = name, f"exclusive_{name}"
+            before, after = ([getattr(schema, attribute) for attribute in attributes] for schema in (old, new))
+            if before != after:
+                keywords = zip((name, f"exclusive{name.title()}"), before, after, strict=True)
+                message = ", ".join(describe(*keyword) for keyword in keywords if keyword[1] != keyword[2])
+                safe = ignored or _reach(old, sign, *after) >= _reach(old, sign, *before)
+                yield self._difference(message, *attributes, "format", safe=safe)
+        if old.multiple_of != new.multiple_of:
+            step, factor = old.multiple_of or 1, new.multiple_of
+            safe = (
+                ignored
+                or factor is None
+                or (old.type == "integer" and factor >= 1 and step % factor == factor % 1 == 0)
+            )
+            yield self._difference(describe("multipleOf", old.multiple_of, factor), "multiple_of", safe=safe)
+
+    def _pattern(self, old: Structural, new: Structural) -> Iterator[Difference]:
+        if old.pattern != new.pattern:
+            proven, counterexample = check_inclusion(old.pattern, new.pattern)
+            if counterexample is not None and len(counterexample) < (length := old.min_length or 0):
+                proven, counterexample = check_inclusion(old.pattern, new.pattern, min_length=length)
+            safe = proven or not new.pattern or old.type not in ("string", "")
+            message = describe("pattern", old.pattern or None, new.pattern or None)
+            values = [] if counterexample is None else [counterexample]
+            yield self._difference(message, "pattern", safe=safe, values=values)
+
+    def _format(self, old: Structural, new: Structural) -> Iterator[Difference]:
+        if old.format != new.format:
+            bounded = all(bound is not None and -(2**31) <= bound < 2**31 for bound in (old.minimum, old.maximum))
+            safe = (
+                new.format in _UNRESTRICTED_FORMATS
+                or not any(is_recognized(new.format, type_, self._new.kube) for type_ in (new.type, ""))
+                or (new.format == "int32" and bounded)
+            )
+            yield self._difference(describe("format", old.format or None, new.format or None), "format", safe=safe)
+
+    def _enum(self, old: Structural, new: Structural) -> Iterator[Difference]:
+        removed, added = (
+            [value for value in left.enum if not any(deep_equal(value, other) for other in right.enum)]
+            for left, right in ((old, new), (new, old))
+        )
+        if removed and new.enum:
+            yield self._difference(describe("enum values", removed, None), "enum", safe=False)
+        if added and old.enum:
+            yield Difference(self._path, Verdict.COMPATIBLE, describe("enum values", None, added))
+        if bool(old.enum) != bool(new.enum):
+            yield self._difference(describe("enum", removed or None, added or None), "enum", safe=not new.enum)
+
+    def _junctors(self, old: Structural, new: Structural) -> Iterator[Difference]:
+        for attribute, keyword in _JUNCTORS.items():
+            before, after = getattr(old, attribute), getattr(new, attribute)
+            if before != after:
+                message = f"{keyword} {'changed' if before and after else 'added' if after else 'removed'}"
+                safe = not after or self._junctor_is_looser(keyword)
+                if not safe:
+                    message += f" {_digest(repr(after))}"
+                yield self._difference(message, attribute, safe=safe)
+
+    def _junctor_is_looser(self, keyword: str) -> bool:
+        old, new = self._old.schema, self._new.schema
+        match keyword:
+            case "allOf":
+                return all(branch in old.all_of or self._always_matches(branch) for branch in new.all_of)
+            case "anyOf":
+                types = [Structural(type="integer"), Structural(type="string")] if old.int_or_string else []
+                branches = old.any_of or old.one_of or types
+                extended = bool(branches) and all(branch in new.any_of for branch in branches)
+                return extended or any(map(self._always_matches, new.any_of))
+            case "oneOf":
+                before, after = self._possible(old.one_of), self._possible(new.one_of)
+                same = bool(before) and sorted(map(repr, before)) == sorted(map(repr, after))
+                return same or (len(after) == 1 and self._always_matches(after[0]))
+        return new.not_ is not None and not self._possible((new.not_,))
+
+    def _always_matches(self, branch: Structural) -> bool:
+        old = self._old.schema
+        only_requires = replace(branch, required=(), type="") == Structural()
+        return only_requires and branch.type in ("", old.type) and set(branch.required) <= set(old.required)
+
+    def _possible(self, branches: tuple[Structural, ...]) -> tuple[Structural, ...]:
+        """Filter out the alternatives of a ``oneOf`` or ``not`` that no existing object can match.
+
+        For example, ``required: [x]`` cannot match if the old schema pruned ``x``. Alternatives nested in ``not:
+        {anyOf: [...]}`` are filtered in the same way.
+        """
+        if self._old.schema.type != "object":
+            return branches
+        possible = []
+        for branch in branches:
+            if not all(map(self._old.child, branch.required)):
+                continue
+            if branch.not_ and (excluded := self._possible(branch.not_.any_of)):
+                possible.append(replace(branch, not_=replace(branch.not_, any_of=excluded)))
+            else:
+                possible.append(branch)
+        return tuple(possible)
+
+
+def _reach(schema: Structural, sign: int, bound: float | None, exclusive: bool) -> tuple[float, bool]:
+    """Return a sort key for a numeric bound, such that a bound which allows more values compares as greater.
+
+    ``sign`` is 1 for a maximum and -1 for a minimum. A ``bound`` of None means no limit.
+    """
+    if bound is None:
+        return math.inf, True
+    return (sign * int(bound) - exclusive, True) if schema.type == "integer" else (sign * bound, not exclusive)

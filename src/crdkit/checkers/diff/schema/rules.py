@@ -1,0 +1,192 @@
+"""Compares the CEL validation rules of one field between an old and a new schema."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from itertools import product
+from typing import NamedTuple
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.diff.changes import Difference, Probe, Verdict, compatible_if
+from crdkit.checkers.diff.expressions.implication import is_implied
+from crdkit.checkers.diff.expressions.terms import (
+    EQUALITY,
+    IMMUTABLE,
+    OLD_SELF,
+    SELF,
+    Term,
+    parse_term,
+    read_paths,
+    selection,
+    subterms,
+)
+from crdkit.checkers.samples.hints import Hints
+from crdkit.checkers.samples.nodes import Element, Node, SchemaPath
+
+
+class _Rule(NamedTuple):
+    """A CEL rule in the form used for comparing schemas. White space and error messages do not affect equality."""
+
+    term: Term
+    optional_old_self: bool
+
+    @property
+    def is_transition(self) -> bool:
+        return OLD_SELF in subterms(self.term)
+
+
+class _Edit(NamedTuple):
+    """Some CEL rules of a field that were ``removed``, and those that were ``added`` in their place."""
+
+    removed: list[_Rule]
+    added: list[_Rule]
+
+
+def compare_rules(
+    old: Node, new: Node, path: SchemaPath, altered: set[str], was_immutable: Callable[[], bool]
+) -> Iterator[Difference]:
+    """Yield the CEL rules of a field that the new schema adds, replaces, removes, or gives different error details.
+
+    A new rule is compatible if the old schema already guarantees that it passes. That guarantee cannot rest on a
+    field in ``altered``. Those are the nested fields whose values the new schema may change, for example through a
+    new default. ``was_immutable`` returns whether a parent's old rule kept the field from changing.
+    """
+    if old.schema.validations == new.schema.validations:
+        return
+    before, after = _rules(old), _rules(new)
+    for rule, spec in after.items():
+        if rule in before and spec | {"rule": ""} != before[rule] | {"rule": ""}:
+            yield Difference(path, Verdict.COMPATIBLE, f"error details changed for rule {_source(spec)}")
+    added = [rule for rule, spec in after.items() if rule not in before and spec not in old.schema.validations]
+    removed = [rule for rule, spec in before.items() if rule not in after and spec not in new.schema.validations]
+    for edit in _edits(removed, added):
+        message = _describe([before[rule] for rule in edit.removed], [after[rule] for rule in edit.added])
+        unproven = [rule for rule in edit.added if not _is_guaranteed(rule, old, new, altered, was_immutable)]
+        probe = None
+        if unproven:
+            probe = _probe(old, new, path, {rule: after[rule] for rule in unproven})
+        elif edit.added:  # The search is only a cross-check of the proof.
+            probe = replace(_probe(old, new, path, {rule: after[rule] for rule in edit.added}), attempts=50)
+        yield Difference(path, compatible_if(not unproven), message, probe)
+
+
+def _rules(node: Node) -> dict[_Rule, JsonObject]:
+    return {
+        _Rule(parse_term(spec["rule"]), bool(spec.get("optionalOldSelf"))): spec for spec in node.schema.validations
+    }
+
+
+def _edits(removed: list[_Rule], added: list[_Rule]) -> list[_Edit]:
+    """Group the removed and the added rules of a field by what replaces what. This does not affect their verdicts.
+
+    An added rule replaces the removed one that it resembles most. Any other removed rule joins the added one that it
+    resembles most.
+    """
+    edits: dict[_Rule, _Edit] = {}
+    edit_of = {}
+    for rule in added:
+        original = _most_similar(rule, removed)
+        edit = edits.setdefault(original or rule, _Edit([original] if original else [], []))
+        edit.added.append(rule)
+        edit_of[rule] = edit
+    for rule in removed:
+        if rule in edits:
+            continue
+        if successor := _most_similar(rule, added):
+            edit_of[successor].removed.append(rule)
+        else:
+            edits[rule] = _Edit([rule], [])
+    return list(edits.values())
+
+
+def _most_similar(rule: _Rule, others: list[_Rule]) -> _Rule | None:
+    """Return the rule with the largest share of subexpressions in common, of those that read a common value."""
+    parts = set(subterms(rule.term))
+
+    def similarity(other: _Rule) -> float:
+        other_parts = set(subterms(other.term))
+        return len(parts & other_parts) / len(parts | other_parts)
+
+    def is_related(other: _Rule) -> bool:
+        pairs = product(read_paths(rule.term), read_paths(other.term))
+        return any(path[: len(other_path)] == other_path[: len(path)] for path, other_path in pairs)
+
+    return max(filter(is_related, others), key=similarity, default=None)
+
+
+def _describe(removed: Sequence[JsonObject], added: Sequence[JsonObject]) -> str:
+    if not removed:
+        return f"rule added: {_source(added[0])}"
+    if not added:
+        return f"rule removed: {_source(removed[0])}"
+    before = " and ".join(map(_quoted, removed))
+    after = " and ".join(map(_quoted, added))
+    return f"{'rule' if len(removed) == 1 else 'rules'} changed from {before} to {after}"
+
+
+def _quoted(spec: JsonObject) -> str:
+    return f"`{_source(spec)}`" + (" with optionalOldSelf" if spec.get("optionalOldSelf") else "")
+
+
+def _source(spec: JsonObject) -> str:
+    return " ".join(spec["rule"].split())
+
+
+def _is_guaranteed(rule: _Rule, old: Node, new: Node, altered: set[str], was_immutable: Callable[[], bool]) -> bool:
+    """Return whether a new rule provably passes for all that the old schema accepts. See `compare_rules`."""
+    if rule.optional_old_self:
+        return False
+    if rule.term in IMMUTABLE and not altered and was_immutable():
+        return True
+    if altered & (_hints(old, [_rules(new)[rule]]).fields | _compared_fields(rule, old)):
+        return False
+    if _equality_differs(old, new) and any(term[0] in (*EQUALITY, "@in") for term in subterms(rule.term)):
+        return False
+    # A transition rule does not run on create, so it cannot justify a rule that does.
+    premises = [
+        known.term
+        for known in _rules(old)
+        if not known.optional_old_self and (rule.is_transition or not known.is_transition)
+    ]
+    return is_implied(rule.term, premises, old)
+
+
+def _equality_differs(old: Node, new: Node) -> bool:
+    """Return whether a list, or one among its elements, has another list type, which decides if order matters."""
+    if (old.schema.list_type or "atomic") != (new.schema.list_type or "atomic"):
+        return True
+    elements = ((old.children.get(step), new.children.get(step)) for step in Element)
+    return any(before and after and _equality_differs(before, after) for before, after in elements)
+
+
+def _compared_fields(rule: _Rule, node: Node) -> set[str]:
+    """Return the names of all fields inside the objects and lists that a rule compares as a whole."""
+    operands = (operand for term in subterms(rule.term) if term[0] in EQUALITY for operand in term[1:])
+    pending = [node.find(names) for start, names in map(selection, operands) if start in (SELF, OLD_SELF)]
+    names: set[str] = set()
+    while pending:
+        if compared := pending.pop():
+            names.update(compared.properties)
+            pending += compared.children.values()
+    return names
+
+
+def _hints(old: Node, specs: Sequence[JsonObject]) -> Hints:
+    hints = Hints.of(old.replace(validations=tuple(specs)).schema)
+    if not hints.fields:  # the rule compares whole values, as self == oldSelf does
+        hints.fields.update((old.items or old).properties)
+    return hints
+
+
+def _probe(old: Node, new: Node, path: SchemaPath, rules: dict[_Rule, JsonObject]) -> Probe:
+    with_rules = new.replace(validations=tuple(rules.values()))
+    without_rules = new.replace(validations=())
+    replaced = [known for known in old.schema.validations if known not in new.schema.validations]
+    return Probe(
+        path,
+        lambda value, previous: with_rules.count_errors(value, previous) > without_rules.count_errors(value, previous),
+        _hints(old, [*rules.values(), *replaced]),
+        transition=any(rule.is_transition for rule in rules),
+        rules=[rule.term for rule in rules],
+    )
