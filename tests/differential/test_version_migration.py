@@ -392,17 +392,17 @@ def test_webhook_may_omit_zero_values_that_can_still_be_read(apps: Apps) -> None
     assert apps.owners() == {"deployer": spec_fields("right")}
 
 
-def test_webhook_may_add_zero_values(apps: Apps) -> None:
+def test_webhook_may_add_zero_values_of_other_types(apps: Apps) -> None:
     def add_zero_values(obj: Json, api_version: str) -> Json:
-        converted = convert(obj, api_version)
-        converted["spec"].setdefault("same", "")
+        converted = omit_zero_values(obj, api_version)
+        converted["spec"].setdefault("same", "0s")
         for item in converted["spec"].get("endpoints", ()):
             item.setdefault("note", "")
         return converted
 
-    apps.apply("deployer", "v1", spec={"ports": [{"name": "http"}]})
+    apps.apply("deployer", "v1", spec={"ports": [{"name": "http"}], "paused": False, "env": {}})
     apps.function = add_zero_values
-    apps.release("v2", v1=False, v2=True)
+    apps.release("v2", v1=True, v2=True)
     apps.assert_migrates()
     assert apps.owners() == {"deployer": {"f:spec": {"f:endpoints": {'k:{"id":"http"}': {".": {}, "f:id": {}}}}}}
 

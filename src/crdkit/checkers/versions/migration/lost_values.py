@@ -14,6 +14,7 @@ from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apiserver.registry.encoding.patch_types import MERGE_PATCH
 from crdkit.checkers.remote.client import Client
+from crdkit.checkers.versions.migration.object_fields import is_zero
 from crdkit.checkers.versions.migration.probes import FIELD_MANAGER
 
 
@@ -50,4 +51,4 @@ def _scalars(value: Json, path: FieldPath) -> Iterator[_Scalar]:
         for item in value:
             yield from _scalars(item, path.key("*"))
     elif value is not None:
-        yield _Scalar(str(path), is_zero=value in (0, "", "0"))
+        yield _Scalar(str(path), is_zero(value))

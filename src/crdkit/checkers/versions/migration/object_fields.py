@@ -41,16 +41,13 @@ class Field:
     """Whether it is a list item or a map entry, as opposed to a property that the schema declares."""
     keys: tuple[Path, ...] = ()
     """The paths of the fields that identify it in a list of type ``map``."""
+    scalar: Scalar | None = None
+    """The type of a property that is declared as a string, a number or a boolean."""
 
     @property
     def is_container(self) -> bool:
         """Whether it is a property that only holds other fields, as ``spec`` does."""
         return self.is_granular and not self.is_item
-
-    @property
-    def is_metadata(self) -> bool:
-        """Whether it belongs to the labels or annotations."""
-        return self.path[0] == "f:metadata"
 
     @property
     def identity(self) -> Json:
@@ -106,6 +103,7 @@ def _property(parent: Field, name: str, type_: Type, *, is_item: bool) -> Field:
         configuration=lambda other: parent.configuration({name: other}),
         is_granular=isinstance(value, dict | list) and not isinstance(atom, Scalar) and not atom.atomic,
         is_item=is_item,
+        scalar=type_.scalar,
     )
 
 
@@ -127,6 +125,11 @@ def _list_item(parent: Field, index: int, list_: ListType) -> Field:
 
 def _property_schema(schema: Structural, name: str) -> Structural:
     return schema.properties.get(name) or schema.values or _NO_SCHEMA
+
+
+def is_zero(value: Json) -> bool:
+    """Return whether a value is empty, or one that Go writes for a number, quantity or duration that is not set."""
+    return not value or value in ("0", "0s")
 
 
 def other_values(value: Json, schema: Structural) -> Iterator[Json]:

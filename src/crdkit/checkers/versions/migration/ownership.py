@@ -8,7 +8,14 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apiserver.managedfields.entries import APPLY, ManagerId
 from crdkit.apiserver.managedfields.fieldpath import sets
 from crdkit.apiserver.managedfields.fieldpath.sets import FieldSet, Path
-from crdkit.checkers.versions.migration.object_fields import Field, contains, enclosing_item, is_item_or_key
+from crdkit.checkers.versions.migration.object_fields import (
+    Field,
+    contains,
+    declared_type,
+    enclosing_item,
+    is_item_or_key,
+    is_zero,
+)
 from crdkit.checkers.versions.migration.probes import Source
 from crdkit.checkers.versions.migration.sources import Observations, OldFields, SourcesByPath, find_sources
 
@@ -70,8 +77,9 @@ def _without_counterpart(
         if not any(contains(path, inner) for inner in unobserved):
             found |= path_sources
     missing = {source for source in old.managers.keys() - found if not _is_implied(source, found)}
-    if not unobserved and not any(map(_may_have_moved, unowned)):
-        missing -= old.empty
+    for source in missing & old.empty:
+        if not any(_may_have_moved(source, field, old) for field in unowned):
+            missing.remove(source)
     return [source for source in sorted(missing) if not any(contains(other.path, source.path) for other in missing)]
 
 
@@ -81,10 +89,17 @@ def _is_implied(source: Source, found: set[Source]) -> bool:
     return any(other.path == path or contains(path, other.path) for other in found)
 
 
-def _may_have_moved(field: Field) -> bool:
-    """Return whether a field is unlike those that servers add: defaults, empty objects, labels and annotations."""
-    is_empty_container = field.is_container and not field.value
-    return field.value != field.schema.default and not field.is_metadata and not is_empty_container
+def _may_have_moved(empty: Source, target: Field, old: OldFields) -> bool:
+    """Return whether an ``empty`` old field may have become ``target``, a new field that has no manager.
+
+    Servers add defaults, and Go webhooks add zero values of all types, so neither shows a move by itself.
+    """
+    if empty.path[0] != target.path[0] or target.value == target.schema.default:
+        return False
+    if not is_zero(target.value):
+        return True
+    type_ = declared_type(old.types[empty.api_version], empty.path)
+    return type_ is not None and type_.scalar is not None and type_.scalar == target.scalar
 
 
 def _describe_combined_fields(sources: SourcesByPath, observed: Observations, old: OldFields) -> Iterator[str]:
