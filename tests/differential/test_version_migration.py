@@ -396,11 +396,13 @@ def test_webhook_may_add_zero_values_of_other_types(apps: Apps) -> None:
     def add_zero_values(obj: Json, api_version: str) -> Json:
         converted = omit_zero_values(obj, api_version)
         converted["spec"].setdefault("same", "0s")
+        converted["metadata"]["annotations"] = {"converted": "yes"}
         for item in converted["spec"].get("endpoints", ()):
             item.setdefault("note", "")
         return converted
 
-    apps.apply("deployer", "v1", spec={"ports": [{"name": "http"}], "paused": False, "env": {}})
+    spec = {"ports": [{"name": "http"}], "paused": False, "env": {}}
+    apps.apply("deployer", "v1", spec=spec, metadata={"labels": {}})
     apps.function = add_zero_values
     apps.release("v2", v1=True, v2=True)
     apps.assert_migrates()

@@ -96,6 +96,8 @@ def _may_have_moved(empty: Source, target: Field, old: OldFields) -> bool:
     """
     if empty.path[0] != target.path[0] or target.value == target.schema.default:
         return False
+    if target.path[0] == "f:metadata":  # Webhooks and admission add labels and annotations.
+        return False
     if not is_zero(target.value):
         return True
     type_ = declared_type(old.types[empty.api_version], empty.path)
