@@ -41,6 +41,8 @@ class Field:
     """Whether it is a list item or a map entry, as opposed to a property that the schema declares."""
     keys: tuple[Path, ...] = ()
     """The paths of the fields that identify it in a list of type ``map``."""
+    scalar: Scalar | None = None
+    """The type of a property that is declared as a string, a number or a boolean."""
 
     @property
     def is_container(self) -> bool:
@@ -101,6 +103,7 @@ def _property(parent: Field, name: str, type_: Type, *, is_item: bool) -> Field:
         configuration=lambda other: parent.configuration({name: other}),
         is_granular=isinstance(value, dict | list) and not isinstance(atom, Scalar) and not atom.atomic,
         is_item=is_item,
+        scalar=type_.scalar,
     )
 
 
@@ -122,6 +125,11 @@ def _list_item(parent: Field, index: int, list_: ListType) -> Field:
 
 def _property_schema(schema: Structural, name: str) -> Structural:
     return schema.properties.get(name) or schema.values or _NO_SCHEMA
+
+
+def is_zero(value: Json) -> bool:
+    """Return whether a value is empty, or one that Go writes for a number, quantity or duration that is not set."""
+    return not value or value in ("0", "0s")
 
 
 def other_values(value: Json, schema: Structural) -> Iterator[Json]:
@@ -164,29 +172,6 @@ def _other_letter(match: re.Match[str]) -> str:
     return letter.upper() if match[0].isupper() else letter
 
 
-def unset_properties(field: Field) -> Iterator[JsonObject]:
-    """Yield a server-side apply configuration for each declared property that ``field`` does not set."""
-    if not field.is_granular or not isinstance(field.value, dict):
-        return
-    for name, schema in field.schema.properties.items():
-        if name not in field.value:
-            yield field.configuration({name: _sample(schema)})
-
-
-def _sample(schema: Structural) -> Json:
-    """Return a value in which all declared properties are set, and none is empty or false."""
-    if schema.enum:
-        return next(filter(None, schema.enum), schema.enum[0])
-    if schema.type == "array":
-        return [_sample(schema.items or _NO_SCHEMA)]
-    if schema.type == "object":
-        properties = {"a": schema.values} if schema.values else schema.properties
-        return {name: _sample(child) for name, child in properties.items()}
-    if schema.format == "date-time":
-        return "2001-01-01T00:00:00Z"
-    return {"boolean": True, "integer": 1, "number": 1}.get(schema.type, "1")
-
-
 def declared_type(root: Type, path: Path) -> Type | None:
     """Return the type of the property at ``path``, or None if that is a list item, a map entry or not in the schema."""
     type_: Type | None = root
@@ -208,6 +193,11 @@ def enclosing_item(path: Path) -> Path:
     while path and path[-1].startswith("f:"):
         path = path[:-1]
     return path
+
+
+def contains(outer: Path, inner: Path) -> bool:
+    """Return whether the field at ``inner`` is somewhere inside the one at ``outer``."""
+    return len(inner) > len(outer) and inner[: len(outer)] == outer
 
 
 def is_item_or_key(path: Path) -> bool:
