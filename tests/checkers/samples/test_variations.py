@@ -12,6 +12,8 @@ from crdkit.checkers.samples import variations
 from crdkit.checkers.samples.sampler import Sampler
 
 STRING, INTEGER, BOOLEAN = ({"type": name} for name in ("string", "integer", "boolean"))
+NUMBER = {"type": "number"}
+"""No variation adds a field of this type."""
 MAP = {"type": "object", "additionalProperties": STRING}
 
 
@@ -41,8 +43,8 @@ def vary(schema: dict[str, Any], spec: dict[str, Any], scope: str = "Namespaced"
 
 
 def test_the_fields_without_a_variation_are_listed() -> None:
-    pools = {"type": "array", "items": fields(size=INTEGER, zone=STRING)}
-    sampler = sampler_for(fields(pools=pools, backup=fields(bucket=STRING, path=STRING), paused=BOOLEAN, url=STRING))
+    pools = {"type": "array", "items": fields(size=INTEGER, zone=NUMBER)}
+    sampler = sampler_for(fields(pools=pools, backup=fields(bucket=NUMBER, path=NUMBER), paused=BOOLEAN, url=NUMBER))
     varied = [variation for variation, _ in variations.variations(kite({"pools": [{"size": 1}]}), sampler)]
     assert variations.unvaried_fields(sampler.root, varied) == ["spec.backup", "spec.pools[*].zone", "spec.url"]
     assert variations.unvaried_fields(sampler.root, []) == ["spec"]
@@ -51,8 +53,8 @@ def test_the_fields_without_a_variation_are_listed() -> None:
 @pytest.mark.parametrize(
     ("schema", "value", "unvaried"),
     [
-        (MAP | {"additionalProperties": fields(size=INTEGER, zone=STRING)}, {"x": {"size": 1}}, ["spec.a.*.zone"]),
-        (fields(bucket=STRING), {}, ["spec.a.bucket"]),
+        (MAP | {"additionalProperties": fields(size=INTEGER, zone=NUMBER)}, {"x": {"size": 1}}, ["spec.a.*.zone"]),
+        (fields(bucket=NUMBER), {}, ["spec.a.bucket"]),
         ({"type": "array", "items": fields(zone=STRING)}, [], ["spec.a[*]"]),
         (fields(resources=fields(requests=MAP, limits=MAP)), {}, ["spec.a.resources.limits"]),
         (fields(labels=MAP, args={"type": "array", "items": STRING}), {}, []),
@@ -102,7 +104,7 @@ def test_what_the_crd_rejects_or_defaults_back_is_left_out() -> None:
 
 def test_a_sample_that_only_a_webhook_completes_is_varied_too() -> None:
     schema = fields(size=INTEGER, zone=STRING) | {"required": ["size", "zone"]}
-    assert vary(schema, {"size": 1}) == ["set spec.size to 2"]
+    assert vary(schema, {"size": 1}) == ["set spec.size to 2", 'set spec.zone to "edited"']
 
 
 def test_a_cluster_scoped_sample_is_varied_although_it_names_a_namespace() -> None:
@@ -125,3 +127,27 @@ def test_a_section_that_is_turned_off_is_only_turned_on() -> None:
 
 def test_a_request_is_never_lowered_to_zero() -> None:
     assert 'set spec.requests.memory to "0.5G"' in vary(fields(requests=MAP), {"requests": {"memory": "1G"}})
+
+
+def test_maps_and_lists_get_an_entry_and_absent_strings_a_value() -> None:
+    names = {"type": "array", "items": STRING}
+    schema = fields(settings=MAP, hosts=names, zone=STRING, users={"type": "array", "items": fields(name=STRING)})
+    assert {
+        'set spec.settings.edited to "1"',
+        'set spec.hosts to ["a","edited"]',
+        'set spec.zone to "edited"',
+        'set spec.users to [{"name":"edited"}]',
+    } <= set(vary(schema, {"settings": {"size": "1"}, "hosts": ["a"]}))
+
+
+@pytest.mark.parametrize(
+    ("text", "changed"),
+    [("v1", "v2"), ('{"user": "a"}', '{"user": "a-edited"}'), ("a: b\nc: d\n", "a: b\nc: d-edited\n")],
+)
+def test_a_changed_text_keeps_its_syntax(text: str, changed: str) -> None:
+    assert variations.changed_text(text) == changed
+
+
+def test_no_value_is_guessed_in_a_pod_spec() -> None:
+    pod = fields(enableServiceLinks=BOOLEAN, serviceAccountName=STRING)
+    assert vary(fields(pod=pod), {}) == ["set spec.pod.enableServiceLinks to true"]

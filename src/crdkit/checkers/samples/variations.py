@@ -21,6 +21,7 @@ _NEAR: Final = 2
 _FIXED: Final = ("apiVersion", "kind", "metadata", "status")
 _REQUESTS: Final = (("requests", "cpu"), ("requests", "memory"))
 """These are lowered, since they must not exceed the limits."""
+_NEW: Final = "edited"
 _MAX_ITEMS: Final = 2
 _PER_NAME: Final = 2
 """After this many variations of fields with the same name, others come first."""
@@ -52,6 +53,8 @@ _USUAL_VALUES: Final[dict[str, Json]] = {
 """Values for the fields that most operators pass on to their objects, by the end of the name in lower case."""
 _OPAQUE: Final = ("affinity", "securitycontext", "lifecycle", "selector", "valuefrom", "ref", "datasource", "status")
 """The ends of the names of large embedded types. Their fields are passed on together, so none is added."""
+_POD_FIELDS: Final = frozenset({"terminationMessagePath", "enableServiceLinks", "containerPort"})
+"""A field of each of the types Container, PodSpec and ContainerPort."""
 _USUAL, _CHANGED, _REMOVED, _ADDED, _GUESSED = range(5)
 
 
@@ -187,10 +190,14 @@ def _vary(sampler: Sampler, node: Node, value: Json, path: tuple[str | int, ...]
     if isinstance(value, dict):
         if isinstance(usual, dict) and usual | value != value:
             yield Variation(path, usual | value, _USUAL)
+        elif usual is None and node.schema.values and node.values and not node.values.schema.int_or_string:
+            yield Variation((*path, _NEW), next(iter(value.values()), _new_value(sampler, node.values)), _ADDED)
         yield from _vary_fields(sampler, node, value, path)
     elif isinstance(value, list):
         if isinstance(usual, list):
             yield Variation(path, value + usual, _USUAL)
+        elif node.items and not node.items.properties:
+            yield Variation(path, [*value, _new_value(sampler, node.items)], _ADDED)
         if len(value) > 1:
             yield Variation((*path, len(value) - 1), ABSENT, _REMOVED)
         for index, item in enumerate(value[:_MAX_ITEMS]):
@@ -214,9 +221,18 @@ def _vary_fields(sampler: Sampler, node: Node, value: JsonObject, path: tuple[st
         rank = _CHANGED if isinstance(item, dict) else _REMOVED
         yield Variation((*path, key), ABSENT, rank)
         yield from _vary(sampler, node.child(key) or Node(ANY, node.kube), item, (*path, key))
-    for key, child in node.properties.items():
-        if key not in value:
-            yield from _add(sampler, child, (*path, key), 0)
+    yield from _add_fields(sampler, node, [key for key in node.properties if key not in value], path, 0)
+
+
+def _add_fields(
+    sampler: Sampler, node: Node, keys: Iterable[str], path: tuple[str | int, ...], parents: int
+) -> Iterator[Variation]:
+    """Yield values for some absent fields of an object. In a pod spec or a container, a guess only breaks the pod."""
+    is_part_of_pod = not _POD_FIELDS.isdisjoint(node.properties)
+    for key in keys:
+        for variation in _add(sampler, node.properties[key], (*path, key), parents):
+            if variation.rank != _GUESSED or not is_part_of_pod:
+                yield variation
 
 
 def _add(sampler: Sampler, node: Node, path: tuple[str | int, ...], parents: int) -> Iterator[Variation]:
@@ -228,16 +244,30 @@ def _add(sampler: Sampler, node: Node, path: tuple[str | int, ...], parents: int
         is_opaque = str(path[-1]).lower().endswith(_OPAQUE) or "httpGet" in node.properties
         if is_opaque or parents == _MAX_NEW_PARENTS:
             return
-        for key, child in node.properties.items():
-            if set(node.required) <= {key}:
-                yield from _add(sampler, child, (*path, key), parents + 1)
+        alone = [key for key in node.properties if set(node.required) <= {key}]
+        yield from _add_fields(sampler, node, alone, path, parents + 1)
     elif parents > _NEAR:
         return
     elif schema.type in ("boolean", "integer") or schema.enum or (schema.type == "string" and schema.has_default):
         if (value := _changed(node, _implied(sampler, node))) is not None:
             yield Variation(path, value, _ADDED)
-    elif schema.type == "string" and (schema.pattern or schema.format):
-        yield Variation(path, sampler.generator.minimal(node), _GUESSED)
+    elif schema.type in ("string", "array") or schema.values or schema.int_or_string:
+        yield Variation(path, _new_value(sampler, node), _GUESSED)
+
+
+def _new_value(sampler: Sampler, node: Node) -> Json:
+    """Return a small value that is not empty, for a field about which only its schema is known."""
+    value: Json = _NEW
+    if node.items:
+        value = [_new_value(sampler, node.items)]
+    elif node.schema.values and node.values:
+        value = {_NEW: _new_value(sampler, node.values)}
+    elif node.properties:
+        names = node.required or [name for name in node.properties if name == "name"]
+        value = {name: _new_value(sampler, node.properties[name]) for name in names if name in node.properties}
+    elif node.schema.int_or_string:
+        value = 1
+    return value if node.accepts(value) else sampler.generator.minimal(node)
 
 
 def _implied(sampler: Sampler, node: Node) -> Json:
@@ -271,6 +301,18 @@ def _changed(node: Node, value: Json, step: int = 1) -> Json:
     elif isinstance(value, str) and not value[:1].isupper():  # Others are probably from a set that the CRD omits.
         options.append(f"{value}-edited")
     return next((option for option in options if option != value and node.accepts(option)), None)
+
+
+def changed_text(text: str) -> str:
+    """Return a text with the same syntax as another but a different meaning, also if that is JSON or YAML."""
+    if "-----BEGIN " in text:  # Any other change would break a certificate.
+        return f"{text}\n"
+    if text in _OPPOSITES:
+        return _OPPOSITES[text]
+    if _LAST_NUMBER.search(text):
+        return _LAST_NUMBER.sub(lambda number: _next_number(number[0], 1), text)
+    end = text.rfind('"') if text.startswith(("{", "[")) and '"' in text else len(text.rstrip())
+    return f"{text[:end]}-edited{text[end:]}"
 
 
 def _next_number(digits: str, step: int) -> str:
