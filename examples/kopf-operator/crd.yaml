@@ -15,6 +15,9 @@ spec:
       openAPIV3Schema:
         type: object
         required: [spec]
+        x-kubernetes-validations:
+        - rule: self.metadata.name.matches('^[a-z][-a-z0-9]{0,62}$')
+          message: the name must be a DNS label, since it is also that of a Service
         properties:
           spec:
             type: object

@@ -20,7 +20,12 @@ def configure(settings, **_):
 @kopf.on.create("example.com", "websites", backoff=1)
 @kopf.on.update("example.com", "websites", backoff=1)
 def reconcile(body, name, namespace, spec, **_):
-    """Create or update the Deployment and the Service."""
+    """Create or update the Deployment and the Service, unless someone else has one with that name."""
+    same_name = {"field_selector": f"metadata.name={name}", "label_selector": f"!{LABEL}"}
+    deployments = client.AppsV1Api().list_namespaced_deployment(namespace, **same_name)
+    services = client.CoreV1Api().list_namespaced_service(namespace, **same_name)
+    if deployments.items or services.items:
+        raise kopf.PermanentError(f"The name {name} is already in use")
     labels = {LABEL: name}
     pod = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "web", "image": spec["image"]}]}}
     deployment = {
@@ -43,8 +48,8 @@ def reconcile(body, name, namespace, spec, **_):
 @kopf.on.event("apps", "deployments", labels={LABEL: kopf.PRESENT})
 @kopf.on.event("v1", "services", labels={LABEL: kopf.PRESENT})
 def restore(event, name, namespace, **_):
-    """Create a deleted Deployment or Service again, if its Website still exists."""
-    if event["type"] == "DELETED":
+    """Repair a Deployment or Service that was changed or deleted, if its Website still exists."""
+    if event["type"] in ("MODIFIED", "DELETED"):
         sites = client.CustomObjectsApi().list_namespaced_custom_object(
             "example.com", "v1", namespace, "websites", field_selector=f"metadata.name={name}"
         )

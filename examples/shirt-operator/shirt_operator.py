@@ -26,6 +26,10 @@ def reconcile(shirt, core, custom):
     owner = {"apiVersion": shirt["apiVersion"], "kind": "Shirt", "name": name, "uid": uid}
     metadata = {"name": f"{name}-order", "ownerReferences": [owner]}
     order = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": shirt["spec"]}
+    for other in core.list_namespaced_config_map(namespace, field_selector=f"metadata.name={name}-order").items:
+        if not other.metadata.owner_references:
+            log.warning("The ConfigMap %s/%s-order belongs to someone else", namespace, name)
+            return
     core.patch_namespaced_config_map(metadata["name"], namespace, order, **APPLY)
     if "status" not in shirt:
         log.info("Ordered %s/%s", namespace, name)

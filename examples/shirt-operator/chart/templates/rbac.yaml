@@ -10,7 +10,7 @@ metadata:
 rules:
 - {apiGroups: [shop.example.com], resources: [shirts], verbs: [watch]}
 - {apiGroups: [shop.example.com], resources: [shirts/status], verbs: [patch]}
-- {apiGroups: [""], resources: [configmaps], verbs: [create, patch]}
+- {apiGroups: [""], resources: [configmaps], verbs: [create, list, patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
