@@ -15,7 +15,8 @@ _PAGE = """\
 An exemption is a named rule by which a difference is no finding. The same exemptions apply to every check, and the
 [report](../guides/explore.md) names each one that it has used. To turn one off, pass `--no-exemption NAME`.
 
-A *change* is an edit, its undoing, a deletion or an upgrade. A *fresh install* has been through none of them.
+A *change* is an edit, its undoing, a deletion, a change by hand, the arrival of a dependency, or an upgrade.
+A *fresh install* has been through none of them.
 
 ## Exemptions for one difference
 

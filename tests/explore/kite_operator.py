@@ -1,45 +1,21 @@
 """An operator with selectable bugs, which gives each Kite a ConfigMap and a StatefulSet. It starts quickly."""
 
-import base64
 import contextlib
 import json
 import os
 import queue
 import socket
-import ssl
 import sys
 import threading
 import time
 import urllib.error
 import urllib.request
-from pathlib import Path
+
+from plain_client import TLS, TOKEN, URL, send
 
 BUGS = sys.argv[1:]
-if "KUBERNETES_SERVICE_HOST" in os.environ:
-    ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
-    URL = "https://{KUBERNETES_SERVICE_HOST}:{KUBERNETES_SERVICE_PORT}".format_map(os.environ)
-    TOKEN, CA = (ACCOUNT / "token").read_text(), (ACCOUNT / "ca.crt").read_text()
-else:
-    CONFIG = json.loads(Path(os.environ["KUBECONFIG"]).read_text())
-    URL, TOKEN = CONFIG["clusters"][0]["cluster"]["server"], CONFIG["users"][0]["user"]["token"]
-    CA = base64.b64decode(CONFIG["clusters"][0]["cluster"]["certificate-authority-data"]).decode()
-TLS = ssl.create_default_context(cadata=CA)
-ROOTS = {
-    "kites": "apis/example.com/v1",
-    "statefulsets": "apis/apps/v1",
-    "jobs": "apis/batch/v1",
-    "leases": "apis/coordination.k8s.io/v1",
-}
 DONE = set()
 WORK, CACHE = queue.Queue(), {"kites": {}, "configmaps": {}, "statefulsets": {}}
-
-
-def send(method, resource, namespace="", suffix="", body=None, kind="json"):
-    scope = f"/namespaces/{namespace}" if namespace else ""
-    url = f"{URL}/{ROOTS.get(resource, 'api/v1')}{scope}/{resource}{suffix}"
-    headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": f"application/{kind}"}
-    request = urllib.request.Request(url, body and json.dumps(body).encode(), headers, method=method)
-    return urllib.request.urlopen(request, context=TLS)
 
 
 def events(resource, namespace):

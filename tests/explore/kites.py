@@ -23,6 +23,7 @@ main(prog_name="crdkit")
 """
 CRDKIT = (sys.executable, "-c", HURRIED)
 KITE_OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("kite_operator.py")))
+LAMP_OPERATOR = (sys.executable, "-S", str(Path(__file__).with_name("lamp_operator.py")))
 PROGRAM = shlex.join(KITE_OPERATOR)
 RECORDINGS = Path(__file__).with_name("recordings")
 CRD = """\
@@ -49,7 +50,7 @@ spec:
             properties:
               lines: {type: integer}
               color: {type: string}
-              tail: {type: string}
+              tail: {type: number}
               annotations: {type: object, additionalProperties: {type: string}}
               nodeSelector: {type: object, additionalProperties: {type: string}}
 """
@@ -88,7 +89,20 @@ kind: ValidatingAdmissionPolicyBinding
 metadata: {name: kites}
 spec: {policyName: kites, validationActions: [Deny]}
 """
+_LAMP_FIELDS = """\
+            required: [color, keySecret]
+            properties:
+              color: {type: string}
+              keySecret: {type: string}
+"""
 FILES = {
+    "lamps.yaml": CRD.partition("            required:")[0].replace("kite", "lamp").replace("Kite", "Lamp")
+    + _LAMP_FIELDS,
+    "lamp.yaml": """\
+{apiVersion: v1, kind: Secret, metadata: {name: license}, stringData: {key: first}}
+---
+{apiVersion: example.com/v1, kind: Lamp, metadata: {name: desk}, spec: {color: red, keySecret: license}}
+""",
     "immutable.yaml": _POLICY.replace("EXPRESSION", "object.spec == oldObject.spec"),
     "no-updates.yaml": _POLICY.replace("EXPRESSION", "false"),
     "crd.yaml": CRD,
@@ -101,6 +115,8 @@ FILES = {
     "install.yaml": "\n---\n".join([CRD, json.dumps(DEPLOYMENT), json.dumps(_BINDING)]),
 }
 LINES = "edits:Kite/a:set:spec.lines"
+_BOTH = "ConfigMap default/a and StatefulSet default/a"
+_STUCK = "the operator is stuck, since the server rejects its write to"
 
 
 class Case(NamedTuple):
@@ -111,49 +127,55 @@ class Case(NamedTuple):
     findings: Sequence[str]
     outcomes: str
     arguments: Sequence[str] = ("scenario.yaml",)
+    operator: Sequence[str] = KITE_OPERATOR
+
+
+def lamp(bugs: str, only: str, outcomes: str, *findings: str) -> Case:
+    """Return an exploration of the Lamp operator, without a scenario."""
+    return Case(bugs, only, findings, outcomes, ["lamps.yaml", "lamp.yaml"], LAMP_OPERATOR)
 
 
 CASES = {
     "correct": Case(
-        "", "edits drift faults:kill", [], "edits: 4 passed, 1 inconclusive; drift: 2 passed; faults: 3 passed"
+        "", "edits drift:delete faults:kill", [], "edits: 4 passed, 1 inconclusive; drift: 2 passed; faults: 3 passed"
     ),
     "merges": Case(
         "merges one-namespace",
         "edits:Kite/a:set:spec.annotations",
-        ["bug: ConfigMap default/a keeps the edit in metadata.annotations after it is undone"],
+        [f"bug: An edit of spec.annotations cannot be undone in {_BOTH}"],
         "edits: 1 failed",
     ),
     "ignores": Case(
         "ignores",
         "edits",
-        [
-            "bug: ConfigMap default/a does not follow the edit in metadata.annotations",
-            "bug: StatefulSet default/a does not follow the edit in spec.template.spec.nodeSelector",
-            "bug: ConfigMap default/a does not follow the edit in data.lines",
-        ],
+        [f"bug: An edit of spec.annotations, spec.nodeSelector or spec.lines has no effect on {_BOTH}"],
         "edits: 3 failed, 2 passed",
     ),
     "echoes": Case(
-        "ignores echoes", LINES, ["bug: ConfigMap default/a does not follow the edit in data.lines"], "edits: 1 failed"
+        "ignores echoes", LINES, [f"bug: An edit of spec.lines has no effect on {_BOTH}"], "edits: 1 failed"
     ),
-    "polls": Case(
-        "ignores polls", LINES, ["bug: ConfigMap default/a does not follow the edit in data.lines"], "edits: 1 failed"
-    ),
+    "polls": Case("ignores polls", LINES, [f"bug: An edit of spec.lines has no effect on {_BOTH}"], "edits: 1 failed"),
     "leftover": Case(
-        "leftover", "edits:Kite/a:remove:spec.color", ["bug: Service default/a is left behind"], "edits: 1 failed"
+        "leftover",
+        "edits:Kite/a:remove:spec.color",
+        ["bug: After an edit of spec.color, Service default/a is left behind"],
+        "edits: 1 failed",
     ),
     "regenerates": Case(
-        "regenerates", LINES, ["bug: Secret default/a loses the value of data.encryption-key"], "edits: 1 failed"
+        "regenerates",
+        LINES,
+        ["bug: After an edit of spec.lines, Secret default/a loses a generated value"],
+        "edits: 1 failed",
     ),
     "token": Case("token", LINES, [], "edits: 1 passed"),
     "selector": Case(
-        "selector", LINES, ["bug: The server rejects the operator's write to StatefulSet default/a"], "edits: 1 failed"
+        "selector", LINES, [f"bug: After an edit of spec.lines, {_STUCK} StatefulSet default/a"], "edits: 1 failed"
     ),
     # Its Job is deleted as soon as it has finished, so the edit meets it only if it is kept running.
     "job": Case(
         "job",
         LINES,
-        ["bug: The server rejects the operator's write to Job default/a"],
+        [f"bug: After an edit of spec.lines, {_STUCK} Job default/a"],
         "edits: 1 failed, 1 passed",
     ),
     "immutable": Case(
@@ -166,65 +188,167 @@ CASES = {
     # The rejection has nothing to do with the edit, so it proves nothing.
     "no-updates": Case("", LINES, [], "edits: 1 inconclusive", ["crd.yaml", "no-updates.yaml", "kite.yaml"]),
     "crashes": Case(
-        "crashes", f"{LINES} edits:Kite/a:set:spec.color", ["bug: The operator crashes"], "edits: 1 failed, 1 passed"
+        "crashes",
+        f"{LINES} edits:Kite/a:set:spec.color",
+        ["bug: After an edit of spec.lines, the operator crashes"],
+        "edits: 1 failed, 1 passed",
     ),
     "leaks": Case(
         "leaks",
         f"{LINES} edits:Kite/a:set:spec.color",
-        ["bug: Namespace leak is left behind"],
+        ["bug: After an edit of spec.lines is undone, Namespace leak is left behind"],
         "edits: 1 failed, 1 passed",
     ),
-    "loops": Case("loops", LINES, ["bug: The operator never stops writing ConfigMap default/a"], "edits: 1 failed"),
+    "loops": Case(
+        "loops",
+        LINES,
+        ["bug: After an edit of spec.lines, the operator never stops writing ConfigMap default/a"],
+        "edits: 1 failed",
+    ),
     "refuses": Case("refuses", LINES, [], "edits: 1 inconclusive"),
-    "destroys": Case("destroys", LINES, ["bug: StatefulSet default/a is missing"], "edits: 1 failed"),
+    "destroys": Case(
+        "destroys", LINES, ["bug: After an edit of spec.lines, StatefulSet default/a is missing"], "edits: 1 failed"
+    ),
     "waits": Case(
         "waits",
         "edits:Kite/a:set:spec.nodeSelector",
-        ["bug: StatefulSet default/a keeps the edit in spec.template.spec.nodeSelector after it is undone"],
+        ["bug: An edit of spec.nodeSelector cannot be undone in StatefulSet default/a"],
         "edits: 1 failed",
     ),
     "old-generation": Case(
         "old-generation",
         LINES,
-        ["bug: Kite.example.com default/a has the wrong status.observedGeneration"],
+        ["bug: After an edit of spec.lines, Kite.example.com default/a reports an outdated status"],
         "edits: 1 failed",
     ),
     "no-drift": Case(
         "no-drift",
-        "drift",
-        [f"warning: {kind} default/a is not restored after its deletion" for kind in ("ConfigMap", "StatefulSet")],
+        "drift:delete",
+        [f"warning: The operator does not restore a deleted {_BOTH}"],
         "drift: 2 failed",
     ),
     "cache": Case(
-        "cache", "faults:lag:1:watch:configmaps", ["bug: ConfigMap default/a-* is created twice"], "faults: 1 failed"
+        "cache",
+        "faults:lag:1:watch:configmaps",
+        ["bug: With a slow watch, ConfigMap default/a-* is created twice"],
+        "faults: 1 failed",
     ),
-    "discovery": Case("discovery", "faults:discovery", ["bug: ConfigMap default/a is missing"], "faults: 1 failed"),
+    "discovery": Case(
+        "discovery",
+        "faults:discovery",
+        ["bug: After a failed discovery request, ConfigMap default/a is missing"],
+        "faults: 1 failed",
+    ),
     "rewind": Case(
         "informer",
         "faults:rewind",
-        ["bug: PersistentVolumeClaim default/a is deleted and created again"],
+        ["bug: After a stale read, PersistentVolumeClaim default/a is deleted and created again"],
         "faults: 1 failed",
         ["again.yaml"],
     ),
     "upgrade-selector": Case(
         "selector",
         "upgrade",
-        ["bug: The server rejects the operator's write to StatefulSet default/a"],
+        [f"bug: After an upgrade, {_STUCK} StatefulSet default/a"],
         "upgrade: 1 failed",
         ["scenario.yaml", f"--against-program={PROGRAM}"],
     ),
     "upgrade-crd": Case(
         "no-status",
         "upgrade",
-        ["bug: Kite.example.com default/a can no longer be used"],
+        ["bug: After an upgrade, Kite.example.com default/a can no longer be used"],
         "upgrade: 1 failed",
         ["growing.yaml", f"--against-program={PROGRAM} no-status", "--against=old-crd.yaml"],
+    ),
+    "lamp-correct": lamp(
+        "",
+        "edits drift neighbors names",
+        "edits: 2 passed, 1 inconclusive; drift: 15 passed; neighbors: 7 passed; names: 4 passed",
+    ),
+    "lamp-leftover": lamp(
+        "leftover",
+        "reference drift:namespace",
+        "reference: 1 failed; drift: 1 passed",
+        "bug: Deleting the custom resource leaves ClusterRole lamp-default-desk behind",
+    ),
+    "lamp-takeover": lamp(
+        "takeover",
+        "neighbors:existing:ConfigMap",
+        "neighbors: 1 failed",
+        "warning: The operator overwrites or deletes a user's own ConfigMap default/desk-settings",
+    ),
+    "lamp-stale": lamp(
+        "stale",
+        "edits:Lamp/desk:set:spec.color",
+        "edits: 1 failed",
+        "bug: The pods of Deployment default/desk keep running with their old configuration",
+    ),
+    "lamp-shared-role": lamp(
+        "shared-role",
+        "neighbors:namespace",
+        "neighbors: 1 failed",
+        "bug: A second custom resource takes ClusterRole lamp-desk away from the first",
+    ),
+    "lamp-shared-config": lamp(
+        "shared-config",
+        "neighbors:name",
+        "neighbors: 1 failed",
+        "bug: Two custom resources share ConfigMap default/settings, so that one harms the other",
+    ),
+    "lamp-selector": lamp(
+        "selector",
+        "neighbors:name",
+        "neighbors: 1 failed",
+        "bug: The pods of another custom resource are selected by Service default/desk-web and Deployment default/desk",
+    ),
+    "lamp-names": lamp(
+        "any-name",
+        "names:Lamp/desk:dot",
+        "names: 1 failed",
+        "bug: No Lamp works if its name has a dot",
+    ),
+    "lamp-namespace": lamp(
+        "farewell",
+        "drift:namespace",
+        "drift: 1 failed",
+        "bug: A namespace with a custom resource in it can never be deleted",
+    ),
+    "lamp-needs-key": lamp(
+        "needs-key",
+        "drift:namespace",
+        "drift: 1 failed",
+        "bug: A namespace with a custom resource in it can never be deleted",
+    ),
+    "lamp-dependency": lamp(
+        "reads-once",
+        "drift:late edits:Secret/license",
+        "edits: 1 failed; drift: 1 failed",
+        "bug: If a dependency is created after the custom resource, ConfigMap default/desk-settings is missing",
+        "warning: An edit of Secret default/license has no effect on Secret default/desk-key and Deployment default/desk",
+    ),
+    "lamp-wipes": lamp(
+        "wipes",
+        "drift:add",
+        "drift: 2 failed",
+        "warning: The operator removes another client's annotation or container from Deployment default/desk",
+    ),
+    "lamp-fights": lamp(
+        "fights",
+        "drift:inject",
+        "drift: 1 failed",
+        "bug: If a webhook injects a container, the operator never stops writing Deployment default/desk",
+    ),
+    "lamp-no-repair": lamp(
+        "no-repair",
+        "drift:change:ClusterRole",
+        "drift: 1 failed",
+        "warning: The operator does not repair a manual change to ClusterRole lamp-default-desk",
     ),
     # Its Lease never expires and its port is fixed. The new release changes the template of the Kite's pods.
     "in-pod": Case(
         "",
         "upgrade faults:kill:1:patch:configmaps faults:down:1:patch:configmaps",
-        ["warning: The pods of StatefulSet default/a are restarted"],
+        ["warning: An upgrade restarts the pods of StatefulSet default/a"],
         "upgrade: 1 failed; faults: 2 passed",
         [
             "install.yaml",
@@ -251,7 +375,7 @@ def record(case: Case, directory: Path) -> Path:
     arguments = [*case.arguments, "--recovery-timeout=3s", "--save=traces.gz"]
     arguments += [f"--only={selector}" for selector in case.only.split()]
     if not any(argument.startswith("--exec") for argument in case.arguments):
-        arguments += ["--", *KITE_OPERATOR, *case.bugs.split()]
+        arguments += ["--", *case.operator, *case.bugs.split()]
     result = run_explore(*arguments, directory=directory)
     assert (directory / "traces.gz").exists(), result.stderr
     assert "internal error" not in result.stderr, result.stderr

@@ -13,7 +13,9 @@ for name in sys.argv[1:] or CASES:
     with tempfile.TemporaryDirectory() as directory:
         exploration = archive.load(record(CASES[name], Path(directory)))
     # These name paths on this machine.
-    exploration.arguments = ["scenario.yaml"]
-    exploration.command = ["kite-operator", *CASES[name].bugs.split()]
+    exploration.paths = ["scenario.yaml"]
+    exploration.options = []
+    exploration.settings["setup"] = ["crd.yaml"]
+    exploration.command = ["operator", *CASES[name].bugs.split()]
     archive.save(exploration, RECORDINGS / f"{name}.json.gz")
     print(name, flush=True)

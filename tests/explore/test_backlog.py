@@ -5,9 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 
 from crdkit.explore.backlog import Backlog
-from crdkit.explore.traces.histories import InjectedFault
+from crdkit.explore.traces.histories import Deletion, InjectedFault
+from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.requests import Target
-from tests.explore.verdicts.builders import edit
+from tests.explore.verdicts.builders import edit, make
 
 
 def test_the_checks_take_turns_and_edits_share_jobs() -> None:
@@ -32,3 +33,10 @@ def test_a_history_comes_last_if_one_with_its_topic_has_failed() -> None:
     other_write = InjectedFault("kill", 1, Target("delete"))
     backlog = Backlog([same_write, other_write], batch_size=1)
     assert [backlog.take([failed.topic]).histories for _ in range(2)] == [[other_write], [same_write]]
+
+
+def test_faults_wait_for_the_small_checks() -> None:
+    fault = InjectedFault("kill", 1, Target("create"))
+    deletions = [Deletion(1, key_of(make(kind))) for kind in ("Service", "Secret")]
+    backlog = Backlog([fault, *deletions], batch_size=1)
+    assert [backlog.take(()).histories[0] for _ in range(3)] == [*deletions, fault]

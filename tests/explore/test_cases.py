@@ -1,7 +1,8 @@
-"""The verdicts on the Kite operator: from recorded traces, and for some cases from new runs."""
+"""The verdicts on the Kite and Lamp operators: from recorded traces, and for some cases from new runs."""
 
 from __future__ import annotations
 
+import shlex
 import sys
 from pathlib import Path
 
@@ -11,7 +12,7 @@ from crdkit.explore.report import text
 from crdkit.explore.report.report import Report
 from crdkit.explore.traces import archive
 from crdkit.explore.verdicts.evaluator import Evaluator, Status
-from tests.explore.kites import CASES, RECORDINGS, record
+from tests.explore.kites import CASES, RECORDINGS, record, run_explore
 from tests.support.programs import require_user_namespaces
 
 
@@ -39,12 +40,27 @@ def test_recorded_traces(name: str) -> None:
 @pytest.mark.timeout(300)
 @pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans")
 @pytest.mark.parametrize(
-    "name", ["correct", "job", "no-updates", "crashes", "leaks", "cache", "rewind", "upgrade-crd", "in-pod"]
+    "name",
+    ["correct", "job", "no-updates", "crashes", "leaks", "cache", "rewind", "upgrade-crd", "in-pod", "lamp-correct"],
 )
 def test_new_runs(name: str, tmp_path: Path) -> None:
     if name == "in-pod":
         require_user_namespaces()
     check(report_of(record(CASES[name], tmp_path)), name)
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(300)
+@pytest.mark.skipif(sys.platform != "linux", reason="needs adoption of orphans")
+@pytest.mark.parametrize("name", ["lamp-leftover", "lamp-stale"])
+def test_the_scenario_of_a_finding_fails_until_the_operator_is_fixed(name: str, tmp_path: Path) -> None:
+    run_explore(f"--load={record(CASES[name], tmp_path)}", "--write-scenarios=regressions", directory=tmp_path)
+    (path,) = (tmp_path / "regressions").iterdir()
+    title, command, *_ = path.read_text().splitlines()
+    *arguments, bug = shlex.split(command.removeprefix("# crdkit explore "))
+    result = run_explore(*arguments, bug, directory=tmp_path)
+    assert (result.returncode, f"Bug 1: {title[2:]}" in result.stdout) == (1, True), result.stdout + result.stderr
+    assert run_explore(*arguments, directory=tmp_path).returncode == 0
 
 
 @pytest.mark.parametrize("name", [name for name, case in CASES.items() if case.findings])
@@ -57,7 +73,7 @@ def test_the_suggested_entries_accept_the_findings(name: str) -> None:
 
 def test_an_ignored_field_hides_no_other() -> None:
     (finding,) = recorded("echoes", "ConfigMap: data").findings
-    assert finding.title == "StatefulSet default/a does not follow the edit in spec.replicas"
+    assert finding.title == "An edit of spec.lines has no effect on StatefulSet default/a"
 
 
 def test_a_declined_edit_is_listed_with_the_status_and_the_differences() -> None:

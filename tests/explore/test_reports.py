@@ -8,6 +8,7 @@ from pathlib import Path
 from xml.etree import ElementTree as ET
 
 import pytest
+import yaml
 from click.testing import CliRunner, Result
 
 from crdkit.cli.main import main
@@ -41,7 +42,7 @@ def load(name: str, *options: str) -> Result:
 def test_text() -> None:
     result = load("leftover")
     assert result.stdout.splitlines()[1:7] == [
-        "Bug 1: Service default/a is left behind.",
+        "Bug 1: After an edit of spec.color, Service default/a is left behind.",
         "  An edit of Kite a: remove spec.color.",
         "  After the edit:",
         "    Service default/a: should not exist",
@@ -49,7 +50,7 @@ def test_text() -> None:
         "  Recurred in 1 of 1 rerun.",
     ]
     assert (
-        "  Replay: crdkit explore scenario.yaml --only edits:Kite/a:remove:spec.color -- kite-operator leftover\n"
+        "  Replay: crdkit explore scenario.yaml --only edits:Kite/a:remove:spec.color -- operator leftover\n"
         in result.stdout
     )
     assert "  Accept: --ignore edits:Kite/a:remove:spec.color\n" in result.stdout
@@ -165,7 +166,7 @@ def test_the_fields_without_an_edit_are_listed(tmp_path: Path) -> None:
 
 def test_the_json_report_serves_as_a_baseline(tmp_path: Path) -> None:
     report = load("ignores", "-o", "json").stdout
-    assert [group["severity"] for group in json.loads(report)["groups"]] == ["bug"] * 3
+    assert [group["severity"] for group in json.loads(report)["groups"]] == ["bug"]
     (tmp_path / "known.json").write_text(report)
     result = load("ignores", "--baseline", str(tmp_path / "known.json"))
     assert result.exit_code == 0
@@ -210,8 +211,8 @@ def test_bugs_come_before_warnings_and_all_histories_of_a_finding_are_shown() ->
         source.add(own)
     text = render(Report(source, lambda entries: [False] * len(entries)))
     assert re.findall(r"(?m)^(?:Bug|Warning) .*", text) == [
-        "Bug 1: ConfigMap default/a is missing.",
-        "Warning 1: Kite.example.com default/a has the wrong status.phase.",
+        "Bug 1: After a failed request, ConfigMap default/a is missing.",
+        "Warning 1: After a restart of the operator, Kite.example.com default/a reports a wrong status.",
     ]
     assert all(str(own.history) in text for own in traces)
 
@@ -228,3 +229,18 @@ def test_the_decisive_write_is_the_first_that_the_reference_lacks(verbs: str, ex
     faulty = fault([config("2")], requests=[request(verb, config("2")) for verb in verbs.split()])
     reference = trace(faulty.history, step([config("1")], requests=[request("create", config("1"))]))
     assert decisive_write(faulty, evaluator([config("1")]).evaluate(faulty).failure, reference) == explanation
+
+
+@pytest.mark.parametrize(
+    ("name", "verbs", "only"),
+    [
+        ("lamp-leftover", ["apply", "delete"], "reference"),
+        ("lamp-selector", ["apply"], "neighbors:name"),
+        ("discovery", ["apply"], "faults:discovery:0"),
+    ],
+)
+def test_a_scenario_ends_with_the_step_of_its_finding(name: str, verbs: list[str], only: str, tmp_path: Path) -> None:
+    assert load(name, f"--write-scenarios={tmp_path}").exit_code == 1
+    (path,) = tmp_path.iterdir()
+    content = yaml.safe_load(path.read_text())
+    assert ([min(entry) for entry in content["steps"]], content["only"]) == (verbs, [only])

@@ -9,8 +9,10 @@ from typing import Final
 from crdkit.explore.runs.worker import Job
 from crdkit.explore.traces.histories import Edit, PlannedHistory
 
-_TURNS: Final = ("upgrade", "edits", "edits", "drift", "faults")
+_TURNS: Final = ("upgrade", "edits", "neighbors", "names", "drift", "edits", "faults")
 """The order in which the checks start jobs. Edits get two turns, since they find the most."""
+_BEFORE_FAULTS: Final = frozenset({"neighbors", "names", "drift"})
+"""These checks have few histories, each of which is far more likely to fail than a fault."""
 
 
 class Backlog:
@@ -28,10 +30,12 @@ class Backlog:
         """Remove and return the next job. Histories with one of the ``known_topics``, which have failed, come last."""
         candidates = [history for history in self._histories if history.topic not in known_topics] or self._histories
         checks = {history.check for history in candidates}
+        if checks & _BEFORE_FAULTS:
+            checks.discard("faults")
         check = next(check for check in self._turns if check in checks)
         first = next(history for history in candidates if history.check == check)
         chosen = [first]
-        if isinstance(first, Edit):
+        if isinstance(first, Edit) and first.can_be_copied:
             chosen = [history for history in candidates if _can_share_run(history, first)][: self._batch_size]
         for history in chosen:
             self._histories.remove(history)
@@ -39,4 +43,4 @@ class Backlog:
 
 
 def _can_share_run(history: PlannedHistory, edit: Edit) -> bool:
-    return isinstance(history, Edit) and history.running_jobs == edit.running_jobs
+    return isinstance(history, Edit) and history.can_be_copied and history.running_jobs == edit.running_jobs

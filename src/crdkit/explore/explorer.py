@@ -12,13 +12,12 @@ import psutil
 
 from crdkit.checkers.report.progress import Progress
 from crdkit.explore.backlog import Backlog
-from crdkit.explore.plans import edits, plan
+from crdkit.explore.plans import plan
 from crdkit.explore.pool import Pool, WorkerProcess
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.runs.worker import Job, JobEnded, Message, Question
 from crdkit.explore.traces.histories import History, LongReference, PlannedHistory, ReferenceRun
 from crdkit.explore.traces.trace import Trace
-from crdkit.explore.verdicts.causes import Cause
 from crdkit.explore.verdicts.evaluator import MAX_ATTEMPTS, Evaluator, Suspect
 from crdkit.explore.verdicts.waiting import Waiting
 
@@ -64,7 +63,8 @@ class Explorer:
         self._next_load_check = 0.0
         self._long_references: set[int] = set()
         self._failed_topics: set[object] = set()
-        self._announced: set[Cause] = set()
+        self._announced: set[object] = set()
+        """The roots of the findings so far."""
 
     def close(self) -> None:
         """Stop all runs, their processes and the clusters."""
@@ -79,13 +79,13 @@ class Explorer:
     def explore(self, only: Sequence[str], time_limit: float) -> None:
         """Plan and try the histories. No new one is started after ``time_limit`` seconds. Raises `ExploreError`."""
         self._deadline = time.monotonic() + time_limit
-        reference = self._evaluator.reference
-        planned = plan.plan(self._setup, reference, only)
+        planned = plan.plan(self._setup, self._evaluator.reference, only)
         self._evaluator.exploration.plan = planned.histories
         self._evaluator.exploration.unedited = planned.unedited
+        self._evaluator.exploration.omissions = planned.omissions
         ignore = self._evaluator.policy.ignore
         wanted = [history for history in planned.histories if not ignore.matches_history(history.id)]
-        self._backlog = Backlog(wanted, edits.batch_size(self._setup.scenario, reference, self._setup.kube))
+        self._backlog = Backlog(wanted, planned.batch_size)
         self._progress.begin("Exploring", len(wanted))
         self._follow_up()
         self._work()
@@ -107,7 +107,8 @@ class Explorer:
         return bool(histories) and any(not suspect.has_long_reference for suspect in self._recoverable_suspects())
 
     def _recoverable_suspects(self) -> list[Suspect]:
-        return [suspect for suspect in self._evaluator.suspects() if suspect.cause.can_recover]
+        suspects = (*self._evaluator.reference_suspects(), *self._evaluator.suspects())
+        return [suspect for suspect in suspects if suspect.cause.can_recover]
 
     def _under_way(self) -> list[History]:
         """Return the histories that are being tried, or are about to be."""
@@ -202,15 +203,15 @@ class Explorer:
     def _follow_up(self) -> None:
         """Start what the suspects need in order to be confirmed, and announce those that are."""
         under_way = {history.id for history in self._under_way()}
+        waiting = [suspect for suspect in self._recoverable_suspects() if not suspect.has_long_reference]
+        self._start_long_references({suspect.failure.step.index for suspect in waiting})
         for suspect in self._evaluator.suspects():
-            if suspect.cause.can_recover and not suspect.has_long_reference:
-                self._start_long_references({suspect.failure.step.index})
             if not (suspect.is_lasting and suspect.has_recurred) and under_way.isdisjoint(suspect.attempts):
                 self._rerun(suspect)
         for finding in self._evaluator.findings():
-            if finding.cause not in self._announced:
-                self._announced.add(finding.cause)
+            if self._announced.isdisjoint(finding.failure.roots):
                 self._on_finding(finding)
+            self._announced |= finding.failure.roots
 
     def _rerun(self, suspect: Suspect) -> None:
         for attempts in list(suspect.attempts.values())[:_MAX_RERUN_HISTORIES]:

@@ -18,7 +18,7 @@ from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
 
-_KEYS: Final = dict.fromkeys(("setup", "steps", "rules", "ignore"), list) | {
+_KEYS: Final = dict.fromkeys(("setup", "steps", "rules", "ignore", "only"), list) | {
     "serviceAccount": str,
     "inCluster": bool,
     "pods": str,
@@ -33,6 +33,7 @@ _STEP_OPTIONS: Final = {
 }
 _CRD: Final = "CustomResourceDefinition"
 _WORKLOADS: Final = ("Deployment", "StatefulSet", "DaemonSet", "Job", "Pod")
+_REFERABLE: Final = ("Secret", "ConfigMap", "ServiceAccount")
 _STARTING: Final = (*_WORKLOADS, "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration")
 
 
@@ -123,9 +124,33 @@ class Step:
     conditions: list[Condition] = field(default_factory=list)
 
     @property
+    def entries(self) -> list[JsonObject]:
+        """The entries of ``steps`` in a scenario file that repeat this step. They refer to no other file."""
+        entries = [_entry(self.action)] if self.action else []
+        for kind, name, namespace, expression in self.conditions:
+            entries.append({"wait": f"{kind}/{name}", "namespace": namespace, "for": expression})
+        return entries
+
+    @property
     def applied(self) -> Sequence[JsonObject]:
         """The objects of an ``apply``, or none for another step."""
         return self.action.objects if isinstance(self.action, Apply) else ()
+
+
+def _entry(action: Action) -> JsonObject:
+    match action:
+        case Apply(objects):
+            return {"apply": list(objects)}
+        case Delete(objects, namespace):
+            return {"delete": list(objects), "namespace": namespace}
+        case DeleteByName(kind, name, namespace):
+            return {"delete": f"{kind}/{name}", "namespace": namespace}
+        case Patch(kind, name, namespace, body, subresource):
+            return {"patch": f"{kind}/{name}", "namespace": namespace, "with": body, "subresource": subresource}
+        case Advance(seconds):
+            return {"advance": f"{seconds:f}s"}
+        case Shell(script):
+            return {"run": script}
 
 
 class Release(NamedTuple):
@@ -145,6 +170,11 @@ class Release(NamedTuple):
         if self.command:
             return []
         return [obj for obj in self.manifests if obj["kind"] in _STARTING and not needs_operator(obj, kube)]
+
+    def objects_for_samples(self, namespace: str) -> list[JsonObject]:
+        """Return the objects in a namespace that a sample may refer to, each of which names that namespace."""
+        objects = _apply([obj for obj in self.manifests if obj["kind"] in _REFERABLE], "default").objects
+        return [obj for obj in objects if obj["metadata"]["namespace"] == namespace]
 
     def dependents(self, kube: KubeVersion) -> list[JsonObject]:
         """Return the custom resources, which may need the operator's webhooks."""
@@ -170,6 +200,10 @@ class Scenario:
     """Rules for the simulation, as in a ``--simulation-rules`` file."""
     ignore: Sequence[str] = ()
     """Entries as for ``--ignore``."""
+    only: Sequence[str] = ()
+    """The default of ``--only``."""
+    settings: JsonObject = field(default_factory=dict)
+    """The keys of a scenario file with the same setup, apart from ``steps`` and ``only``. Its paths are absolute."""
 
     @property
     def setup(self) -> list[JsonObject]:
@@ -193,7 +227,7 @@ def load(paths: Sequence[str], reading: ReadOptions) -> Scenario:
         content = yaml.read(data).value if data else None
         if isinstance(content, dict) and "kind" not in content:
             return _parse(paths[0], content, documents.Source(data, 1), reading)
-        return _from_manifests(paths[0], [read(path, Path(), reading) for path in paths], reading)
+        return _from_manifests(paths, [read(path, Path(), reading) for path in paths], reading)
     except (OSError, ValueError, ManifestError) as error:
         raise ExploreError(f"{' '.join(paths)}: {error}") from error
 
@@ -211,7 +245,7 @@ def previous_setup(scenario: Scenario, paths: Sequence[str], reading: ReadOption
     return list({object_key(obj): obj for obj in (*shared, *old)}.values())
 
 
-def _from_manifests(file: str, sources: Sequence[list[JsonObject]], reading: ReadOptions) -> Scenario:
+def _from_manifests(paths: Sequence[str], sources: Sequence[list[JsonObject]], reading: ReadOptions) -> Scenario:
     """Return a scenario that applies and deletes the samples among the objects of some paths.
 
     A path with custom resources but no CRD has the samples. If there is none, all custom resources are samples.
@@ -225,9 +259,15 @@ def _from_manifests(file: str, sources: Sequence[list[JsonObject]], reading: Rea
         samples = [obj for source in sources for obj in source if needs_operator(obj, reading.kube)]
     if not samples:
         raise ExploreError("the manifests contain no custom resource to apply")
-    scenario = Scenario(file, [[obj for obj in source if obj not in samples] for source in sources])
+    scenario = Scenario(paths[0], [[obj for obj in source if obj not in samples] for source in sources])
+    setup: list[object] = []
+    for path, source, remaining in zip(paths, sources, scenario.sources, strict=True):
+        setup += [_absolute(path, Path())] if remaining == source else remaining
+    scenario.settings = {"setup": setup}
     scenario.steps.append(Step("apply the samples", _apply(samples, "default")))
-    scenario.steps.append(Step("delete the samples", Delete(samples, "default")))
+    # A finalizer may need the other objects. What happens without them is part of the check drift.
+    custom = [obj for obj in samples if needs_operator(obj, reading.kube)]
+    scenario.steps.append(Step("delete the samples", Delete(custom, "default")))
     return scenario
 
 
@@ -257,7 +297,10 @@ def _parse(file: str, content: JsonObject, source: documents.Source, reading: Re
         pods=content.get("pods", ""),
         rules=content.get("rules", ()),
         ignore=[_pattern(entry) for entry in content.get("ignore", ())],
+        only=list(map(str, content.get("only", ()))),
+        settings={key: value for key, value in content.items() if key not in ("steps", "only")},
     )
+    scenario.settings["setup"] = _absolute(content.get("setup", []), directory)
     for index, entry in enumerate(content["steps"]):
         try:
             parsed = _parse_step(entry, directory, reading)
@@ -269,6 +312,19 @@ def _parse(file: str, content: JsonObject, source: documents.Source, reading: Re
             parsed.line = 1 + lines.find(source.node, f"steps[{index}]")
             scenario.steps.append(parsed)
     return scenario
+
+
+def _absolute(value: Any, directory: Path) -> Any:
+    """Return a value that `read` accepts, with absolute paths."""
+    if isinstance(value, list):
+        return [_absolute(entry, directory) for entry in value]
+    if _is_path(value):
+        return str((directory / str(value)).absolute())
+    return value
+
+
+def _is_path(entry: object) -> bool:
+    return not isinstance(entry, dict) and not str(entry).startswith(("http://", "https://"))
 
 
 def _pattern(entry: object) -> str:
@@ -328,10 +384,10 @@ def read(value: Any, directory: Path, reading: ReadOptions) -> list[JsonObject]:
     entries = value if isinstance(value, list) else [value]
     sources: list[manifests.Manifest] = []
     for entry in entries:
-        if isinstance(entry, dict) or str(entry).startswith(("http://", "https://")):
-            sources.append(entry)
-        else:
+        if _is_path(entry):
             sources.append(_narrowed(directory / str(entry)))
+        else:
+            sources.append(entry)
     return [obj.value for obj in manifests.read(sources, lambda: reading, strict=True)]
 
 

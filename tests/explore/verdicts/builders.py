@@ -27,6 +27,12 @@ def make(kind: str, name: str = "a", metadata: JsonObject | None = None, **conte
     return {"apiVersion": _VERSIONS.get(kind, "v1"), "kind": kind, "metadata": metadata, "status": {}, **content}
 
 
+def owned(obj: JsonObject, owner: JsonObject) -> JsonObject:
+    names = {"name": owner["metadata"]["name"], "uid": owner["metadata"]["uid"]}
+    reference = {"apiVersion": owner["apiVersion"], "kind": owner["kind"], "controller": True, **names}
+    return obj | {"metadata": obj["metadata"] | {"ownerReferences": [reference]}}
+
+
 def kite(**status: Any) -> JsonObject:
     return make("Kite", metadata={"generation": 2}, status=status)
 
@@ -93,7 +99,7 @@ def evaluator(*runs: Objects, ignore: Sequence[str] = (), disabled: str = "", gi
 def evaluator_of(
     traces: list[Trace], ignore: Sequence[str] = (), disabled: str = "", given: Sequence[str] = ()
 ) -> Evaluator:
-    outlines = [StepOutline(own.title) for own in traces[0].steps]
+    outlines = [StepOutline(own.title, 1, []) for own in traces[0].steps]
     exploration = Exploration("scenario.yaml", outlines, given=frozenset(given), traces=traces)
     return Evaluator(exploration, list(ignore), frozenset(disabled.split()))
 

@@ -240,4 +240,4 @@ def test_a_fixed_certificate_beside_a_random_one_is_compared() -> None:
     source = evaluator(run("a", "old"), run("b", "old"))
     assert remaining(source.evaluate(edit(run("c", "old"), run("d", "new"), run("c", "new")))) == []
     ignored = source.evaluate(edit(run("c", "old"), run("d", "new"), run("c", "old")))
-    assert ignored.failure.title == "ConfigMap default/a does not follow the edit in data.value"
+    assert ignored.failure.differences[0].path == ("data", "value")

@@ -95,7 +95,7 @@ def test_ignored_edits_of_different_fields_have_different_causes() -> None:
         )
         for key in "ab"
     ]
-    assert [suspect.failure.title[-6:] for suspect in explored(*traces).suspects()] == ["data.a", "data.b"]
+    assert [suspect.failure.title.inputs for suspect in explored(*traces).suspects()] == [("a",), ("b",)]
 
 
 def test_a_further_difference_is_not_buried_in_a_known_cause() -> None:
@@ -123,7 +123,7 @@ def test_a_hot_loop_of_the_references_is_a_finding() -> None:
     looping = step(BEFORE, requests=writes, is_idle=False, timed_out=True)
     traces = [trace(ReferenceRun(number), looping) for number in range(2)]
     (finding,) = evaluator_of(traces).findings()
-    assert finding.failure.title == "The operator never stops writing ConfigMap default/a"
+    assert str(finding.failure.title) == "The operator never stops writing ConfigMap default/a"
     assert evaluator_of(traces, ["ConfigMap"]).findings() == []
 
 
@@ -131,7 +131,7 @@ def test_a_panic_of_the_references_is_one_finding_and_fails_no_other_history() -
     output = [Line(1, "Observed a panic: nil map")]
     traces = [trace(ReferenceRun(number), step(BEFORE, output=output)) for number in range(2)]
     source = evaluator_of(traces)
-    assert [finding.failure.title for finding in source.findings()] == ["The operator crashes"]
+    assert [str(finding.failure.title) for finding in source.findings()] == ["The operator crashes"]
     assert source.evaluate(fault(BEFORE, output=output)).failure is None
     assert source.evaluate(fault(BEFORE, output=[Line(1, "Observed a panic: other")])).failure is not None
     assert evaluator_of(traces, ["Log: *nil map"]).findings() == []
@@ -140,7 +140,7 @@ def test_a_panic_of_the_references_is_one_finding_and_fails_no_other_history() -
 def test_a_panic_in_only_one_reference_is_a_finding() -> None:
     output = [Line(1, "Observed a panic: nil map")]
     source = evaluator_of([trace(ReferenceRun(0), step(BEFORE)), trace(ReferenceRun(1), step(BEFORE, output=output))])
-    assert [finding.failure.title for finding in source.findings()] == ["The operator crashes"]
+    assert [str(finding.failure.title) for finding in source.findings()] == ["The operator crashes"]
 
 
 def test_a_long_reference_that_has_ended_early_confirms_nothing() -> None:
@@ -154,3 +154,10 @@ def test_an_error_in_one_evaluation_leaves_only_that_history_inconclusive() -> N
     source = explored(broken, PASSED)
     assert [result.status for result in source.results()] == ["inconclusive", "passed"]
     assert source.internal_errors == ["IndexError: list index out of range"]
+
+
+def test_another_ignored_field_of_the_same_object_needs_a_wait_but_no_rerun() -> None:
+    fresh = [kite(), make("ConfigMap", data={"value": "1", "other": "2"})]
+    for has_waited in (True, False):
+        other = edit(BEFORE, fresh, BEFORE, field="spec.other", timed_out=has_waited)
+        assert len(explored(WAITED, HURRIED, other, LONG).findings()) == 1 + has_waited

@@ -14,6 +14,7 @@ from crdkit.explore.traces.histories import Deletion, InjectedFault, ReferenceRu
 from crdkit.explore.traces.keys import JOB_NAME_LABEL, key_of
 from crdkit.explore.traces.requests import Target
 from crdkit.explore.traces.trace import Failure, Line, Phase, Trace
+from crdkit.explore.verdicts.differences import Rule
 from crdkit.explore.verdicts.evaluator import Evaluator
 from crdkit.explore.verdicts.exemptions.table import NAMES, OBSTACLES
 from tests.explore import exemptions_page
@@ -176,16 +177,18 @@ def with_spec(**spec: Any) -> JsonObject:
 
 
 JOB = job("1", is_complete=False)
-RUNNING = [workload("1"), pod("Running")]
+READY_POD = pod("Running", conditions=[{"type": "Ready", "status": "True"}])
+RUNNING = [workload("1"), READY_POD]
 PENDING = [workload("2"), pod("Pending")]
+GATED = [workload("2"), pod("Running")]
 LOG = ("Starting True", "Error True", "Starting True")
 CASES: dict[str, tuple[Callable[[], Case], ...]] = {
-    # The first trace of each is exempted, and the others fail.
+    # Each key begins with the name of an exemption. Its first trace is exempted, and the others fail.
     "ignored": (
         lambda: faulty(config("1"), config("2"), ignore=["ConfigMap: data"]),
         lambda: faulty(config("1"), config("2"), ignore=["ConfigMap: metadata"]),
     ),
-    "timestamp": (
+    "random-value: a time": (
         lambda: faulty(config("at 2027-01-15T08:00:00Z"), config("at 2027-01-15T08:00:09Z")),
         lambda: faulty(config("2020-01-15T08:00:00Z"), config("2021-01-15T08:00:00Z")),
         lambda: faulty(
@@ -204,19 +207,19 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
             edit([secret(key="y")], [secret(key="edited-value")], [secret(key="y")]),
         ),
     ),
-    "derived-value": (lambda: rotated("b"), lambda: rotated("e")),
+    "replaceable-secret: derived": (lambda: rotated("b"), lambda: rotated("e")),
     "list-order": (
         lambda: faulty(rules("tolerations", "a", "b"), rules("tolerations", "b", "a")),
         lambda: faulty(rules("tolerations", "a", "b"), rules("tolerations", "b", "b")),
         lambda: faulty(rules("initContainers", "a", "b"), rules("initContainers", "b", "a")),
     ),
-    "known-panic": (
+    "finding-of-reference": (
         lambda: panicking(Line(2, "13:30 panic: nil map", "main.count")),
         lambda: panicking(Line(2, "13:30 panic: nil map", "main.scale")),
         lambda: panicking(Line(2, "13:30 panic: index out of range", "main.count")),
     ),
     "exit-to-retry": (lambda: exited(0), lambda: exited(1)),
-    "allocated-port": (
+    "random-value: a port": (
         lambda: faulty(service(30001), service(30002)),
         lambda: faulty(service(30001), service(30002), given=["30001"]),
         lambda: faulty(kite(nodePort=30001), kite(nodePort=30002)),
@@ -227,41 +230,41 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: with_long(changed(config("1"), config("2"), config("1")), [config("3")]),
         lambda: with_long(edited([kite()], [kite()], [kite(), config("1")]), [kite(), config("1")]),
     ),
-    "rejected-change": (
+    "declined": (
         lambda: edited([kite()], [kite()], [kite()], failure=Failure('admission webhook "a" denied the request', 500)),
         lambda: edited([kite()], [kite()], [kite()], failure=Failure(PANIC, 500)),
         lambda: edited([kite()], [kite()], [kite()], failure=Failure('failed calling webhook "a": EOF', 500)),
         lambda: (evaluator([kite()]), fault([kite()], failure=Failure("denied", 403))),
     ),
-    "condition-log": (
+    "same-condition: a log": (
         lambda: faulty(conditions("Starting True"), conditions(*LOG)),
         lambda: faulty(conditions("Starting True"), conditions(*LOG, "Error True")),
         lambda: faulty(conditions("Ready True"), conditions("Degraded True", "Ready True")),
     ),
-    "condition-detail": (
+    "same-condition: a detail": (
         lambda: faulty(conditions("Ready True Created"), conditions("Ready True Updated")),
         lambda: faulty(conditions("Ready True Created"), conditions("Ready False Created")),
         lambda: faulty(
             *(kite(conditions=[{"type": "Ready", "status": "True", "observedGeneration": number}]) for number in (2, 1))
         ),
     ),
-    "false-condition": (
+    "same-condition: absent": (
         lambda: faulty(conditions("Ready True"), conditions("Ready True", "Updating False")),
         lambda: faulty(conditions("Ready True"), conditions("Ready True", "Updating True")),
         lambda: faulty(conditions("Ready True"), kite()),
     ),
-    "counter": (
+    "record-of-change: a count": (
         lambda: changed(kite(revision=1), kite(revision=1), kite(revision=2)),
         lambda: changed(kite(replicas=2), kite(replicas=1), kite(replicas=2)),
         lambda: changed(kite(failures=0), kite(failures=0), kite(failures=1)),
         lambda: faulty(kite(orders=1), kite(orders=2)),
     ),
-    "extra-status-field": (
+    "record-of-change: a status": (
         lambda: changed(kite(), kite(), kite(lastScaled="yes")),
         lambda: changed(kite(url="a"), kite(), kite(url="a")),
         lambda: faulty(kite(), kite(error="injected fault")),
     ),
-    "change-marker": (
+    "record-of-change: an annotation": (
         lambda: changed(annotated(), annotated(), annotated(restarted="yes")),
         lambda: changed(annotated(team="a"), annotated(), annotated(team="a")),
         lambda: changed(annotated(), annotated(team="edited-value"), annotated(team="wrong")),
@@ -271,7 +274,7 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: changed(with_spec(), with_spec(), with_spec(paused=False)),
         lambda: changed(*(make("Service", spec=spec) for spec in ({}, {}, {"paused": False}))),
     ),
-    "revision-history": (
+    "record-of-work: revisions": (
         lambda: changed(*(make("ControllerRevision", name) for name in ("a-1", "b-1", "b-2"))),
         lambda: edited([make("ControllerRevision")], [make("ControllerRevision")], []),
     ),
@@ -280,7 +283,7 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         leftover,
         lambda: (evaluator([kite()]), fault([kite(), secret()])),
     ),
-    "finished-job": (
+    "record-of-work: a Job": (
         lambda: changed(*(job(image, is_complete=True) for image in "121")),
         lambda: changed(*(job(image, is_complete=False) for image in "121")),
     ),
@@ -307,12 +310,12 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: replaced(claim("1Gi")),
         lambda: (evaluator([service(1)]), fault([service(1)], deleted=[service(1)])),
     ),
-    "reissued-certificate": (
+    "replaceable-secret: a certificate": (
         lambda: regenerated(CERTIFICATE),
         lambda: regenerated(""),
         lambda: regenerated("", ca=CERTIFICATE),
     ),
-    "immutable-claim-template": (
+    "claim-size: a template": (
         lambda: edited(
             [database("1Gi"), claim("1Gi")], [database("2Gi"), claim("2Gi")], [database("1Gi"), claim("2Gi")]
         ),
@@ -321,13 +324,16 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         ),
         lambda: changed(database("1Gi"), database("2Gi"), database("1Gi")),
     ),
-    "claims-cannot-shrink": (
+    "claim-size: a claim": (
         lambda: edited([claim("1Gi")], [claim("2Gi")], [claim("2Gi")], [claim("2Gi")]),
         lambda: changed(claim("1Gi"), claim("2Gi"), claim("1Gi")),
         lambda: changed(claim("1Gi"), claim("2Gi"), claim("3Gi")),
         lambda: changed(*(make("PersistentVolumeClaim", metadata={"labels": {"storage": name}}) for name in "aba")),
     ),
-    "deleted-secret": (lambda: deleted(secret(), keeps_other=True), lambda: deleted(secret(), keeps_other=False)),
+    "replaceable-secret: deleted": (
+        lambda: deleted(secret(), keeps_other=True),
+        lambda: deleted(secret(), keeps_other=False),
+    ),
     "skipped-work": (lambda: down({}), lambda: down({"ownerReferences": [{"name": "other"}]})),
     "installed-manifest": (upgraded, lambda: upgraded(request("update", config("old")))),
     "fresh-create-fails": (
@@ -339,6 +345,10 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: edited([*RUNNING, config("1")], [*PENDING, config("2")], [*PENDING, config("1")]),
         lambda: edited(RUNNING, PENDING, RUNNING),
         lambda: edited(RUNNING, PENDING, PENDING, PENDING),
+    ),
+    "blocked-rollout: a readiness gate": (
+        lambda: edited([*RUNNING, config("1")], [*GATED, config("2")], [*GATED, config("1")]),
+        lambda: edited(RUNNING, GATED, RUNNING),
     ),
     "needs-application": (lambda: unreachable("usual"), lambda: unreachable("dial tcp 10.0.0.2:5432")),
     "pending-retry": (
@@ -372,29 +382,30 @@ def evaluate(case: Case, disabled: str = "") -> tuple[set[str], bool]:
     return names, verdict.failure is not None
 
 
-@pytest.mark.parametrize("name", NAMES)
-def test_applies(name: str) -> None:
-    names, has_failed = evaluate(CASES[name][0]())
-    assert name in names
+@pytest.mark.parametrize("case", CASES)
+def test_applies(case: str) -> None:
+    names, has_failed = evaluate(CASES[case][0]())
+    assert case.partition(":")[0] in names
     assert not has_failed
 
 
-@pytest.mark.parametrize("name", NAMES)
-def test_can_be_turned_off(name: str) -> None:
-    names, _ = evaluate(CASES[name][0](), disabled=name)
+@pytest.mark.parametrize("case", CASES)
+def test_can_be_turned_off(case: str) -> None:
+    name = case.partition(":")[0]
+    names, _ = evaluate(CASES[case][0](), disabled=name)
     assert name not in names
 
 
 @pytest.mark.parametrize(
-    ("name", "number"), [(name, number) for name in NAMES for number in range(1, len(CASES[name]))]
+    ("case", "number"), [(case, number) for case in CASES for number in range(1, len(CASES[case]))]
 )
-def test_does_not_apply(name: str, number: int) -> None:
-    _, has_failed = evaluate(CASES[name][number]())
+def test_does_not_apply(case: str, number: int) -> None:
+    _, has_failed = evaluate(CASES[case][number]())
     assert has_failed
 
 
 def test_each_exemption_has_a_trace_to_which_it_does_not_apply() -> None:
-    assert [name for name in NAMES if len(CASES[name]) < 2] == []
+    assert {case.partition(":")[0] for case, traces in CASES.items() if len(traces) > 1} == set(NAMES)
 
 
 @pytest.mark.parametrize(
@@ -427,7 +438,7 @@ def test_one_failure_to_connect_is_evidence_only_while_a_kopf_handler_is_unfinis
 def test_an_operator_must_recover_from_an_edit_that_it_cannot_create() -> None:
     source, evaluated = leftover(requests=[])
     evaluated.steps[-1] = replace(evaluated.steps[-1], snapshot=step([kite()]).snapshot)
-    assert source.evaluate(evaluated).failure.title == "ConfigMap default/a is missing"
+    assert source.evaluate(evaluated).failure.differences[0].place == (Rule.MISSING, key_of(config("")), ())
 
 
 @pytest.mark.parametrize(("strategy", "is_exempt"), [("RollingUpdate", True), ("OnDelete", False)])
@@ -436,7 +447,7 @@ def test_only_a_rolling_update_may_be_stuck_on_an_old_pod(strategy: str, is_exem
     ready["status"]["readyReplicas"] = 1
     pending = [workload("2", strategy), pod("Pending")]
     names, has_failed = evaluate(
-        edited([ready, pod("Running")], pending, pending, [workload("1", strategy), pod("Pending")])
+        edited([ready, READY_POD], pending, pending, [workload("1", strategy), pod("Pending")])
     )
     assert ("blocked-rollout" in names, has_failed) == (is_exempt, not is_exempt)
 

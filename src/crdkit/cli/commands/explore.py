@@ -6,7 +6,7 @@ import asyncio
 import os
 import signal
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
@@ -31,8 +31,8 @@ if TYPE_CHECKING:
 
 # ruff: noqa: PLC0415 (the package is imported late, to keep --help fast)
 
-_CHECKS: Final = ("reference", "edits", "drift", "faults", "upgrade")
-_REPORTING: Final = ("fail_on", "html", "save", "output", "baseline", "write_baseline")
+_CHECKS: Final = ("reference", "edits", "drift", "neighbors", "names", "faults", "upgrade")
+_REPORTING: Final = ("fail_on", "html", "write_scenarios", "save", "output", "baseline", "write_baseline")
 _NOT_REPLAYED: Final = (*_REPORTING, "only", "time_limit")
 _WITH_LOAD: Final = (*_REPORTING, "load", "ignore", "no_exemption")
 _INTERRUPTED: Final = 128 + signal.SIGINT
@@ -125,6 +125,12 @@ class _Outcome:
     "-j", "--jobs", "runs", type=options.COUNT, metavar="N", help="Number of runs at a time.  [default: 2 to 4 per CPU]"
 )
 @click.option("--html", type=options.FILE, help="Also write the report, with timelines, to this file.")
+@click.option(
+    "--write-scenarios",
+    type=click.Path(file_okay=False, path_type=Path),
+    metavar="DIRECTORY",
+    help="Also write a scenario for each finding, which fails until the operator is fixed.",
+)
 @click.option("--save", type=options.FILE, help="Also write the traces of all runs to this file.")
 @click.option("--load", type=options.FILE, help="Evaluate the traces in a file from --save, and run nothing.")
 @reporting.baseline_options
@@ -137,13 +143,14 @@ def explore(  # noqa: PLR0913 (one parameter per option)
     no_exemption: tuple[str, ...],
     fail_on: options.FailOn,
     html: Path | None,
+    write_scenarios: Path | None,
     save: Path | None,
     load: Path | None,
     baseline: reporting.BaselineFiles,
     output: str,
     **values: Any,
 ) -> None:
-    """Find the edits, deletions, faults and upgrades after which an operator's objects differ from a fresh install.
+    """Find the edits, names, neighbors, deletions, faults and upgrades that an operator handles wrongly.
 
     The operator runs many times, each time on a temporary, simulated cluster. Give the command that starts it as
     COMMAND, or use --exec to run it in place of the container in its own manifests.
@@ -178,6 +185,8 @@ def explore(  # noqa: PLR0913 (one parameter per option)
     except KeyboardInterrupt:
         sys.exit(_INTERRUPTED)  # click's status, 1, would mean findings.
     _print(report, output, html, fail_on)
+    if write_scenarios:
+        _write_scenarios(report, write_scenarios)
     sys.exit(_exit_status(report, outcome, fail_on))
 
 
@@ -227,7 +236,7 @@ def _explore(run_options: _RunOptions, ignore: list[str], disabled: frozenset[st
             explorer.make_references()
             reporting.warn(text.describe_reference(outcome.evaluator.reference))
             try:
-                explorer.explore(run_options.only, run_options.time_limit)
+                explorer.explore(outcome.evaluator.exploration.only, run_options.time_limit)
             except KeyboardInterrupt:
                 outcome.is_interrupted = True
     return outcome
@@ -242,11 +251,7 @@ def _check_usage(given: _RunOptions) -> None:
         raise click.UsageError("give a scenario or manifests as PATH, or traces with --load")
     if bool(given.command) == bool(given.commands):
         raise click.UsageError("give either --exec, or the command that starts the operator after --")
-    for selector in given.only:
-        if selector.partition(":")[0] not in _CHECKS:
-            raise click.UsageError(f"--only {selector}: expected one of {', '.join(_CHECKS)}")
-    if not given.against_program and (given.against or any(name.startswith("upgrade") for name in given.only)):
-        raise click.UsageError("an upgrade needs --against-program")
+    _check_selection(given.only, given)
     if given.command and len(given.against_program) > 1:
         raise click.UsageError("without --exec, --against-program can be given only once")
     options.parse_programs(given.commands, given.routes)  # Each cluster parses these again.
@@ -254,6 +259,14 @@ def _check_usage(given: _RunOptions) -> None:
         options.parsed(
             "--against-program", lambda values: resolve_commands(parse_commands(values)), given.against_program
         )
+
+
+def _check_selection(only: Sequence[str], given: _RunOptions) -> None:
+    for selector in only:
+        if selector.partition(":")[0] not in _CHECKS:
+            raise click.UsageError(f"--only {selector}: expected one of {', '.join(_CHECKS)}")
+    if not given.against_program and (given.against or any(name.startswith("upgrade") for name in only)):
+        raise click.UsageError("an upgrade needs --against-program")
 
 
 def _setup(given: _RunOptions, ignore: list[str]) -> tuple[Setup, Jobs]:
@@ -264,6 +277,7 @@ def _setup(given: _RunOptions, ignore: list[str]) -> tuple[Setup, Jobs]:
     from crdkit.simulation.supervision.runtime import isolation_error
 
     loaded = scenario.load(given.paths, given.reading)
+    _check_selection(given.only or loaded.only, given)
     if given.commands and (loaded.service_account or loaded.in_cluster):
         raise click.UsageError("with --exec, the pods decide what serviceAccount and inCluster would; remove those")
     release = scenario.Release(loaded.setup, given.command)
@@ -309,20 +323,21 @@ def _exploration(setup: Setup, given: _RunOptions) -> Exploration:
         manifests += setup.previous.manifests
     return Exploration(
         file=setup.scenario.file,
-        steps=[StepOutline(step.title, step.line) for step in setup.scenario.steps],
+        steps=[StepOutline(step.title, step.line, step.entries) for step in setup.scenario.steps],
         given=frozenset(scalars(setup.scenario.given_values())),
         installed=frozenset(object_key(obj, namespaced=False) for obj in manifests),
         ignore=list(setup.scenario.ignore),
-        only=list(given.only),
-        arguments=list(_arguments()),
+        only=list(given.only or setup.scenario.only),
+        settings=setup.scenario.settings,
+        paths=list(given.paths),
+        options=list(_replayed_options()),
         command=given.command,
     )
 
 
-def _arguments() -> Iterator[str]:
-    """Yield the arguments that a replay needs."""
+def _replayed_options() -> Iterator[str]:
+    """Yield the options that a replay needs."""
     context = click.get_current_context()
-    yield from context.params["paths"]
     # The parser returns the values as the user wrote them, and the options in the order in which they were given.
     values, _, given = context.command.make_parser(context).parse_args(list(context.meta["arguments"]))
     for option in dict.fromkeys(given):
@@ -355,6 +370,16 @@ def _print(report: Report, output: str, html: Path | None, fail_on: options.Fail
             html.write_text(page.render(report), encoding="utf-8")
         except OSError as error:
             reporting.fail(f"{html}: {error.strerror}")
+
+
+def _write_scenarios(report: Report, directory: Path) -> None:
+    from crdkit.explore.report import scenarios
+
+    try:
+        for path in scenarios.write(report, directory):
+            reporting.warn(f"Wrote {path}")
+    except OSError as error:
+        reporting.fail(f"{directory}: {error.strerror}")
 
 
 def _exit_status(report: Report, outcome: _Outcome, fail_on: options.FailOn) -> int:

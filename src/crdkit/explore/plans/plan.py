@@ -1,42 +1,45 @@
-"""Plans drift and the upgrade, and puts the plans of all checks together."""
+"""Puts the plans of all checks together."""
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Sequence
-from typing import Final, NamedTuple
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
-from crdkit.explore.plans import edits, faults
+from crdkit.explore.plans import drift, edits, faults, names
+from crdkit.explore.plans.samples import Samples
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import ExploreError
-from crdkit.explore.traces import keys
-from crdkit.explore.traces.histories import Deletion, PlannedHistory, Upgrade
+from crdkit.explore.traces.histories import PlannedHistory, Upgrade
 from crdkit.explore.verdicts.reference import Reference
-
-_NOT_RESTORED: Final = (keys.CLAIM, keys.JOB, keys.REVISION)
-"""A claim's data and a record of history cannot be restored, and a Job need not run twice."""
 
 
 class Plan(NamedTuple):
-    """The histories to try, and the fields without an edit by kind, unless ``--only`` has left out edits."""
+    """The histories to try, and how many edits can share a run."""
 
     histories: list[PlannedHistory]
+    batch_size: int
     unedited: dict[str, list[str]]
+    """The fields without an edit by kind, unless ``--only`` has left out edits."""
+    omissions: list[str]
+    """As in `Exploration`."""
 
 
 def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> Plan:
     """Plan the histories that ``--only`` selects, or all. Raises `ExploreError` if a value of it matches none."""
     checks = {selector.partition(":")[0] for selector in only}
+    samples = Samples(setup, reference)
     planned: list[PlannedHistory] = []
     unedited = {}
     if setup.previous:
         planned.append(Upgrade(reference.fullest_step()))
     if not only or "edits" in checks:  # This plan takes a while for a large CRD.
-        edit_plan = edits.plan(setup.scenario, reference, setup.kube)
+        edit_plan = edits.plan(samples, reference, setup.kube)
         planned += edit_plan.edits
         if not only or "edits" in only:
             unedited = edit_plan.unedited
-    planned += deletions(reference)
+    planned += drift.plan(samples, reference)
+    planned += names.neighbors(samples, reference)
+    planned += names.renamings(samples)
     planned += faults.plan(reference)
     for selector in only:
         is_history = ":" in selector and not selector.startswith("reference")
@@ -44,24 +47,24 @@ def plan(setup: Setup, reference: Reference, only: Sequence[str]) -> Plan:
             raise ExploreError(f"no history matches --only {selector}")
     if only:
         planned = [history for history in planned if any(_selects(selector, history) for selector in only)]
-    return Plan(planned, unedited)
+    return Plan(planned, edits.batch_size(samples, reference), unedited, list(_omissions(samples, reference, only)))
 
 
-def deletions(reference: Reference) -> list[Deletion]:
-    """Return a deletion for each object with an owner that the operator has created, one of each kind first."""
-    step = reference.fullest_step()
-    state = reference.states[step]
-    created = {request.key for own in reference.traces[0].steps[1:] for request in own.requests if request.code == 201}
-    counts: Counter[object] = Counter()
-    ranked = []
-    for key in sorted(state.keys):
-        if key.group_kind in _NOT_RESTORED or not state.first(key)["metadata"].get("ownerReferences"):
-            continue
-        if any(keys.fits(other, key) for other in created):
-            ranked.append((counts[key.group_kind], key))
-            counts[key.group_kind] += 1
-    return [Deletion(step, key) for _, key in sorted(ranked)]
+def _omissions(samples: Samples, reference: Reference, only: Sequence[str]) -> Iterator[str]:
+    if not samples.custom:
+        return
+    if not only and all(samples.stored_key(obj) in reference.states[-1].objects for obj in samples.custom):
+        yield "Leftovers, since the scenario does not end with the deletion of a custom resource"
+    if only and {"drift", "neighbors", "names"}.isdisjoint(only):
+        return
+    if not samples.can_be_repeated:
+        yield "Names, neighbors and most of drift, since the first steps do more than apply objects with names"
+    elif any(samples.stored_key(obj).namespace for obj in samples.custom) and not samples.namespace_to_copy():
+        yield (
+            "The deletion of a namespace, and a neighbor in another one. "
+            "They need samples in a single namespace, and an operator that watches all"
+        )
 
 
 def _selects(selector: str, history: PlannedHistory) -> bool:
-    return f"{history.id}:".startswith(f"{selector}:")
+    return f"{history.id}:".startswith((f"{selector}:", f"{selector}/"))

@@ -13,10 +13,12 @@ from crdkit.explore.report import timeline
 from crdkit.explore.traces.fields import format_path
 from crdkit.explore.traces.ignore import entry_for
 from crdkit.explore.traces.output import is_panic, logged_errors, signature_of, summarize
-from crdkit.explore.traces.trace import Phase, StepTrace, Trace
+from crdkit.explore.traces.trace import Exploration, Phase, StepTrace, Trace
+from crdkit.explore.verdicts import invariants
 from crdkit.explore.verdicts.causes import Severity
 from crdkit.explore.verdicts.differences import Difference
-from crdkit.explore.verdicts.evaluator import Evaluator, Result, Status, Suspect
+from crdkit.explore.verdicts.evaluator import Evaluator, Result, Status
+from crdkit.explore.verdicts.verdict import StepVerdict
 
 _MAX_ACCEPTING_ENTRIES: Final = 4
 _LAST_LINES: Final = 4
@@ -51,9 +53,9 @@ class Finding:
         """
         steps = [step for result in self.results if result.verdict for step in result.verdict.steps]
         differences = [difference for step in steps if step.has_failed for difference in step.differences]
-        if all(found.path for found in differences):
-            entries = dict.fromkeys(entry_for(found.key, found.path) for found in differences if found.key)
-            if len(entries) <= _MAX_ACCEPTING_ENTRIES:
+        if all(found.path or found.rule in invariants.RULES for found in differences):
+            entries = dict.fromkeys(entry_for(found.key, found.ignored_as) for found in differences if found.key)
+            if len(entries) <= _MAX_ACCEPTING_ENTRIES or self.results[0].history.check == "reference":
                 return list(entries)
         return [result.history.id for result in self.results]
 
@@ -71,21 +73,14 @@ class Report:
         self.reference = evaluator.reference
         self.ignore = evaluator.policy.ignore
         self.results = self._with_baseline(evaluator.results(), accepts)
-        # The ID is not enough, since a reference run can have several findings.
-        failed = {
-            (result.history.id, result.verdict.cause): result
-            for result in self.with_status(Status.FAILED)
-            if result.verdict
-        }
+        self.kept = _kept_data(evaluator)
+        """The objects with data that the references leave after the deletion of the samples."""
         self.findings: list[Finding] = []
         numbers: Counter[Severity] = Counter()
-        for suspect in evaluator.findings():
-            history_ids = dict.fromkeys([suspect.first.trace.history.id, *suspect.attempts])
-            members = [(history_id, suspect.cause) for history_id in history_ids]
-            if results := [failed[member] for member in members if member in failed]:
-                severity = suspect.failure.severity
-                numbers[severity] += 1
-                self.findings.append(self._finding(f"{severity.capitalize()} {numbers[severity]}", suspect, results))
+        for results in _by_root(self.with_status(Status.FAILED)):
+            severity = _failure(results[0]).severity
+            numbers[severity] += 1
+            self.findings.append(self._finding(f"{severity.capitalize()} {numbers[severity]}", results))
 
     def with_status(self, *statuses: Status) -> list[Result]:
         """Return the results with one of some statuses."""
@@ -139,18 +134,18 @@ class Report:
                 results[index] = replace(result, status=Status.ACCEPTED)
         return results
 
-    def _finding(self, label: str, suspect: Suspect, results: Sequence[Result]) -> Finding:
+    def _finding(self, label: str, results: Sequence[Result]) -> Finding:
         first = results[0]
+        suspect = first.suspect
         assert first.verdict is not None
         assert first.step is not None
+        assert suspect is not None
         attempts = suspect.attempts[first.history.id]
-        words = ["crdkit", "explore", *self.exploration.arguments, "--only", first.history.id]
-        if self.exploration.command:
-            words += ["--", *self.exploration.command]
+        words = [*self.exploration.paths, *self.exploration.options, "--only", first.history.id]
         return Finding(
             label=label,
-            severity=suspect.failure.severity,
-            title=first.step.title,
+            severity=first.step.severity,
+            title=str(first.step.title.merged(_failure(result).title for result in results)),
             results=list(results),
             trace=first.verdict.trace,
             step=first.step.step,
@@ -158,7 +153,7 @@ class Report:
             recurrences=suspect.recurrences(attempts),
             explanation=timeline.decisive_write(first.verdict.trace, first.step, self.reference.traces[0]),
             last_output=self._last_output(first.step.step),
-            replay=shlex.join(words),
+            replay=command_line(self.exploration, words),
         )
 
     def _last_output(self, step: StepTrace) -> list[str]:
@@ -168,3 +163,43 @@ class Report:
         if step.failure and step.failure.is_crash:
             lines = step.output
         return [summarize(line.text) for line in lines[-_LAST_LINES:]]
+
+
+def command_line(exploration: Exploration, arguments: Sequence[str]) -> str:
+    """Return a command that explores the same operator with some arguments, quoted for a shell."""
+    words = ["crdkit", "explore", *arguments]
+    if exploration.command:
+        words += ["--", *exploration.command]
+    return shlex.join(words)
+
+
+def _failure(result: Result) -> StepVerdict:
+    assert result.step is not None
+    return result.step
+
+
+def _by_root(failed: Sequence[Result]) -> list[list[Result]]:
+    """Group some failed histories into findings, the bugs first. Each begins with a history that has recurred."""
+    groups: list[tuple[set[object], list[Result]]] = []
+    for result in sorted(failed, key=lambda result: not result.suspect or result.suspect.first is not result.verdict):
+        assert result.suspect is not None
+        roots = {*_failure(result).roots, (_failure(result).severity, result.suspect.cause)}
+        related = [group for group in groups if not roots.isdisjoint(group[0])]
+        if not related:
+            groups.append((roots, [result]))
+            continue
+        first_roots, members = related[0]
+        for other in related[1:]:
+            groups.remove(other)
+            roots |= other[0]
+            members += other[1]
+        first_roots |= roots
+        members.append(result)
+    return sorted((members for _, members in groups), key=lambda members: _failure(members[0]).severity)
+
+
+def _kept_data(evaluator: Evaluator) -> list[str]:
+    exempted = [
+        entry for verdict in evaluator.reference_verdicts() for step in verdict.steps for entry in step.exempted
+    ]
+    return sorted({difference.subject for name, difference in exempted if name == "kept-data"})

@@ -18,6 +18,8 @@ def to_json(report: Report) -> str:
         "findings": list(map(formats.finding_json, report.baseline_entries(report.with_status(Status.FAILED)))),
         "groups": list(map(_finding_json, report.findings)),
         "histories": list(map(_result_json, report.results)),
+        "kept": report.kept,
+        "notChecked": report.exploration.omissions,
         "unedited": report.exploration.unedited,
         "varying": text.varying_fields(report.reference),
     }

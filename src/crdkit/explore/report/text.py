@@ -25,7 +25,7 @@ _MAX_REASON_LENGTH: Final = 400
 _MAX_EXAMPLE_LENGTH: Final = 160
 _NOTHING_TO_TRY: Final = {
     "edits": "no step applies a custom resource that can be varied",
-    "drift": "the operator creates no object with an owner",
+    "drift": "the operator creates no object",
 }
 
 
@@ -92,6 +92,10 @@ def render(report: Report) -> str:
         if any(len(fields) > _SHOWN_FIELDS for fields in unedited.values()):
             lines.append("  --html and -o json list all of them.")
         parts.append(_joined(lines))
+    if omissions := report.exploration.omissions:
+        parts.append(_joined(["Not checked:", *(f"  {omission}." for omission in omissions)]))
+    if report.kept:
+        parts.append(_joined([f"Kept after the deletion of the samples, as data: {abbreviate(report.kept, _SHOWN)}"]))
     if uses := report.exemption_uses():
         lines = ["Exemptions that were used (--html and -o json have each difference):"]
         for name, differences in uses.items():

@@ -11,6 +11,7 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.keys import describe, fits
 from crdkit.explore.traces.requests import Request
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
+from crdkit.explore.verdicts.differences import Rule
 from crdkit.explore.verdicts.verdict import StepVerdict
 
 _LAST_WRITES: Final = 8
@@ -41,6 +42,8 @@ def decisive_write(trace: Trace, failure: StepVerdict, reference: Trace) -> str:
     step = failure.step
     if key is None:
         return ""
+    if failure.differences[0].rule is Rule.LEFTOVER:
+        return _last_write(key, [own for own in trace.steps if own.began <= step.began])
     if step.phase is not Phase.FAULT:
         return _last_write(key, [step])
     steps = [own for own in trace.steps if own.phase is not Phase.SCENARIO and own.began <= step.began]

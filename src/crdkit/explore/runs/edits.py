@@ -19,13 +19,13 @@ from crdkit.explore.runs.operator import Crashed
 from crdkit.explore.runs.recorder import Recorder
 from crdkit.explore.runs.run import Run
 from crdkit.explore.scenario import ExploreError
+from crdkit.explore.traces import pointers
 from crdkit.explore.traces.histories import Edit
 from crdkit.explore.traces.keys import JOB_NAME_LABEL, MAX_GENERATED_PREFIX
 from crdkit.explore.traces.output import is_panic, is_webhook_failure
 from crdkit.explore.traces.trace import Line, Phase
 from crdkit.testing import Rejected
 
-_COPIED_KINDS: Final = ("Secret", "ConfigMap", "ServiceAccount")
 _LOG_DELAY_SECONDS: Final = 0.25
 _FRESH_WAIT_SECONDS: Final = 10.0
 """How long a fresh create gets for a ``wait`` between two steps. With some edits, that wait never ends."""
@@ -45,6 +45,8 @@ class _EditAttempt(Attempt):
         self.edit = edit
         self.namespace = ""
         self._home = edit.edited["metadata"]["namespace"]
+        self._original: JsonObject = {}
+        """The stored object before the edit."""
         if is_copy:
             self.namespace = f"edit-{zlib.crc32(edit.id.encode()):08x}"
             updated.journal.aliases[self.namespace] = self._home
@@ -60,44 +62,52 @@ class _EditAttempt(Attempt):
         if not objects:
             run.perform(index)
             return
+        if index == 1:
+            objects = self._prerequisites(run) + objects
         if recorder is self.fresh:
             objects = [self.edit.edited if self._is_sample(obj) else obj for obj in objects]
-        if self.namespace and index == 1:
-            objects += self._prerequisites(run)
         self._apply(run, objects)
 
     def advance(self) -> bool:
         """Begin the next step of the run with the edit. Return False if there is none. Raises as `create` does."""
         step = self.recorder.steps[-1]
-        run = self.recorder.run
         if step.phase is Phase.UNDO or (step.phase is Phase.SCENARIO and step.timed_out):
             return False
         if step.index < self.edit.step:
             self.create(self.recorder, step.index + 1)
         elif step.phase is Phase.SCENARIO:
             self.recorder.begin("the edit", Phase.EDIT, step.index)
-            self._apply(run, [self.edit.edited])
+            self._original = self._send(self.edit.edited)
         else:
             self.recorder.begin("undoing the edit", Phase.UNDO, step.index)
-            self._apply_original()
+            self._send(self._original)
         return True
 
     def why_untested(self) -> str:
-        """Return why a rejection of the edit says nothing about it, or "" if the unchanged sample is accepted.
-
-        As with ``kubectl apply``, a list replaces the stored one, and so loses what a webhook has added on create.
-        """
+        """Return why a rejection of the edit says nothing about it, or "" if an update without a change is accepted."""
         try:
-            self._apply_original()
+            self.recorder.run.server.patch(*self._kind_and_name, [], namespace=self.namespace or self._home)
         except Rejected as error:
-            advice = "If a webhook completes it on create, set those fields in the sample"
-            return f"the server also rejects the unchanged sample. {advice}: {error}"
+            return f"the server also rejects an update that changes nothing: {error}"
         return ""
 
-    def _apply_original(self) -> None:
-        run = self.recorder.run
-        steps = run.setup.scenario.steps[: self.edit.step + 1]
-        self._apply(run, [obj for step in steps for obj in step.applied if self._is_sample(obj)])
+    @property
+    def _kind_and_name(self) -> tuple[str, str]:
+        """The kind of the edited object in the version of its manifest, and its name."""
+        group, _, version = self.edit.edited["apiVersion"].rpartition("/")
+        kind = self.edit.sample.group_kind.kind
+        return f"{kind}.{version}.{group}" if group else kind, self.edit.sample.name
+
+    def _send(self, wanted: JsonObject) -> JsonObject:
+        """Make the edit's field as it is in ``wanted``, as ``kubectl edit`` would. Return the object as it was before.
+
+        The whole manifest would also take away what a webhook has added to the items of a list.
+        """
+        server = self.recorder.run.server
+        namespace = self.namespace or self._home
+        stored = server.get(*self._kind_and_name, namespace=namespace)
+        server.patch(*self._kind_and_name, pointers.json_patch(stored, wanted, self.edit.pointer), namespace=namespace)
+        return stored
 
     def _is_sample(self, obj: JsonObject) -> bool:
         metadata = obj["metadata"]
@@ -106,13 +116,13 @@ class _EditAttempt(Attempt):
         return (metadata.get("name"), metadata["namespace"]) == (self.edit.sample.name, self._home)
 
     def _prerequisites(self, run: Run) -> list[JsonObject]:
-        """Return the copy of the samples' namespace, and those of the setup's objects in it that samples refer to."""
+        """Return the setup's objects that must be applied again: for a copy of the namespace, or to be edited."""
+        objects = run.setup.release.objects_for_samples(self._home)
+        if not self.namespace:
+            return list(filter(self._is_sample, objects))
         labels = run.server.get("Namespace", self._home)["metadata"]["labels"]
-        objects = [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": self.namespace, "labels": labels}}]
-        for obj in run.setup.release.manifests:
-            if obj["kind"] in _COPIED_KINDS and obj["metadata"].get("namespace", "default") == self._home:
-                objects.append(obj)
-        return objects
+        metadata = {"name": self.namespace, "labels": labels}
+        return [{"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}, *objects]
 
     def _apply(self, run: Run, objects: Sequence[JsonObject]) -> None:
         if self.namespace:

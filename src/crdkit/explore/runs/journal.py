@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import time
 from collections.abc import Iterator
 from functools import cache
@@ -13,20 +12,22 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.run import ADMIN
 from crdkit.apiserver.test_hooks.matching import WRITE_VERBS
 from crdkit.apiserver.test_hooks.recorder import RecordedRequest
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
-from crdkit.explore.traces import keys
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind
+from crdkit.explore.traces import keys, pointers
 from crdkit.explore.traces.fields import IDENTIFIER, flatten, without_bookkeeping, without_times
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import key_of
 from crdkit.explore.traces.output import is_panic, last_lines, panic_origin
 from crdkit.explore.traces.requests import Request, Target
-from crdkit.explore.traces.trace import BINARY, Line, Snapshot
+from crdkit.explore.traces.secrets import decoded
+from crdkit.explore.traces.trace import Line, Message, Snapshot
 from crdkit.simulation.objects import digest, is_ready
 from crdkit.testing import Rejected, Server
 from crdkit.testing.monitor import Monitor
 
 _MAX_LINE_LENGTH: Final = 2000
 _MAX_LINES: Final = 20_000
+_MAX_MESSAGES: Final = 2000
 _MAX_STACK_LINES: Final = 60
 _MAX_PARTIAL_BYTES: Final = 64 * 1024
 
@@ -63,6 +64,8 @@ class Journal:
         self.requests: list[Request] = []
         """The operator's requests, apart from those about Events and locks."""
         self.changes: list[Change] = []
+        self.messages: dict[tuple[ObjectKey, str], Message] = {}
+        """The first time of each message, by its object and text."""
         self.output: list[Line] = []
         """The end of the operator's output, and earlier panics."""
         self.locks: set[ObjectKey] = set()
@@ -187,6 +190,8 @@ class Journal:
     def _on_change(self, storage_key: str, stored: JsonObject | None) -> bool:
         """Store an object, or remove it. Return whether more than a timestamp or an ignored field has changed."""
         old = self.objects.pop(storage_key, None)
+        if stored:
+            self._note_messages(stored)
         if stored and keys.is_event(stored):
             return False
         new = _reduced(stored) if stored else None
@@ -208,6 +213,21 @@ class Journal:
             return False
         self.changes.append(Change(self.seconds, key))
         return True
+
+    def _note_messages(self, obj: JsonObject) -> None:
+        key = key_of(obj)
+        texts = []
+        if keys.is_event(obj) and obj.get("type") != "Normal":
+            subject = obj.get("involvedObject") or obj.get("regarding") or {}
+            key = ObjectKey(group_kind(subject), subject.get("namespace", ""), subject.get("name", ""))
+            texts = [obj.get("message") or obj.get("note") or ""]
+        elif keys.is_custom(key):
+            strings = [value for _, value in pointers.scalars(obj.get("status")) if isinstance(value, str)]
+            texts = [text for text in strings if not text[:1].isdigit()]  # Timestamps would crowd out the rest.
+        for text in texts:
+            if keys.is_custom(key) and len(self.messages) < _MAX_MESSAGES:
+                message = Message(self.seconds, key, text[:_MAX_LINE_LENGTH], keys.is_event(obj))
+                self.messages.setdefault((key, message.text), message)
 
     def _note_write(self, storage_key: str, old: JsonObject | None, new: JsonObject | None) -> None:
         if old and storage_key not in self._seen:
@@ -240,15 +260,8 @@ def _reduced(obj: JsonObject) -> JsonObject:
         for version in obj["spec"]["versions"]:
             version["schema"] = digest(version.get("schema"))
     elif key_of(obj).group_kind == keys.SECRET and "data" in obj:
-        obj["data"] = {name: _decoded(value or "") for name, value in obj["data"].items()}
+        obj["data"] = {name: decoded(value or "") for name, value in obj["data"].items()}
     return obj
-
-
-def _decoded(value: str) -> str:
-    try:
-        return base64.b64decode(value).decode()
-    except UnicodeDecodeError:
-        return BINARY + value
 
 
 def _names_of(obj: JsonObject) -> JsonObject:

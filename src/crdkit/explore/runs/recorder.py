@@ -66,6 +66,11 @@ class Recorder:
             snapshot=self._moved_snapshot(journal.snapshot(self.namespace)),
             requests=[self._moved_request(request) for request in _both_ends(requests)],
             output=[line._replace(text=self._moved(line.text)) for line in last_lines(output, _MAX_LINES)],
+            messages=[
+                message._replace(key=self._moved_key(message.key), text=self._moved(message.text))
+                for message in journal.messages.values()
+                if self._is_own(message.seconds, message.key.namespace)
+            ],
             changes=list(Counter(self._moved_key(change.key) for change in changes).items()),
             exits=[status for seconds, status in self.run.operator.exits if seconds > step.began],
             unmet=self.run.unmet(self._conditions),

@@ -13,7 +13,7 @@ from multiprocessing.connection import Connection
 from typing import NamedTuple
 
 from crdkit.apiserver.process import GC_THRESHOLDS
-from crdkit.explore.runs import faults, procedures
+from crdkit.explore.runs import faults, interventions, procedures
 from crdkit.explore.runs.attempt import SoleAttempt, StepFailed
 from crdkit.explore.runs.cluster import Cluster
 from crdkit.explore.runs.edits import EditBatch, Inseparable
@@ -129,6 +129,9 @@ class Worker:
                     case Upgrade():
                         attempt = procedures.UpgradeAttempt(history, run, self)
                         procedures.upgrade(attempt, history)
+                    case _:
+                        assert not isinstance(history, Edit)
+                        interventions.perform(attempt, history)
             self.deliver(attempt.trace())
 
     @contextmanager

@@ -15,7 +15,7 @@ from typing import Any, Final
 from crdkit.apimachinery.gocompat import json
 from crdkit.explore.traces.trace import Exploration
 
-_FORMAT: Final = "crdkit explore traces, version 1"
+_FORMAT: Final = "crdkit explore traces, version 2"
 _TYPE_KEY: Final = "class"
 
 
@@ -57,6 +57,8 @@ def _decode(annotation: Any, value: Any) -> Any:
         return _decode_union(arguments, value)
     if origin in (list, frozenset):
         return origin(_decode(arguments[0], item) for item in value)
+    if origin is tuple and arguments[-1] is Ellipsis:
+        return tuple(_decode(arguments[0], item) for item in value)
     if origin is tuple:
         return tuple(_decode(argument, item) for argument, item in zip(arguments, value, strict=True))
     if origin is dict:

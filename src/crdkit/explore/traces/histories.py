@@ -1,7 +1,7 @@
 """The histories that the checks try. ``str()`` describes each in a sentence.
 
 A history's ``id`` is the value of ``--only`` that selects it. Histories with the same ``topic`` often fail for the same
-cause.
+cause. The title of a finding begins with the ``occasion``.
 """
 
 from __future__ import annotations
@@ -11,11 +11,13 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Final
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces.keys import describe, fits, place_of
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
+from crdkit.explore.traces import pointers
+from crdkit.explore.traces.keys import describe, fits, is_custom, place_of
+from crdkit.explore.traces.pointers import Pointer
 from crdkit.explore.traces.requests import Target
 
-CHECKS: Final = ("reference", "upgrade", "edits", "drift", "faults")
+CHECKS: Final = ("reference", "upgrade", "edits", "drift", "neighbors", "names", "faults")
 FAULT_TYPES: Final = {
     "kill": "The operator is killed and restarted just after {request}.",
     "error": "The server responds with 500 to {request}.",
@@ -62,7 +64,7 @@ class LongReference:
 
 @dataclass(frozen=True)
 class Edit:
-    """A change to one field of a sample, which is then undone. The steps up to ``step`` create the samples."""
+    """A change to one field of a sample or of a dependency, which is then undone. ``step`` creates the last sample."""
 
     check: ClassVar[str] = "edits"
     id: str
@@ -73,6 +75,10 @@ class Edit:
     description: str
     edited: JsonObject = field(compare=False)
     """The manifest of the sample with the change."""
+    pointer: Pointer = ()
+    """The field that differs."""
+    can_be_copied: bool = True
+    """Whether the edited object is in the namespace of the samples, so that a copy of that has it too."""
     running_jobs: frozenset[ObjectKey] = frozenset()
     """The Jobs that are kept running, since they would otherwise be deleted before the edit."""
 
@@ -80,6 +86,11 @@ class Edit:
     def topic(self) -> object:
         """The sample, and the last part of the field's path."""
         return self.sample, self.field_name.rpartition(".")[2]
+
+    @property
+    def subject(self) -> str:
+        """The field of a sample, or the Secret or ConfigMap."""
+        return self.field_name if is_custom(self.sample) else describe(self.sample)
 
     def lacks_running_job(self, existing: Iterable[ObjectKey]) -> bool:
         """Return whether the edit needs a running Job, although none of its Jobs is among some objects."""
@@ -101,8 +112,8 @@ class Deletion:
 
     @property
     def id(self) -> str:
-        """Such as ``drift:Service:default/web``."""
-        return f"drift:{describe(self.key).split()[0]}:{place_of(self.key)}"
+        """Such as ``drift:delete:Service:default/web``."""
+        return f"drift:delete:{_name_in_id(self.key)}"
 
     @property
     def topic(self) -> object:
@@ -111,6 +122,181 @@ class Deletion:
 
     def __str__(self) -> str:
         return f"Someone deletes {describe(self.key)}."
+
+
+@dataclass(frozen=True)
+class ManualChange:
+    """A change by hand to one field of one of the operator's objects, after a step."""
+
+    check: ClassVar[str] = "drift"
+    topic: ClassVar[object] = "change"
+    occasion: ClassVar[str] = "After a manual change is repaired"
+    step: int
+    key: ObjectKey
+    pointer: Pointer
+    changed: JsonObject = field(compare=False)
+    """The object with the change, as a snapshot has it."""
+
+    @property
+    def id(self) -> str:
+        """Such as ``drift:change:Service:default/web``."""
+        return f"drift:change:{_name_in_id(self.key)}"
+
+    def __str__(self) -> str:
+        return f"Someone changes {pointers.describe(self.pointer)} in {describe(self.key)}."
+
+
+@dataclass(frozen=True)
+class Addition:
+    """Another client adds an ``annotation`` or a ``container`` to some of the operator's objects, after a step."""
+
+    check: ClassVar[str] = "drift"
+    name: ClassVar[str] = "added-by-user"
+    """The key of the annotation, or the name of the container."""
+    step: int
+    added: str
+    keys: frozenset[ObjectKey]
+    samples: frozenset[ObjectKey]
+    """The custom resources, which are then annotated too, so that the operator reconciles them."""
+
+    @property
+    def id(self) -> str:
+        """``drift:add:annotation`` or ``drift:add:container``."""
+        return f"drift:add:{self.added}"
+
+    @property
+    def topic(self) -> object:
+        """What is added."""
+        return self.added
+
+    @property
+    def occasion(self) -> str:
+        """The beginning of a title."""
+        return f"After the addition of another client's {self.added}"
+
+    def __str__(self) -> str:
+        if self.added == "container":
+            return "Another client adds a container to the operator's pod templates."
+        return "Another client annotates the operator's objects and pod templates, as kubectl rollout restart does."
+
+
+@dataclass(frozen=True)
+class Injection:
+    """A webhook adds a container to each object of some ``kinds``, while the steps up to ``step`` are performed."""
+
+    check: ClassVar[str] = "drift"
+    id: ClassVar[str] = "drift:inject"
+    topic: ClassVar[object] = "inject"
+    occasion: ClassVar[str] = "If a webhook injects a container"
+    step: int
+    kinds: frozenset[GroupKind]
+
+    def __str__(self) -> str:
+        return "A webhook adds a container to pods and pod templates, as a service mesh does."
+
+
+@dataclass(frozen=True)
+class NamespaceDeletion:
+    """The deletion of a ``namespace`` in which the ``manifests`` of each step up to ``step`` have been applied."""
+
+    check: ClassVar[str] = "drift"
+    id: ClassVar[str] = "drift:namespace"
+    topic: ClassVar[object] = "namespace"
+    occasion: ClassVar[str] = "After the deletion of the namespace"
+    step: int
+    namespace: str
+    manifests: list[list[JsonObject]] = field(compare=False)
+
+    def __str__(self) -> str:
+        return f"The samples are created in the namespace {self.namespace}, which is then deleted."
+
+
+@dataclass(frozen=True)
+class LateDependency:
+    """A Secret or ConfigMap that a sample refers to is created only after the steps up to ``step``."""
+
+    check: ClassVar[str] = "drift"
+    topic: ClassVar[object] = "late"
+    occasion: ClassVar[str] = "If a dependency is created after the custom resource"
+    step: int
+    key: ObjectKey
+    manifest: JsonObject = field(compare=False)
+
+    @property
+    def id(self) -> str:
+        """Such as ``drift:late:Secret:default/db``."""
+        return f"drift:late:{_name_in_id(self.key)}"
+
+    def __str__(self) -> str:
+        return f"{describe(self.key)} is created after the samples that refer to it."
+
+
+@dataclass(frozen=True)
+class ExistingObject:
+    """A user's object already has the name of one that the operator creates in the steps up to ``step``."""
+
+    check: ClassVar[str] = "neighbors"
+    topic: ClassVar[object] = "existing"
+    occasion: ClassVar[str] = "If the name of a child is taken"
+    step: int
+    key: ObjectKey
+    pointer: Pointer
+    """The field in which it differs from the operator's."""
+    changed: JsonObject = field(compare=False)
+    """The user's object, as a snapshot has it."""
+
+    @property
+    def id(self) -> str:
+        """Such as ``neighbors:existing:ConfigMap:default/web``."""
+        return f"neighbors:existing:{_name_in_id(self.key)}"
+
+    def __str__(self) -> str:
+        return f"A user already has {describe(self.key)}. The samples are created and deleted."
+
+
+@dataclass(frozen=True)
+class Neighbor:
+    """A copy of the samples, which differs in its ``name`` or its ``namespace``, comes and goes beside them."""
+
+    check: ClassVar[str] = "neighbors"
+    topic: ClassVar[object] = "neighbor"
+    occasion: ClassVar[str] = "With a second custom resource"
+    step: int
+    differs_in: str
+    manifests: list[list[JsonObject]] = field(compare=False)
+    """The copies of the objects that each step applies."""
+
+    @property
+    def id(self) -> str:
+        """``neighbors:name`` or ``neighbors:namespace``."""
+        return f"neighbors:{self.differs_in}"
+
+    def __str__(self) -> str:
+        place = "under other names" if self.differs_in == "name" else "in another namespace"
+        return f"A copy of the samples {place} is created and deleted, before and after them."
+
+
+@dataclass(frozen=True)
+class Renaming:
+    """The steps up to ``step``, with a valid but unusual ``name`` for one ``sample``."""
+
+    check: ClassVar[str] = "names"
+    occasion: ClassVar[str] = "With an unusual name"
+    id: str
+    step: int
+    sample: ObjectKey
+    name: str
+    description: str
+    """What is unusual about the name, such as ``a dot``."""
+    manifests: list[list[JsonObject]] = field(compare=False)
+
+    @property
+    def topic(self) -> object:
+        """The kind of the sample."""
+        return "name", self.sample.group_kind
+
+    def __str__(self) -> str:
+        return f"{self.sample.group_kind.kind} {self.sample.name} is created under a name with {self.description}."
 
 
 @dataclass(frozen=True)
@@ -151,11 +337,20 @@ class Upgrade:
     check: ClassVar[str] = "upgrade"
     id: ClassVar[str] = "upgrade:previous"
     topic: ClassVar[object] = "upgrade"
+    occasion: ClassVar[str] = "After an upgrade"
     step: int
 
     def __str__(self) -> str:
         return "The operator is upgraded from the previous release."
 
 
-PlannedHistory = Edit | Deletion | InjectedFault | Upgrade
+def _name_in_id(key: ObjectKey) -> str:
+    return f"{describe(key).split()[0]}:{place_of(key)}"
+
+
+Intervention = (
+    ManualChange | Addition | Injection | NamespaceDeletion | LateDependency | ExistingObject | Neighbor | Renaming
+)
+"""The histories whose result is not simply that of a fresh install. Each has its own rule."""
+PlannedHistory = Edit | Deletion | Intervention | InjectedFault | Upgrade
 History = ReferenceRun | LongReference | PlannedHistory

@@ -10,6 +10,7 @@ from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, builtin_gro
 from crdkit.simulation.objects import LEADER_ANNOTATION, annotations_of, controller_of, labels_of
 
 CLAIM: Final = GroupKind("", "PersistentVolumeClaim")
+CONFIG_MAP: Final = GroupKind("", "ConfigMap")
 CRD: Final = GroupKind("apiextensions.k8s.io", "CustomResourceDefinition")
 JOB: Final = GroupKind("batch", "Job")
 NAMESPACE: Final = GroupKind("", "Namespace")
@@ -23,6 +24,7 @@ WORKLOAD_GROUPS: Final = ("apps", "batch")
 JOB_NAME_LABEL: Final = "batch.kubernetes.io/job-name"
 MAX_GENERATED_PREFIX: Final = 58
 """How many characters of a generateName the server uses."""
+_WITH_ROLLOUTS: Final = (GroupKind("apps", "Deployment"), GroupKind("apps", "DaemonSet"), STATEFUL_SET)
 _EVENTS: Final = (GroupKind("", "Event"), GroupKind("events.k8s.io", "Event"))
 _LEASE: Final = GroupKind("coordination.k8s.io", "Lease")
 _MADE_BY_WORKLOADS: Final = (POD, REVISION, JOB, GroupKind("apps", "ReplicaSet"))
@@ -59,6 +61,11 @@ def describe(key: ObjectKey) -> str:
     return f"{key.group_kind.kind} {place_of(key)}"
 
 
+def has_rollouts(obj: JsonObject) -> bool:
+    """Return whether an object is a workload that replaces its pods when its template changes."""
+    return group_kind(obj) in _WITH_ROLLOUTS
+
+
 def is_event(obj: JsonObject) -> bool:
     """Return whether an object is an Event."""
     return group_kind(obj) in _EVENTS
@@ -77,7 +84,7 @@ def is_derived(obj: JsonObject) -> bool:
         return group_kind(owner).group in WORKLOAD_GROUPS
     if kind == GroupKind("discovery.k8s.io", "EndpointSlice") and owner:
         return group_kind(owner) == SERVICE
-    if kind == GroupKind("", "ConfigMap"):
+    if kind == CONFIG_MAP:
         return bool(obj["metadata"]["name"] == "kube-root-ca.crt")
     if kind == GroupKind("networking.k8s.io", "IPAddress"):
         return True

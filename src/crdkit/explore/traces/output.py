@@ -8,10 +8,11 @@ from collections.abc import Iterable, Sequence
 from itertools import takewhile
 from typing import Final
 
-from crdkit.explore.traces.trace import Failure, Line
+from crdkit.explore.traces.trace import Failure, Line, Message
 
 _ERROR_LEVEL: Final = re.compile(r'\bERROR\b|^E\d{4} |level"?[=:] ?"?error')
-_CONFLICTS: Final = ("the object has been modified", "already exists")
+_CONFLICT: Final = "the object has been modified"
+_DUPLICATE: Final = "already exists"
 """How the API server reports the conflicts that every operator retries."""
 _PANICS: Final = ("Observed a panic", "panic: ", "panic serving")
 """How Go's runtime, net/http and controller-runtime report a panic."""
@@ -28,6 +29,11 @@ _MAX_EARLIER_PANICS: Final = 100
 def is_panic(text: str) -> bool:
     """Return whether a line of output, or the response of a webhook, reports a Go panic."""
     return any(marker in text for marker in _PANICS)
+
+
+def is_conflict(text: str) -> bool:
+    """Return whether a text reports an update that was based on an old resourceVersion."""
+    return _CONFLICT in text
 
 
 def is_webhook_failure(failure: Failure) -> bool:
@@ -53,11 +59,18 @@ def signature_of(text: str) -> str:
     return " ".join(_WORD.findall(_VARYING.sub("", _UUID.sub("", summarize(text)))))
 
 
+def signature_of_message(message: Message) -> str:
+    """Return the `signature_of` a message, without the words that have the name or the namespace of its object."""
+    names = "|".join(re.escape(name) for name in (message.key.name, message.key.namespace) if name)
+    named = re.compile(rf"(?<![A-Za-z0-9])(?:{names})(?![A-Za-z0-9])")
+    return signature_of(" ".join(word for word in message.text.split() if not named.search(word)))
+
+
 def logged_errors(lines: Iterable[Line]) -> dict[str, list[Line]]:
     """Return the lines with the level of an error, apart from conflicts, by their `signature_of`."""
     errors: dict[str, list[Line]] = {}
     for line in lines:
-        if _ERROR_LEVEL.search(line.text) and not any(conflict in line.text for conflict in _CONFLICTS):
+        if _ERROR_LEVEL.search(line.text) and not (is_conflict(line.text) or _DUPLICATE in line.text):
             errors.setdefault(signature_of(line.text), []).append(line)
     return errors
 

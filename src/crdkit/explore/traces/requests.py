@@ -61,6 +61,11 @@ class Request(NamedTuple):
         return self.target.verb in WRITE_VERBS
 
     @property
+    def is_create(self) -> bool:
+        """Whether the request has created its object, and not a token or an eviction for it."""
+        return self.code == 201 and not self.target.subresource
+
+    @property
     def is_rejected(self) -> bool:
         """Whether the request failed for a reason that a retry does not remove."""
         if self.code < 400 or self.fault or not self.target.resource:

@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import enum
 from dataclasses import dataclass, field
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces.histories import History, PlannedHistory
 from crdkit.explore.traces.requests import Request
-
-BINARY: Final = "base64:"
 
 
 class Phase(enum.Enum):
@@ -26,6 +24,9 @@ class Phase(enum.Enum):
     EDIT = "edit"
     UNDO = "undo"
     DELETION = "deletion"
+    PREPARATION = "preparation"
+    """A step that only sets the scene for an intervention."""
+    INTERVENTION = "intervention"
     PREVIOUS_RELEASE = "previous release"
     UPGRADE = "upgrade"
 
@@ -37,6 +38,15 @@ class Line(NamedTuple):
     text: str
     origin: str = ""
     """If the line reports a Go panic with a stack trace, the function that has caused it."""
+
+
+class Message(NamedTuple):
+    """A text in the status of a custom resource, or in an Event about it whose type is not Normal."""
+
+    seconds: float
+    key: ObjectKey
+    text: str
+    is_event: bool = False
 
 
 class Failure(NamedTuple):
@@ -52,7 +62,7 @@ class Failure(NamedTuple):
 class Snapshot:
     """The objects that have been written since the setup, at one moment.
 
-    The values of a Secret are decoded if they are text. The others begin with `BINARY`.
+    The values of a Secret are decoded if they are text. The others begin with `secrets.BINARY`.
     """
 
     objects: list[JsonObject] = field(default_factory=list)
@@ -87,6 +97,8 @@ class StepTrace:
     requests: list[Request] = field(default_factory=list)
     """The operator's requests, apart from those about Events and locks."""
     output: list[Line] = field(default_factory=list)
+    messages: list[Message] = field(default_factory=list)
+    """The new messages about custom resources, also those that a status no longer has."""
     changes: list[tuple[ObjectKey, int]] = field(default_factory=list)
     """How often each object has changed in more than its timestamps."""
     unmet: list[str] = field(default_factory=list)
@@ -102,6 +114,11 @@ class StepTrace:
     """Whether the objects had stopped changing."""
     timed_out: bool = False
     """Whether the operator was given the whole recovery timeout."""
+
+    @property
+    def has_writes(self) -> bool:
+        """Whether the operator has changed an object."""
+        return any(request.changed for request in self.requests)
 
 
 @dataclass
@@ -129,10 +146,11 @@ class Trace:
 
 
 class StepOutline(NamedTuple):
-    """The title of a step of the scenario, and its line in the file."""
+    """The title of a step of the scenario, its line in the file, and the ``entries`` of a scenario that repeat it."""
 
     title: str
-    line: int = 1
+    line: int
+    entries: list[JsonObject]
 
 
 @dataclass
@@ -149,10 +167,15 @@ class Exploration:
     ignore: list[str] = field(default_factory=list)
     """The scenario's own entries."""
     only: list[str] = field(default_factory=list)
-    arguments: list[str] = field(default_factory=list)
-    """The arguments of ``crdkit explore`` that a replay needs, up to ``--``."""
+    settings: JsonObject = field(default_factory=dict)
+    """The keys of a scenario that repeats the setup. Its paths are absolute."""
+    paths: list[str] = field(default_factory=list)
+    options: list[str] = field(default_factory=list)
+    """The options of ``crdkit explore`` that a replay needs."""
     command: list[str] = field(default_factory=list)
     unedited: dict[str, list[str]] = field(default_factory=dict)
     """The fields in the CRDs of the samples for which no edit was planned, by kind."""
+    omissions: list[str] = field(default_factory=list)
+    """A sentence for each thing that cannot be checked with this scenario and operator."""
     plan: list[PlannedHistory] = field(default_factory=list)
     traces: list[Trace] = field(default_factory=list)

@@ -1,4 +1,4 @@
-"""Says how serious a difference is, what it means, and which failures have the same cause."""
+"""Says how serious a difference is, and which failures have the same cause."""
 
 from __future__ import annotations
 
@@ -7,10 +7,11 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import Path, format_path
-from crdkit.explore.traces.histories import Edit, History
+from crdkit.explore.traces.fields import Path
+from crdkit.explore.traces.histories import Edit, History, Neighbor, Renaming
 from crdkit.explore.traces.output import signature_of
 from crdkit.explore.traces.trace import Phase, StepTrace
+from crdkit.explore.verdicts import invariants
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.objects import WITH_DATA
@@ -18,33 +19,21 @@ from crdkit.explore.verdicts.exemptions.status import condition_status_path
 
 _RULES: Final = list(Rule)
 _FAILURES: Final = (Rule.CRASH, Rule.EXITED, Rule.WEBHOOK_FAILED, Rule.STEP_FAILED, Rule.STEP_REJECTED)
-_IRREVERSIBLE: Final = (*_FAILURES, Rule.RECREATED, Rule.REGENERATED, Rule.RESTARTED)
+_IRREVERSIBLE: Final = (
+    *_FAILURES,
+    Rule.TAKEN_OVER,
+    Rule.ADDITION_REMOVED,
+    Rule.RECREATED,
+    Rule.REGENERATED,
+    Rule.RESTARTED,
+)
 _CONSEQUENCES: Final = (Rule.NOT_READY, Rule.UNFINISHED, Rule.WAIT)
 _SUMMARY_CONDITIONS: Final = ("[Ready]", "[Available]")
 _MAPS: Final = ("labels", "annotations", "matchLabels", "nodeSelector", "resources")
 """The fields that an operator copies as a whole, whatever is in them."""
-_TITLES: Final = {
-    Rule.CRASH: "The operator crashes",
-    Rule.EXITED: "The operator crashes after it has recovered from a fault",
-    Rule.WEBHOOK_FAILED: "A webhook crashes or cannot be reached",
-    Rule.STEP_FAILED: "A step fails",
-    Rule.STEP_REJECTED: "The server rejects a step",
-    Rule.REJECTED_WRITE: "The server rejects the operator's write to {subject}",
-    Rule.UNUSABLE: "{subject} can no longer be used",
-    Rule.NOT_RESTORED: "{subject} is not restored after its deletion",
-    Rule.RECREATED: "{subject} is deleted and created again",
-    Rule.TERMINATING: "{subject} stays terminating",
-    Rule.MISSING: "{subject} is missing",
-    Rule.EXTRA: "{subject} is left behind",
-    Rule.REGENERATED: "{subject} loses the value of {field}",
-    Rule.INCONSISTENT: "Copies of {field} in {subject} disagree",
-    Rule.DIFFERENT: "{subject} has the wrong {field}",
-    Rule.ENDLESS_WRITES: "The operator never stops writing {subject}",
-    Rule.RESTARTED: "The pods of {subject} are restarted",
-    Rule.NOT_READY: "{subject} lacks ready pods",
-    Rule.UNFINISHED: "A handler keeps failing for {subject}",
-    Rule.WAIT: "A wait of the scenario times out",
-}
+_WARNINGS: Final = (Rule.TAKEN_OVER, Rule.NOT_RESTORED, Rule.NOT_REPAIRED, Rule.ADDITION_REMOVED, Rule.RESTARTED)
+_ONE_REMEDY: Final = (*_WARNINGS, *invariants.RULES)
+"""The rules for which an operator has the same fix, whatever the object."""
 
 
 class Severity(enum.StrEnum):
@@ -57,7 +46,7 @@ class Severity(enum.StrEnum):
 
 
 class Cause(NamedTuple):
-    """The properties that failures must share to make one finding."""
+    """The properties that failures must share for one of them to confirm the others."""
 
     check: str
     phase: Phase
@@ -79,7 +68,7 @@ def rank(difference: Difference) -> tuple[bool, int, bool]:
 def cause_of(history: History, step: StepTrace, differences: Sequence[Difference]) -> Cause:
     """Return the cause of a step's differences, which are sorted by `rank`."""
     first = differences[0]
-    if first.rule in (*_FAILURES, Rule.REJECTED_WRITE):
+    if first.rule in (*_FAILURES, Rule.REJECTED_WRITE, *_ONE_REMEDY):
         decisive = [difference for difference in differences if difference.rule is first.rule]
     else:
         decisive = [difference for difference in differences if _is_consequence(difference) == _is_consequence(first)]
@@ -90,11 +79,12 @@ def cause_of(history: History, step: StepTrace, differences: Sequence[Difference
 
 def severity_of(difference: Difference, comparison: Comparison) -> Severity:
     """Return how serious a difference is."""
-    if difference.rule in (Rule.NOT_RESTORED, Rule.RESTARTED):
+    if difference.rule in _WARNINGS or _may_be_intended(difference, comparison):
         return Severity.WARNING
     if difference.key in comparison.running_jobs and difference.rule in (Rule.DIFFERENT, Rule.MISSING):
         return Severity.WARNING  # The operator may let a Job finish with the spec that it has started with.
-    if difference.rule is Rule.RECREATED and not difference.is_about(*WITH_DATA):
+    is_by_neighbor = isinstance(comparison.trace.history, Neighbor)
+    if difference.rule is Rule.RECREATED and not (difference.is_about(*WITH_DATA) or is_by_neighbor):
         return Severity.WARNING
     if difference.rule is Rule.REGENERATED and comparison.step.phase is Phase.DELETION:
         return Severity.WARNING  # It may have been derived from what was deleted.
@@ -103,19 +93,42 @@ def severity_of(difference: Difference, comparison: Comparison) -> Severity:
     return Severity.BUG
 
 
-def title_of(difference: Difference, comparison: Comparison) -> str:
-    """Return a sentence, without its period, on what a difference shows."""
-    title = _TITLES[difference.rule]
-    if difference.rule is Rule.DIFFERENT and comparison.step.phase in (Phase.EDIT, Phase.UNDO):
-        if comparison.previous.value(difference.key, difference.path) == difference.actual:
-            title = "{subject} does not follow the edit in {field}"
-            if comparison.step.phase is Phase.UNDO:
-                title = "{subject} keeps the edit in {field} after it is undone"
-    elif difference.rule is Rule.EXTRA and difference.key in comparison.expected.keys:
-        count_before = len(comparison.previous.objects.get(difference.key, ()))
-        if len(comparison.actual.objects[difference.key]) > count_before:
-            title = "{subject} is created twice"
-    return title.format(subject=difference.subject, field=format_path(_general_path(difference.path, keep_items=True)))
+def roots_of(differences: Sequence[Difference], comparison: Comparison) -> frozenset[object]:
+    """Return where the fix for a step's differences probably is. Failures with a root in common make one finding."""
+    history = comparison.trace.history
+    first = differences[0]
+    if first.rule in _ONE_REMEDY:
+        return frozenset([first.rule])
+    if isinstance(history, Neighbor | Renaming) and first.key:
+        return frozenset([history.topic])
+    if first.key is None:
+        return frozenset([_symptom(first, history)])
+    alike = [
+        other for other in differences if other.rule is first.rule and _is_consequence(other) == _is_consequence(first)
+    ]
+    if comparison.is_ignored_edit(first):
+        # The code that updates an object is usually in one place, whichever of its fields it leaves out.
+        return frozenset(("ignored edit", other.key, other.is_in_status) for other in alike)
+    return frozenset((history.check, _symptom(other, history)) for other in alike)
+
+
+def _may_be_intended(difference: Difference, comparison: Comparison) -> bool:
+    """Return whether a difference has a harmless explanation that traces cannot rule out."""
+    sample = comparison.sample
+    if sample and not keys.is_custom(sample) and difference.rule not in _FAILURES:
+        return True  # The operator may be meant to read a dependency only once.
+    if difference.rule is Rule.LEFTOVER:
+        obj = comparison.actual.first(difference.key)
+        deleted = invariants.samples_in(comparison.previous, comparison.trace.steps, comparison.states.steps[0])
+        is_shared = not any(invariants.is_named_after(obj, other) for other in deleted.values())
+        deletes = [request for request in comparison.step.requests if request.target.verb == "delete"]
+        has_tried = any(request.key == difference.key and request.is_rejected for request in deletes)
+        is_new = difference.key not in comparison.previous.objects  # Such as a last backup.
+        return not has_tried and (is_shared or is_new or difference.is_about(keys.SECRET, keys.NAMESPACE))
+    if difference.rule is Rule.STALE_PODS:
+        return comparison.step.phase in (Phase.DELETION, Phase.INTERVENTION, Phase.UPGRADE)
+    # The operator may expect other objects that are named after the sample.
+    return isinstance(comparison.trace.history, Renaming) and difference.rule is Rule.MISSING
 
 
 def _is_wrong_by_convention(difference: Difference, comparison: Comparison) -> bool:
@@ -143,16 +156,18 @@ def _symptom(difference: Difference, history: History) -> tuple[object, ...]:
         # An exit says nothing about its cause, so only edits of the same field are taken to share it.
         topic = history.topic if isinstance(history, Edit) and "panic" not in difference.detail else None
         return difference.rule, signature_of(difference.detail), topic
+    if isinstance(history, Renaming):
+        return difference.rule, history.topic
     if difference.path or difference.rule is Rule.REJECTED_WRITE:
-        return difference.rule, difference.key.group_kind, _general_path(difference.path, keep_items=False)
+        return difference.rule, difference.key.group_kind, _general_path(difference.path)
     return difference.rule, difference.key
 
 
-def _general_path(path: Path, *, keep_items: bool) -> Path:
-    """Return a path up to the first map that is copied as a whole, optionally without the keys of list items."""
+def _general_path(path: Path) -> Path:
+    """Return a path up to the first map that is copied as a whole, without the keys of list items."""
     general = []
     for part in path:
-        if keep_items or not part.startswith("["):
+        if not part.startswith("["):
             general.append(part)
         if part in _MAPS:
             break

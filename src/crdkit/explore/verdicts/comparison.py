@@ -10,15 +10,15 @@ from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import format_path, without_times
-from crdkit.explore.traces.histories import Deletion, Edit
+from crdkit.explore.traces.histories import Deletion, Edit, LateDependency, ManualChange
 from crdkit.explore.traces.output import is_webhook_failure
 from crdkit.explore.traces.requests import REPEATS, rejections
 from crdkit.explore.traces.trace import Failure, Phase, Snapshot, StepTrace, Trace
-from crdkit.explore.verdicts import activity, differences
+from crdkit.explore.verdicts import activity, differences, invariants
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import Masks, State
-from crdkit.simulation.objects import controller_of, uid_of
+from crdkit.simulation.objects import uid_of
 
 _SIGNS_OF_NO_CREATE: Final = (Rule.MISSING, Rule.NOT_READY)
 
@@ -59,15 +59,17 @@ class Comparison:
                 self.counterpart = self.expected
             case Phase.UPGRADE:
                 self.counterpart = self.previous
+            case Phase.INTERVENTION if isinstance(self.trace.history, ManualChange | LateDependency):
+                self.counterpart = self.previous
 
     @property
     def is_change(self) -> bool:
-        """Whether the step is an edit, a deletion or an upgrade, which a fresh install has not been through."""
+        """Whether the step is one that a fresh install has not been through, such as an edit or an upgrade."""
         return self.counterpart is not None
 
     @property
     def sample(self) -> ObjectKey | None:
-        """The custom resource that is edited, if the history is an edit."""
+        """The object that is edited, if the history is an edit."""
         return self.trace.history.sample if isinstance(self.trace.history, Edit) else None
 
     @property
@@ -78,6 +80,12 @@ class Comparison:
     def without_times(self, value: str | None) -> str | None:
         """Return the value of a field with a placeholder for each time that is not in the past."""
         return value and without_times(value, self.trace.start_time)
+
+    def is_ignored_edit(self, difference: Difference) -> bool:
+        """Return whether a field has kept its value, although an edit or its undoing should have changed it."""
+        if difference.rule is not Rule.DIFFERENT or self.step.phase not in (Phase.EDIT, Phase.UNDO):
+            return False
+        return self.previous.value(difference.key, difference.path) == difference.actual
 
     def is_new_value(self, difference: Difference) -> bool:
         """Return whether a change has given a field a value that no fresh install has, before or after the change."""
@@ -96,9 +104,10 @@ class Comparison:
             return [failure_difference(step.failure)]
         if step.phase is Phase.SCENARIO and self.sample:
             return self._missing_before_edit()
-        found = self._object_differences()
-        found += self._rejected_writes(found)
-        found += activity.hot_loop(step)
+        found = self.state_differences()
+        if step.phase not in (Phase.SCENARIO, Phase.PREPARATION):
+            found += self.violations
+        found += self.endless_writes()
         found += self._panics()
         found += [
             Difference(Rule.EXITED, None, f"the operator exited with status {status}") for status in step.exits[:1]
@@ -109,7 +118,25 @@ class Comparison:
             found += self._restarted_workloads()
         return list(dict.fromkeys(found))  # Objects with random names often differ in the same way.
 
-    def _object_differences(self) -> list[Difference]:
+    @cached_property
+    def violations(self) -> list[Difference]:
+        """The violations of invariants at the end of the step."""
+        found = invariants.violations(self.trace.steps[: self.position + 1], self.states.steps[: self.position + 1])
+        # After a fault, the operator may make in a later step what it usually makes for itself at its start.
+        own = self.reference.states[0].keys
+        return [violation for violation in found if violation.rule is not Rule.LEFTOVER or violation.key not in own]
+
+    def state_differences(self) -> list[Difference]:
+        """Return the ways in which the objects are wrong, and the rejected writes that explain them."""
+        found = self.object_differences()
+        return found + self._rejected_writes(found)
+
+    def endless_writes(self) -> list[Difference]:
+        """Return the write that the operator repeats rapidly, if there is one."""
+        return activity.hot_loop(self.step)
+
+    def object_differences(self) -> list[Difference]:
+        """Return the differences between the objects and those of a fresh install."""
         history = self.trace.history
         is_deletion = isinstance(history, Deletion) and self.step.phase is Phase.DELETION
         deleted = history.key if isinstance(history, Deletion) and is_deletion else None
@@ -172,7 +199,7 @@ class Comparison:
         found = [
             Difference(Rule.WAIT, None, f"the wait for {condition} has timed out") for condition in self.step.unmet
         ]
-        for difference in self._object_differences():
+        for difference in self.object_differences():
             if difference.key is None or difference.key in installed:
                 continue
             is_visible = not self.trace.is_copy or difference.key.namespace == namespace
@@ -188,8 +215,7 @@ class Comparison:
             key = request.key._replace(name=self.actual.masks.stable_name(request.key.name))
             # An operator may try an update first, and replace the object if that is rejected.
             later_requests = self.step.requests[self.step.requests.index(request) :]
-            creates = [later for later in later_requests if later.changed and later.code == 201]
-            is_replaced = any(create.key == request.key and not create.target.subresource for create in creates)
+            is_replaced = any(later.is_create and later.key == request.key for later in later_requests)
             is_lasting = seconds >= REPEATS or (key in wrong and not is_replaced)
             if request.is_write and is_lasting and request.target not in self.reference.rejected:
                 detail = f'the server rejects "{request.target}": {request.message}'
@@ -206,14 +232,10 @@ class Comparison:
     def _restarted_workloads(self) -> Iterator[Difference]:
         """Yield the workloads and bare pods whose running pods have been replaced, with the fields that changed."""
         remaining = {uid_of(pod) for pod in self.actual.of_kind(keys.POD)}
-        by_uid = {uid_of(obj): obj for obj in self.previous.snapshot.objects}
         restarted = set()
         for pod in self.previous.of_kind(keys.POD):
             if pod["status"]["phase"] == "Running" and uid_of(pod) not in remaining:
-                owner = pod
-                while (parent := by_uid.get(controller_of(owner).get("uid", ""))) and parent["apiVersion"] == "apps/v1":
-                    owner = parent
-                restarted.add(self.actual.masks.stable_key(owner))
+                restarted.add(self.actual.masks.stable_key(self.previous.workload_of(pod)))
         changes = list(differences.object_differences(self.previous, self.actual))
         for key in sorted(restarted):
             paths = [format_path(change.path) for change in changes if change.key == key and "template" in change.path]

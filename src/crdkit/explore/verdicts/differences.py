@@ -31,14 +31,20 @@ class Rule(enum.Enum):
     STEP_REJECTED = "step-rejected"
     REJECTED_WRITE = "rejected"
     UNUSABLE = "unusable"
+    TAKEN_OVER = "taken-over"
     NOT_RESTORED = "not-restored"
+    NOT_REPAIRED = "not-repaired"
+    ADDITION_REMOVED = "addition-removed"
     RECREATED = "recreated"
     TERMINATING = "terminating"
     MISSING = "missing"
     EXTRA = "extra"
+    LEFTOVER = "leftover"
     REGENERATED = "regenerated"
     INCONSISTENT = "inconsistent"
     DIFFERENT = "different"
+    OVERLAPPING_SELECTOR = "overlapping-selector"
+    STALE_PODS = "stale-pods"
     ENDLESS_WRITES = "endless-writes"
     RESTARTED = "restarted"
     NOT_READY = "not-ready"
@@ -62,6 +68,11 @@ class Difference(NamedTuple):
     def place(self) -> tuple[Rule, ObjectKey | None, Path]:
         """The parts that are the same in each run with the bug."""
         return self.rule, self.key, self.path
+
+    @property
+    def ignored_as(self) -> Path:
+        """The field, or else the name of the rule. An entry of ``--ignore`` has one of them after the object."""
+        return self.path or (self.rule.value,)
 
     @property
     def subject(self) -> str:

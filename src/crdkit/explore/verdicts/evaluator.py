@@ -46,6 +46,8 @@ class Result:
     """The step that has failed or is inconclusive."""
     reason: str = ""
     """Why the history is inconclusive."""
+    suspect: Suspect | None = None
+    """The cause for which it has failed."""
 
     @property
     def differences(self) -> list[Difference]:
@@ -67,6 +69,8 @@ class Suspect:
     attempts: dict[str, list[Verdict]] = field(default_factory=dict)
     """All attempts at each history, by its ID. The first has this cause."""
     has_long_reference: bool = False
+    has_known_root: bool = False
+    """Whether a suspect of the same finding has recurred."""
 
     @property
     def first(self) -> Verdict:
@@ -89,8 +93,11 @@ class Suspect:
     @property
     def has_recurred(self) -> bool:
         """Whether it has recurred in a rerun or, as a race often does, after another fault."""
-        if isinstance(self.first.trace.history, InjectedFault) and len(self.attempts) > 1:
+        history = self.first.trace.history
+        if self.has_known_root or (isinstance(history, InjectedFault) and len(self.attempts) > 1):
             return True
+        if isinstance(history, ReferenceRun) and not self.cause.can_recover:
+            return True  # One panic is proof enough, and the histories with the same one are not reported.
         return any(map(self.recurrences, self.attempts.values()))
 
     @property
@@ -112,6 +119,7 @@ class Evaluator:
         self._reference: Reference | None = None
         self._traces: dict[str, list[Trace]] = {}
         self._verdicts: dict[str, list[Verdict]] = {}
+        self._reference_verdicts: dict[str, list[Verdict]] = {}
         self.internal_errors: list[str] = []
         """The errors in crdkit itself that have left histories inconclusive."""
         self.revision = 0
@@ -194,18 +202,46 @@ class Evaluator:
             suspect.attempts[history.id] = [first, *(verdict for verdict in verdicts if verdict is not first)]
             if first.failure.step.index in self.reference.long_steps:
                 suspect.has_long_reference = True
+        known = {root for suspect in suspects.values() if suspect.has_recurred for root in suspect.failure.roots}
+        for suspect in suspects.values():
+            suspect.has_known_root = not known.isdisjoint(suspect.failure.roots)
         return list(suspects.values())
+
+    def reference_verdicts(self) -> list[Verdict]:
+        """Return the verdicts on the problems that the references have themselves, the long ones last."""
+        traces = [*self.reference.traces, *self.reference.long_traces]
+        for trace in traces:
+            if trace.history.id not in self._reference_verdicts:
+                self._reference_verdicts[trace.history.id] = evaluate_reference(trace, self.reference, self.policy)
+        return [verdict for trace in traces for verdict in self._reference_verdicts[trace.history.id]]
+
+    def reference_suspects(self) -> list[Suspect]:
+        """Return the failures of the references. A violation lasts only if a long reference has it too."""
+        suspects: list[Suspect] = []
+        for verdict in self.reference_verdicts():
+            history = verdict.trace.history
+            if verdict.failure is None or verdict.cause is None:
+                continue
+            step = verdict.failure.step
+            alike = [other for other in suspects if other.failure.step.index == step.index]
+            if suspect := next((other for other in alike if other.cause.overlaps(verdict.cause)), None):
+                next(iter(suspect.attempts.values())).append(verdict)
+            elif isinstance(history, ReferenceRun):
+                has_waited = step.timed_out or step.index in self.reference.long_steps
+                suspects.append(Suspect(verdict.cause, {history.id: [verdict]}, has_waited))
+        return [other for other in suspects if not self.policy.ignore.matches_history(other.first.trace.history.id)]
 
     def findings(self) -> list[Suspect]:
         """Return the confirmed suspects, the bugs first."""
-        confirmed = [*self._reference_findings(), *(suspect for suspect in self.suspects() if suspect.is_confirmed)]
+        confirmed = [suspect for suspect in (*self.reference_suspects(), *self.suspects()) if suspect.is_confirmed]
         return sorted(confirmed, key=lambda suspect: suspect.failure.severity is not Severity.BUG)
 
     def results(self) -> list[Result]:
         """Return the outcome of each planned history, after that of a reference with a finding."""
         results = [
-            Result(found.first.trace.history, Status.FAILED, found.first, found.failure)
-            for found in self._reference_findings()
+            _result_of_suspect(suspect.first.trace.history, suspect)
+            for suspect in self.reference_suspects()
+            if suspect.is_confirmed or not suspect.has_long_reference
         ]
         suspects = {history_id: suspect for suspect in self.suspects() for history_id in suspect.attempts}
         for history in self.exploration.plan:
@@ -226,22 +262,6 @@ class Evaluator:
         runs = [other.fresh[-1:] for other in alike if other.fresh and not other.fresh[-1].failure]
         return learn_masks(self.reference.masks, runs) if len(runs) > 1 else self.reference.masks
 
-    def _reference_findings(self) -> list[Suspect]:
-        """Return the findings that the references have themselves: panics, and writes that never stop."""
-        by_cause: dict[Cause, list[Verdict]] = {}
-        for trace in self.reference.traces:
-            for verdict in evaluate_reference(trace, self.reference, self.policy):
-                assert verdict.cause is not None
-                by_cause.setdefault(verdict.cause, []).append(verdict)
-        suspects = []
-        for cause, verdicts in by_cause.items():
-            history_id = verdicts[0].trace.history.id
-            # One panic is proof enough, and the histories with the same one are not reported.
-            is_certain = len(verdicts) > 1 or not cause.can_recover
-            if is_certain and not self.policy.ignore.matches_history(history_id):
-                suspects.append(Suspect(cause, {history_id: verdicts}, has_long_reference=True))
-        return suspects
-
 
 def _has_timed_out(verdict: Verdict) -> bool:
     return verdict.failure is not None and verdict.failure.step.timed_out
@@ -254,7 +274,7 @@ def _result_of_suspect(history: History, suspect: Suspect) -> Result:
     if passed and not is_own_failure_proven:
         return Result(history, Status.PASSED, passed[0])  # The first attempt did not wait long enough.
     if suspect.is_confirmed:
-        return Result(history, Status.FAILED, first, first.failure)
+        return Result(history, Status.FAILED, first, first.failure, suspect=suspect)
     if not suspect.is_lasting:
         reason = "no run has waited for these differences to go away; run the history again"
     elif suspect.has_recurred:

@@ -12,10 +12,10 @@ from crdkit.explore.traces.fields import Path
 from crdkit.explore.traces.histories import LongReference
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import describe, key_of
-from crdkit.explore.traces.output import logged_errors
+from crdkit.explore.traces.output import logged_errors, signature_of_message
 from crdkit.explore.traces.requests import Target, rejections
 from crdkit.explore.traces.trace import StepTrace, Trace
-from crdkit.explore.verdicts import activity, soundness
+from crdkit.explore.verdicts import activity, invariants, soundness
 from crdkit.explore.verdicts.differences import Rule, object_differences
 from crdkit.explore.verdicts.state import Masks, State
 
@@ -29,17 +29,22 @@ class Reference:
         self.masks = learn_masks(Masks(), [trace.steps for trace in traces])
         self.states = [self._agreed_state(index) for index in range(len(traces[0].steps))]
         """The state after each step of the scenario."""
-        if not any(request.changed for step in traces[0].steps[1:] for request in step.requests):
+        if not any(step.has_writes for step in traces[0].steps[1:]):
             message = "the operator changed nothing in response to the steps"
             raise ExploreError(soundness.explain(message, traces[0].steps))
         self.errors: set[str] = set()
         """The signatures of the errors that the operator logs."""
         self.panics: set[str] = set()
         """The signatures of the panics that it recovers from. Those make a finding of their own."""
+        self.violations: set[tuple[Rule, GroupKind]] = set()
+        """The invariants that the references violate, with the kind of each object. Those too make findings."""
+        self.messages: set[str] = set()
+        """The signatures of the messages about custom resources."""
         self.rejected: set[Target] = set()
         """The requests that the server rejects."""
         self.places: set[tuple[Rule, ObjectKey | None, Path]] = set()
         """The places of the differences that a reference has too, such as those that come with time."""
+        self.long_traces: list[Trace] = []
         self.long_steps: set[int] = set()
         """The steps for which there is a long reference."""
         self.condition_logs: set[GroupKind] = set()
@@ -47,12 +52,14 @@ class Reference:
         for trace in traces:
             self._note_usual(trace)
             self.panics.update(activity.panics(trace.steps, ignore))
+            self._note_violations(trace)
 
     def add_long(self, trace: Trace, history: LongReference) -> None:
         """Take in a reference with a long wait, unless it has ended early."""
         if not (trace.steps and trace.steps[-1].index == history.step and trace.steps[-1].timed_out):
             return
         self.long_steps.add(history.step)
+        self.long_traces.append(trace)
         self._note_usual(trace)
         for step in trace.steps:
             found = object_differences(self.states[step.index], State(step.snapshot, self.masks))
@@ -87,10 +94,17 @@ class Reference:
         jobs = [key for key in self.transient_keys() if key.group_kind == keys.JOB]
         return frozenset(job for job in jobs if any(keys.fits(key, job) for key in created))
 
+    def _note_violations(self, trace: Trace) -> None:
+        states = [State(step.snapshot, self.masks) for step in trace.steps]
+        for end in range(1, len(states) + 1):
+            found = invariants.violations(trace.steps[:end], states[:end])
+            self.violations.update((violation.rule, violation.key.group_kind) for violation in found if violation.key)
+
     def _note_usual(self, trace: Trace) -> None:
         self.note_condition_logs(trace)
         for step in trace.steps:
             self.errors.update(logged_errors(step.output))
+            self.messages.update(signature_of_message(message) for message in step.messages)
             self.rejected.update(request.target for request in rejections(step.requests))
             self.places.update(difference.place for difference in activity.hot_loop(step))
 

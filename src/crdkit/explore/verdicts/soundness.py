@@ -25,6 +25,7 @@ _NO_RULE: Final = "is registered for the"
 _REMEDIES: Final = {
     "address already in use": "Several copies run at once: turn off its metrics and health ports, or pass --jobs 1.",
     "kubernetes.io/serviceaccount": "It needs a pod's files: set inCluster: true in a scenario, or use --exec.",
+    "kubernetes.default.svc": "It expects to run in a pod: use --exec, or set inCluster: true in a scenario.",
     _NO_RULE: "Add a rule with the command's output to rules in a scenario, or to --simulation-rules.",
     " is forbidden: user ": "Add the permission to the operator's role.",
     "failed calling webhook": "Look for the webhook's error below. Without --exec, leave its configuration out.",
@@ -60,7 +61,7 @@ def problem_of(trace: Trace, step: StepTrace, ignore: Ignore) -> Problem | None:
         advice = "Ignore the field that changes."
         problems.append(Problem(f"after {step.title}, {describe(key)} keeps changing. {advice}", is_final=True))
     unfinished = list(_unfinished_work(step, state, ignore))
-    if is_computing(step) and trace.steps[0].is_idle and not any(request.changed for request in step.requests):
+    if is_computing(step) and trace.steps[0].is_idle and not step.has_writes:
         unfinished.append("the operator is still using the CPU, and has changed nothing")
     for description in unfinished:
         problems.append(Problem(f"after {step.title}, {description}. Try a higher --recovery-timeout.", step.timed_out))

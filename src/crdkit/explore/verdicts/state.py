@@ -6,7 +6,8 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from itertools import zip_longest
+from functools import cached_property
+from itertools import takewhile, zip_longest
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
@@ -16,8 +17,8 @@ from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import IDENTIFIER, Fields, Path, flatten, without_bookkeeping
 from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Snapshot
-from crdkit.simulation.objects import annotations_of
+from crdkit.explore.traces.trace import Snapshot, StepTrace
+from crdkit.simulation.objects import annotations_of, controller_of, uid_of
 
 CURRENT_GENERATION: Final = "<current generation>"
 OLD_GENERATION: Final = "<old generation>"
@@ -144,6 +145,30 @@ class State:
         """Return the fields of an object of the setup as they were before this run wrote it, if it did."""
         return [flatten(self._content(obj)) for obj in self.snapshot.originals if key_of(obj) == key]
 
+    def created_by(self, steps: Iterable[StepTrace]) -> set[ObjectKey]:
+        """Return the keys of the objects that the operator has created in some steps."""
+        created = {request.key for step in steps for request in step.requests if request.is_create}
+        patterns = {key for key in self.keys if key.name.endswith("*")}
+        return (self.keys & created) | {key for key in patterns if any(keys.fits(other, key) for other in created)}
+
+    def owners(self, obj: JsonObject) -> list[JsonObject]:
+        """Return the owner of an object, the owner of that one, and so on, as far as they exist."""
+        chain = [obj]
+        while True:
+            references = [controller_of(chain[-1]), *chain[-1]["metadata"].get("ownerReferences", ())]
+            owners = [self._by_uid[other["uid"]] for other in references if other.get("uid") in self._by_uid]
+            if not owners or any(owners[0] is other for other in chain):
+                return chain[1:]
+            chain.append(owners[0])
+
+    def workload_of(self, pod: JsonObject) -> JsonObject:
+        """Return the Deployment, StatefulSet or other object of the group ``apps`` that runs a pod, or else the pod."""
+        return [pod, *takewhile(lambda owner: owner["apiVersion"] == "apps/v1", self.owners(pod))][-1]
+
+    @cached_property
+    def _by_uid(self) -> dict[str, JsonObject]:
+        return {uid_of(obj): obj for obj in self.snapshot.objects}
+
     def unfinished_handlers(self) -> list[tuple[ObjectKey, str]]:
         """Return each object for which a kopf handler has yet to succeed, with the annotation that says so."""
         handlers = []
@@ -156,6 +181,16 @@ class State:
     def pending_pods(self) -> list[JsonObject]:
         """Return the pods that have not started, for example since they are unschedulable."""
         return [pod for pod in self.of_kind(keys.POD) if pod["status"].get("phase") == "Pending"]
+
+    def workloads_without_pods(self) -> list[ObjectKey]:
+        """Return the workloads that have not been able to create all their pods."""
+        found = []
+        for key in sorted(self.keys):
+            workload = self.first(key)
+            has_replicas = key.group_kind.group == "apps" and "replicas" in workload.get("spec", ())
+            if has_replicas and workload["status"].get("replicas", 0) < workload["spec"]["replicas"]:
+                found.append(key)
+        return found
 
     def _without_identifiers(self, text: str) -> str:
         return IDENTIFIER.sub(lambda match: self.snapshot.identifiers.get(match[0], match[0]), text)

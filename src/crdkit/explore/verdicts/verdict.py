@@ -2,26 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces.histories import Edit, InjectedFault
+from crdkit.explore.traces.histories import Edit, InjectedFault, Intervention
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
-from crdkit.explore.verdicts import activity, causes, soundness
+from crdkit.explore.verdicts import activity, causes, invariants, soundness
 from crdkit.explore.verdicts.causes import Cause, Severity
 from crdkit.explore.verdicts.comparison import Comparison, TraceStates, failure_difference
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.context import Context
+from crdkit.explore.verdicts.exemptions.declines import is_own_mistake
 from crdkit.explore.verdicts.exemptions.table import EXEMPTIONS, OBSTACLES
+from crdkit.explore.verdicts.interventions import InterventionComparison, why_untested
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import Masks
+from crdkit.explore.verdicts.titles import Title, title_of
 
-_PREPARATIONS: Final = (Phase.SCENARIO, Phase.PREVIOUS_RELEASE, Phase.DOWN)
+_PREPARATIONS: Final = (Phase.SCENARIO, Phase.PREPARATION, Phase.PREVIOUS_RELEASE, Phase.DOWN)
 
 
 class Policy(NamedTuple):
@@ -48,8 +51,9 @@ class StepVerdict:
     inconclusive: str = ""
     """Why the differences are no finding although they remain."""
     severity: Severity = Severity.BUG
-    title: str = ""
-    """A sentence on what is wrong."""
+    title: Title = field(default_factory=Title)
+    roots: frozenset[object] = frozenset()
+    """The failures with one of these in common make one finding."""
 
     @property
     def has_failed(self) -> bool:
@@ -94,31 +98,36 @@ def evaluate(trace: Trace, reference: Reference, policy: Policy, masks: Masks) -
         # What stops the fresh create would stop the edit too.
         failed = replace(trace.fresh[-1], phase=Phase.EDIT, title="creating the edited sample")
         comparison = Comparison(TraceStates(replace(trace, steps=[failed]), masks), 0, reference)
-        return Verdict(trace, [_compare(comparison, policy)])
+        return Verdict(trace, [_compare(comparison, comparison.differences, policy)])
     states = TraceStates(trace, masks)
-    steps = [_evaluate_step(Comparison(states, position, reference), policy) for position in range(len(trace.steps))]
-    return Verdict(trace, steps, _why_incomplete(trace))
+    steps = []
+    for position, step in enumerate(trace.steps):
+        has_own_rule = step.phase in (Phase.PREPARATION, Phase.INTERVENTION)
+        comparison = (InterventionComparison if has_own_rule else Comparison)(states, position, reference)
+        steps.append(_evaluate_step(comparison, policy))
+    return Verdict(trace, steps, _why_incomplete(states, steps, reference))
 
 
 def evaluate_reference(trace: Trace, reference: Reference, policy: Policy) -> list[Verdict]:
-    """Return a verdict for each step of a reference run with new panics, and one for its first endless write."""
-    failures: list[tuple[int, list[Difference]]] = []
+    """Return a verdict for each problem that a reference run has by itself, also if it is exempt.
+
+    Those are the new panics of each step, the first endless write, and the violations of each invariant.
+    """
+    states = TraceStates(trace, reference.masks)
+    verdicts = []
     earlier_panics: set[str] = set()
     has_loop = False
     for position, step in enumerate(trace.steps):
+        comparison = Comparison(states, position, reference)
         panics = activity.panics([step], policy.ignore)
-        if new := [panic for signature, panic in panics.items() if signature not in earlier_panics]:
-            failures.append((position, new))
+        problems = [[panic for signature, panic in panics.items() if signature not in earlier_panics]]
         earlier_panics.update(panics)
         loops = [loop for loop in activity.hot_loop(step) if loop.key and not policy.ignore.matches(loop.key)]
         if loops and step.timed_out and not has_loop:
-            failures.append((position, loops))
+            problems.append(loops)
             has_loop = True
-    verdicts = []
-    for position, found in failures:
-        comparison = Comparison(TraceStates(trace, reference.masks), position, reference)
-        failure = StepVerdict(comparison.step, found, title=causes.title_of(found[0], comparison))
-        verdicts.append(Verdict(trace, [failure]))
+        problems += [[found for found in comparison.violations if found.rule is rule] for rule in invariants.RULES]
+        verdicts += [Verdict(trace, [_compare(comparison, found, policy)]) for found in problems if found]
     return verdicts
 
 
@@ -133,14 +142,19 @@ def scalars(value: Json) -> Iterator[str]:
         yield json.encode(value).decode()
 
 
-def _why_incomplete(trace: Trace) -> str:
+def _why_incomplete(states: TraceStates, steps: Sequence[StepVerdict], reference: Reference) -> str:
+    trace = states.trace
     if isinstance(trace.history, InjectedFault) and not trace.has_fired:
         return "the fault never fired"
+    if steps and steps[-1].step.failure and steps[-1].exempted and isinstance(trace.history, Intervention):
+        return ""  # It has been declined.
     if not trace.steps or trace.steps[-1].phase in _PREPARATIONS:
         return "the run ended early"
     history = trace.history
     if isinstance(history, Edit) and history.lacks_running_job(trace.steps[history.step].snapshot.compared):
         return "no Job could be kept running"
+    if isinstance(history, Intervention):
+        return why_untested(states, reference)
     return ""
 
 
@@ -152,24 +166,26 @@ def _evaluate_step(comparison: Comparison, policy: Policy) -> StepVerdict:
         return StepVerdict(step, inconclusive=f"with the previous release, {problem.description}" if problem else "")
     if step.phase is Phase.DOWN and trace.has_fired and not step.failure:
         return StepVerdict(step)
-    verdict = _compare(comparison, policy)
+    verdict = _compare(comparison, comparison.differences, policy)
     if not verdict.has_failed:
         return verdict
     is_unprovoked = isinstance(trace.history, InjectedFault) and not trace.has_fired
     follows_downtime = comparison.position > 0 and trace.steps[comparison.position - 1].phase is Phase.DOWN
     if step.phase is Phase.SCENARIO or is_unprovoked:
         verdict.inconclusive = "the run differs from the reference before anything has happened to it"
+    elif step.failure and not step.failure.is_crash and (step.phase is Phase.PREPARATION or is_own_mistake(comparison)):
+        verdict.inconclusive = f"{step.title} failed: {step.failure.message}"
     elif step.failure and follows_downtime and failure_difference(step.failure).rule is not Rule.CRASH:
         verdict.inconclusive = "the next step needs the operator"
     return verdict
 
 
-def _compare(comparison: Comparison, policy: Policy) -> StepVerdict:
-    """Apply the exemptions to the differences of a step."""
+def _compare(comparison: Comparison, differences: Sequence[Difference], policy: Policy) -> StepVerdict:
+    """Apply the exemptions to some differences of a step."""
     verdict = StepVerdict(comparison.step)
     context = Context(comparison, policy.ignore, policy.given, policy.installed)
     exemptions = [exemption for exemption in EXEMPTIONS if exemption.name not in policy.disabled]
-    for difference in comparison.differences:
+    for difference in differences:
         exemption = next((exemption for exemption in exemptions if exemption.applies(difference, context)), None)
         if exemption:
             verdict.exempted.append((exemption.name, difference))
@@ -186,5 +202,8 @@ def _compare(comparison: Comparison, policy: Policy) -> StepVerdict:
             return verdict
     bugs = [found for found in verdict.differences if causes.severity_of(found, comparison) is Severity.BUG]
     verdict.severity = Severity.BUG if bugs else Severity.WARNING
-    verdict.title = causes.title_of((bugs or verdict.differences)[0], comparison)
+    verdict.title = title_of(bugs or verdict.differences, comparison)
+    verdict.roots = frozenset(
+        (verdict.severity, root) for root in causes.roots_of(bugs or verdict.differences, comparison)
+    )
     return verdict

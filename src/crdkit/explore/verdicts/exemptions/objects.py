@@ -43,15 +43,14 @@ def is_exit_to_retry(difference: Difference, context: Context) -> bool:
     return difference.rule is Rule.EXITED and not any(step.phase is Phase.FAULT for step in earlier)
 
 
-def is_known_panic(difference: Difference, context: Context) -> bool:
-    """Return whether a reference has a panic with the same message and origin."""
-    return difference.rule is Rule.CRASH and signature_of(difference.detail) in context.comparison.reference.panics
-
-
-def is_rejected_change(difference: Difference, context: Context) -> bool:
-    """Return whether the server or a webhook has rejected an edit or a deletion."""
-    phase = context.comparison.step.phase
-    return difference.rule is Rule.STEP_REJECTED and phase in (Phase.EDIT, Phase.UNDO, Phase.DELETION)
+def is_finding_of_reference(difference: Difference, context: Context) -> bool:
+    """Return whether a reference has the same panic, or violates the same invariant with the same kind of object."""
+    comparison = context.comparison
+    if comparison.trace.history.check == "reference":
+        return False
+    if difference.key is None:
+        return difference.rule is Rule.CRASH and signature_of(difference.detail) in comparison.reference.panics
+    return (difference.rule, difference.key.group_kind) in comparison.reference.violations
 
 
 def is_revision_history(difference: Difference, context: Context) -> bool:
@@ -60,10 +59,13 @@ def is_revision_history(difference: Difference, context: Context) -> bool:
 
 
 def is_kept_data(difference: Difference, context: Context) -> bool:
-    """Return whether an object with data or credentials is left after a change."""
+    """Return whether an object with data is left, or one with credentials that may still be needed."""
+    comparison = context.comparison
+    if difference.rule is Rule.LEFTOVER:
+        has_data = bool(comparison.actual.of_kind(keys.CLAIM))
+        return difference.is_about(keys.CLAIM, keys.VOLUME) or (has_data and difference.is_about(keys.SECRET))
     if difference.rule is not Rule.EXTRA or difference.key is None:
         return False
-    comparison = context.comparison
     is_duplicate = difference.key in comparison.expected.objects and not difference.is_about(keys.CLAIM, keys.VOLUME)
     return comparison.is_change and difference.is_about(*_KEPT) and not is_duplicate
 

@@ -23,7 +23,7 @@ from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.context import Context
 from crdkit.explore.verdicts.state import State
-from crdkit.simulation.objects import annotations_of, controller_of, labels_of
+from crdkit.simulation.objects import annotations_of, controller_of, is_deleted, is_ready, labels_of
 
 _READY: Final = ("status", "conditions", "[Ready]", "status")
 _STREAMS: Final = ("exec", "portforward", "proxy")
@@ -34,8 +34,9 @@ _NETWORK_ERRORS: Final = (
     "Name or service not known",
     "Cannot connect to",
     "Connection refused",
+    "Server disconnected",
 )
-"""How Go, the C library and aiohttp say that a connection could not be made."""
+"""How Go, the C library and aiohttp say that a connection could not be made, or was closed at once."""
 _ALWAYS_COUNTED: Final = (Rule.CRASH, Rule.WEBHOOK_FAILED)
 
 
@@ -90,15 +91,12 @@ def blocked_rollout(context: Context) -> str:
 
 
 def _stuck_pods(state: State) -> list[str]:
-    """Describe the pods that have not started, and the workloads that have not been able to create all of theirs."""
+    """Describe the pods that have not started or are not ready, and the workloads that lack some of theirs."""
     descriptions = [f"{describe(key_of(pod))} cannot start" for pod in state.pending_pods()]
-    for key in sorted(state.keys):
-        workload = state.first(key)
-        if key.group_kind.group != "apps" or "replicas" not in workload.get("spec", ()):
-            continue
-        if workload["status"].get("replicas", 0) < workload["spec"]["replicas"]:
-            descriptions.append(f"{describe(key)} lacks pods")
-    return descriptions
+    for pod in state.of_kind(keys.POD):
+        if pod["status"].get("phase") == "Running" and not (is_ready(pod) or is_deleted(pod)):
+            descriptions.append(f"{describe(key_of(pod))} does not become ready")
+    return descriptions + [f"{describe(key)} lacks pods" for key in state.workloads_without_pods()]
 
 
 def _awaits_manual_deletion(pod: JsonObject, context: Context) -> bool:

@@ -3,18 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.explore.verdicts.differences import Difference
-from crdkit.explore.verdicts.exemptions import objects, obstacles, status, values
+from crdkit.explore.verdicts.exemptions import declines, objects, obstacles, status, values
 from crdkit.explore.verdicts.exemptions.context import Context
+
+_Applies: TypeAlias = Callable[[Difference, Context], bool]
 
 
 class Exemption(NamedTuple):
     """A rule by which one difference is no finding. A history with only such differences passes."""
 
     name: str
-    applies: Callable[[Difference, Context], bool]
+    applies: _Applies
     description: str
     reason: str
 
@@ -28,6 +30,10 @@ class Obstacle(NamedTuple):
     reason: str
 
 
+def _any(*cases: _Applies) -> _Applies:
+    return lambda difference, context: any(applies(difference, context) for applies in cases)
+
+
 EXEMPTIONS: Final = (
     Exemption(
         "ignored",
@@ -36,24 +42,18 @@ EXEMPTIONS: Final = (
         "You have accepted it.",
     ),
     Exemption(
-        "timestamp",
-        values.is_timestamp,
-        "Two values differ only in recent or future times, and you have set neither.",
-        "Each run has its own clock.",
-    ),
-    Exemption(
         "random-value",
-        values.is_random,
-        "The field also varies between the references, or between two fresh creates of an edited sample, and you have "
-        "set neither value. The words that do not vary must be equal. Unless it is a label or an annotation, the field "
-        "must exist in both runs.",
-        "Passwords, keys and hashes of them are random. Copies of one value must still agree.",
+        _any(values.is_timestamp, values.is_random, values.is_allocated_port),
+        "You have set neither value, and they differ only in a recent time, in a Service's node port, or in words that "
+        "also vary between runs with the same input. Copies of one value must still agree.",
+        "Times, ports, passwords and hashes of them are different in each run.",
     ),
     Exemption(
-        "derived-value",
-        values.is_derived_value,
-        "An edit changes a random value in a Secret, and undoing the edit brings the old value back.",
-        "It is computed from the spec and another random value, so nothing is lost.",
+        "replaceable-secret",
+        _any(values.is_derived_value, values.is_reissued_certificate, objects.is_after_deleted_secret),
+        "A generated value in a Secret is new, but it is a certificate or its key, it comes back when the edit is "
+        "undone, or the history has deleted its source.",
+        "The operator has lost nothing that it should have kept, as it should a password.",
     ),
     Exemption(
         "list-order",
@@ -62,22 +62,10 @@ EXEMPTIONS: Final = (
         "The order of tolerations or RBAC rules has no meaning. If that of your lists has, turn this off.",
     ),
     Exemption(
-        "allocated-port",
-        values.is_allocated_port,
-        "A Service has another node port, and you have set neither.",
-        "The server chooses it at random.",
-    ),
-    Exemption(
         "also-in-reference",
         values.is_also_in_reference,
         "A reference that has waited for the whole recovery timeout differs in the same place.",
         "The operator does that by itself, for example on a timer.",
-    ),
-    Exemption(
-        "known-panic",
-        objects.is_known_panic,
-        "The operator recovers from a panic that a reference has too, with the same message and in the same function.",
-        "It is reported once, as a finding of the reference.",
     ),
     Exemption(
         "exit-to-retry",
@@ -86,46 +74,26 @@ EXEMPTIONS: Final = (
         "Exiting is one way to retry. The objects must still end up right.",
     ),
     Exemption(
-        "rejected-change",
-        objects.is_rejected_change,
-        "The server or a webhook rejects the edit, its undoing or the deletion.",
-        "That is the right way to forbid a change.",
+        "declined",
+        declines.is_declined,
+        "The server or a webhook rejects the change. Or the operator explains why it does not act on an unusual name "
+        "or a second custom resource, with a text in the status or a warning Event that no reference has. One "
+        "word is enough if it creates nothing. If it repeats a rejected write, the text must quote the error.",
+        "The user learns what is wrong.",
     ),
     Exemption(
-        "condition-log",
-        status.is_condition_log,
-        "The conditions differ but end with the same entry, and some run has listed one type of condition twice.",
-        "The operator keeps its conditions as a log.",
+        "same-condition",
+        _any(status.is_condition_log, status.is_condition_detail, status.is_false_condition),
+        "A condition has the expected status, where an absent one counts as False. If some run has listed one type of "
+        "condition twice, only the last entries must agree.",
+        "Reasons, messages and earlier entries describe how the status came about.",
     ),
     Exemption(
-        "condition-detail",
-        status.is_condition_detail,
-        "A condition has the expected status, and differs in another field such as its reason.",
-        "Those fields describe how the status came about.",
-    ),
-    Exemption(
-        "false-condition",
-        status.is_false_condition,
-        "A condition is False in one run and absent in the other.",
-        "Many operators add a condition only when it first becomes true.",
-    ),
-    Exemption(
-        "counter",
-        status.is_counter,
-        "A change has raised a positive number in a status, which is the same in the fresh installs before and after.",
-        "It counts revisions or updates.",
-    ),
-    Exemption(
-        "extra-status-field",
-        status.is_extra_status_field,
-        "A change has added a field to a status, with a value that no fresh install has. Conditions do not count.",
-        "It records the change, as `lastScaleTime` does.",
-    ),
-    Exemption(
-        "change-marker",
-        status.is_change_marker,
-        "A change has left a label or an annotation with a value that no fresh install has.",
-        "It records the change, or restarts pods.",
+        "record-of-change",
+        _any(status.is_counter, status.is_extra_status_field, status.is_change_marker),
+        "A change has left a value that no fresh install has in a label, an annotation or a new field of a status, or "
+        "it has raised a count in a status. Conditions do not count.",
+        "It records the change, as `lastScaleTime` or a revision does, or restarts pods.",
     ),
     Exemption(
         "zero-value",
@@ -134,22 +102,24 @@ EXEMPTIONS: Final = (
         "Go programs add and drop such values when they write an object back.",
     ),
     Exemption(
-        "revision-history",
-        objects.is_revision_history,
-        "The ControllerRevisions differ, but there is at least one.",
-        "They are a numbered record of earlier specs.",
+        "record-of-work",
+        _any(objects.is_revision_history, objects.is_finished_job),
+        "The ControllerRevisions differ, but there is at least one. Or a Job that has finished is left as it was after "
+        "a change.",
+        "They record earlier specs, and work that has been done.",
     ),
     Exemption(
         "kept-data",
         objects.is_kept_data,
-        "A claim, a volume, a Secret, or a Certificate or Issuer of cert-manager is left after a change.",
-        "Deleting it could lose data.",
+        "A claim or a volume is left. So is a Secret, or a Certificate or Issuer of cert-manager, after an edit. After "
+        "the deletion of the custom resource, a Secret may stay only beside a claim.",
+        "Deleting it could lose data, or the password for that data.",
     ),
     Exemption(
-        "finished-job",
-        objects.is_finished_job,
-        "A Job that has finished is left after a change, or has not been updated.",
-        "It records work that has been done.",
+        "finding-of-reference",
+        objects.is_finding_of_reference,
+        "A reference has the same panic, or violates the same invariant with an object of the same kind.",
+        "It is reported once, for the reference.",
     ),
     Exemption(
         "running-job",
@@ -165,28 +135,10 @@ EXEMPTIONS: Final = (
         "That is how an immutable field is changed.",
     ),
     Exemption(
-        "reissued-certificate",
-        values.is_reissued_certificate,
-        "A PEM or binary value was generated again, in a Secret that contains a certificate.",
-        "A certificate can be issued again at any time, unlike a password or an encryption key.",
-    ),
-    Exemption(
-        "immutable-claim-template",
-        objects.is_immutable_claim_template,
-        "The size in a StatefulSet's claim template differs after a change, but none of the claims is too small.",
-        "The template cannot be changed, so operators resize the claims.",
-    ),
-    Exemption(
-        "claims-cannot-shrink",
-        objects.is_claim_that_cannot_shrink,
-        "A claim has kept its size, although a change asks for a smaller one.",
-        "Kubernetes does not shrink volumes.",
-    ),
-    Exemption(
-        "deleted-secret",
-        objects.is_after_deleted_secret,
-        "After the deletion of a Secret, copies of its random values are new or disagree.",
-        "The operator cannot know the old ones.",
+        "claim-size",
+        _any(objects.is_immutable_claim_template, objects.is_claim_that_cannot_shrink),
+        "After a change, the size of a claim or in a StatefulSet's claim template differs, but no claim is too small.",
+        "Kubernetes neither shrinks a volume nor lets that template change.",
     ),
     Exemption(
         "skipped-work",
@@ -213,7 +165,7 @@ OBSTACLES: Final = (
     Obstacle(
         "blocked-rollout",
         obstacles.blocked_rollout,
-        "An edit leaves pods unable to start, even in a fresh create, and such a pod holds up the run.",
+        "An edit leaves pods unable to start or to become ready, even in a fresh create, and such a pod holds up the run.",
         "A rolling update stops at a broken pod on purpose.",
     ),
     Obstacle(

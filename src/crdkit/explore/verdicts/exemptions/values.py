@@ -8,7 +8,8 @@ from typing import Final
 from crdkit.checkers.manifests.identity import ObjectKey
 from crdkit.explore.traces import keys
 from crdkit.explore.traces.fields import ORDERED_LISTS, Path, without_times
-from crdkit.explore.traces.trace import BINARY, Phase
+from crdkit.explore.traces.secrets import BINARY
+from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.context import Context
 from crdkit.explore.verdicts.state import State, line_count, words
@@ -22,7 +23,7 @@ _PEM_CERTIFICATE: Final = "-----BEGIN CERTIFICATE-----"
 
 def is_ignored(difference: Difference, context: Context) -> bool:
     """Return whether the user ignores the object or the field."""
-    return difference.key is not None and context.ignore.matches(difference.key, difference.path)
+    return difference.key is not None and context.ignore.matches(difference.key, difference.ignored_as)
 
 
 def is_timestamp(difference: Difference, context: Context) -> bool:
@@ -98,7 +99,7 @@ def is_allocated_port(difference: Difference, context: Context) -> bool:
 def is_also_in_reference(difference: Difference, context: Context) -> bool:
     """Return whether a reference that has waited as long has a difference in the same place."""
     comparison = context.comparison
-    if difference.place not in comparison.reference.places:
+    if comparison.trace.history.check == "reference" or difference.place not in comparison.reference.places:
         return False
     if comparison.counterpart is None or difference.rule is Rule.ENDLESS_WRITES:
         return True

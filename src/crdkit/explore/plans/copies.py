@@ -1,0 +1,85 @@
+"""Copies the samples under other names or into another namespace, and adjusts them as a person would."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from typing import Final
+
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.explore.plans.samples import Samples
+from crdkit.explore.traces.keys import is_custom, key_of
+from crdkit.simulation.objects import labels_of, name_of, with_metadata
+
+OTHER_NAMESPACE: Final = "other-team"
+_REFERENCE_ENDINGS: Final = ("name", "ref", "secret", "configmap")
+_PORT_OFFSET: Final = 37
+"""More than a sample with consecutive ports is likely to have."""
+
+Manifests = list[list[JsonObject]]
+"""The objects to apply in each step."""
+
+
+def renamed(samples: Samples, new_names: Mapping[str, str], created: Collection[ObjectKey] = ()) -> Manifests:
+    """Return the samples with ``new_names`` for some custom resources, and for the user's objects named after them.
+
+    If a sample asks the operator for a name, and that is among those ``created``, its copy asks for another.
+    """
+
+    def translate(name: str) -> str:
+        for old in sorted(new_names, key=len, reverse=True):
+            if f"-{old}-" in f"-{name}-":
+                return f"-{name}-".replace(f"-{old}-", f"-{new_names[old]}-", 1).strip("-")
+        return name
+
+    names = {key.name: f"{key.name}2" if translate(key.name) == key.name else translate(key.name) for key in created}
+    objects = [obj for step in (samples.referable(), *samples.manifests) for obj in step if obj["kind"] != "Namespace"]
+    names |= {name_of(obj): translate(name_of(obj)) for obj in objects}
+    from_setup = [obj for obj in samples.referable() if names[name_of(obj)] != name_of(obj)]
+    first, *later = samples.manifests
+    return [[_renamed(obj, names) for obj in step] for step in (from_setup + first, *later)]
+
+
+def in_other_namespace(samples: Samples, created: Collection[ObjectKey] = ()) -> Manifests:
+    """Return the samples in `OTHER_NAMESPACE`, which comes first, or nothing if the operator would not see them.
+
+    If a sample asks for the name of an object outside its namespace among those ``created``, its copy asks for another.
+    """
+    home = samples.namespace_to_copy()
+    if not home:
+        return []
+    names = {key.name: f"{key.name}2" for key in created if key.namespace != home}
+    declared = [obj for obj in samples.declared() if obj["kind"] == "Namespace" and name_of(obj) == home]
+    labels = {name: value for obj in declared for name, value in labels_of(obj).items()}
+    first, *later = samples.manifests
+    copies = []
+    for step in (samples.referable() + first, *later):
+        namespaced = [obj for obj in step if samples.stored_key(obj).namespace]
+        copies.append([_adjusted(with_metadata(obj, namespace=OTHER_NAMESPACE), names) for obj in namespaced])
+    metadata = {"name": OTHER_NAMESPACE, "labels": labels}
+    copies[0].insert(0, {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata})
+    return copies
+
+
+def _renamed(obj: JsonObject, names: Mapping[str, str]) -> JsonObject:
+    if obj["kind"] == "Namespace" or (names[name_of(obj)] == name_of(obj) and not is_custom(key_of(obj))):
+        return obj
+    return with_metadata(_adjusted(obj, names), name=names[name_of(obj)])
+
+
+def _adjusted(obj: JsonObject, names: Mapping[str, str]) -> JsonObject:
+    """Return an object whose spec has other ``names``, and other node ports, since those are unique in a cluster."""
+
+    def adjust(value: Json, field: str) -> Json:
+        if isinstance(value, dict):
+            return {key: adjust(item, key.lower()) for key, item in value.items()}
+        if isinstance(value, list):
+            return [adjust(item, field) for item in value]
+        if field.endswith("nodeport") and type(value) is int and value:
+            return value + _PORT_OFFSET
+        # A sample is often named after its image or its type, so its own name counts only as a reference.
+        if value == name_of(obj) and not field.endswith(_REFERENCE_ENDINGS):
+            return value
+        return names.get(value, value)
+
+    return obj | {"spec": adjust(obj["spec"], "")} if "spec" in obj else obj

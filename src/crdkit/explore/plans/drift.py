@@ -1,0 +1,93 @@
+"""Plans what other clients do to the operator's objects, to their namespace and to what they depend on."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import zip_longest
+from typing import Final
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.samples.variations import changed_text
+from crdkit.explore.plans import copies
+from crdkit.explore.plans.samples import Samples, children
+from crdkit.explore.traces import keys, pointers
+from crdkit.explore.traces.histories import (
+    Addition,
+    Deletion,
+    Injection,
+    LateDependency,
+    ManualChange,
+    NamespaceDeletion,
+    PlannedHistory,
+)
+from crdkit.explore.traces.keys import key_of
+from crdkit.explore.traces.pointers import Pointer
+from crdkit.explore.traces.secrets import BINARY
+from crdkit.explore.verdicts.reference import Reference
+
+_NOT_RESTORED: Final = (keys.CLAIM, keys.VOLUME, keys.NAMESPACE, keys.CRD, keys.JOB, keys.REVISION)
+"""Data and a record of history cannot be restored, and a Job need not run twice."""
+_PREFERRED_FIELDS: Final = (
+    ("spec", "template", "spec", "containers", "0", "image"),
+    ("rules", "0", "verbs", "0"),
+    ("subjects", "0", "name"),
+)
+"""Fields that are never defaults, and that no other controller is meant to change, unlike ``replicas``."""
+
+
+def plan(samples: Samples, reference: Reference) -> list[PlannedHistory]:
+    """Return the histories of the check ``drift``: one change and one deletion, which fail most often, and the rest."""
+    step = reference.fullest_step()
+    restorable = [key for key in children(reference, step) if key.group_kind not in _NOT_RESTORED]
+    named = [key for key in restorable if not key.name.endswith("*") and key.group_kind != keys.POD]
+    deletions = [Deletion(step, key) for key in restorable]
+    changes = []
+    for key in named:
+        random = {path[1] for other, path in reference.masks.values if other == key and path[0] == "data"}
+        if change := changed_copy(reference.states[step].first(key), random):
+            changes.append(ManualChange(step, key, *change))
+    planned: list[PlannedHistory] = [*changes[:1], *deletions[:1]]
+    custom = frozenset(map(samples.stored_key, samples.custom))
+    if named:
+        planned.append(Addition(step, "annotation", frozenset(named), custom))
+    if workloads := [key for key in named if keys.has_rollouts(reference.states[step].first(key))]:
+        planned.append(Addition(step, "container", frozenset(workloads), custom))
+    if samples.can_be_repeated:
+        planned += _before_the_samples(samples, reference)
+    return planned + [history for row in zip_longest(changes[1:], deletions[1:]) for history in row if history]
+
+
+def _before_the_samples(samples: Samples, reference: Reference) -> Iterator[PlannedHistory]:
+    """Yield the histories that create the samples in their own way."""
+    step = samples.last_step
+    for dependency in samples.dependencies():
+        yield LateDependency(step, key_of(dependency), dependency)
+    if manifests := copies.in_other_namespace(samples):
+        yield NamespaceDeletion(step, copies.OTHER_NAMESPACE, manifests)
+    state = reference.states[step]
+    if len(state.of_kind(keys.POD)) > len(reference.states[0].of_kind(keys.POD)):
+        workloads = [key.group_kind for key in children(reference, step) if keys.has_rollouts(state.first(key))]
+        yield Injection(step, frozenset([keys.POD, *workloads]))
+
+
+def changed_copy(obj: JsonObject, skipped: set[str]) -> tuple[Pointer, JsonObject] | None:
+    """Return a field that a person might change in an object, and a copy of the object with that change.
+
+    Return None if there is no such field. ``skipped`` has the keys of ``data`` to leave alone.
+    """
+    values = {
+        pointer: value
+        for pointer, value in pointers.scalars(obj)
+        if type(value) in (str, int) and not str(value).startswith(BINARY)
+    }
+    candidates: list[Pointer] = [pointer for pointer in _PREFERRED_FIELDS if pointer in values]
+    candidates += [pointer for pointer in values if pointer[0] == "data" and pointer[1] not in skipped]
+    if key_of(obj).group_kind == keys.SERVICE:  # Its other fields may be defaults, or the keys of ports.
+        candidates += [pointer for pointer in values if pointer[:2] == ("spec", "selector")]
+    else:
+        candidates += [pointer for pointer in values if pointer[0] == "spec" and "selector" not in pointer]
+    if not candidates:
+        return None
+    value = values[candidates[0]]
+    changed = changed_text(value) if isinstance(value, str) else value + 1
+    return candidates[0], pointers.replaced(obj, candidates[0], changed)

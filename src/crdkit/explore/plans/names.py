@@ -1,0 +1,82 @@
+"""Plans the histories in which names collide or are unusual: the checks ``neighbors`` and ``names``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import count
+from typing import Final
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.manifests.identity import ObjectKey, group_kind
+from crdkit.explore.plans import copies
+from crdkit.explore.plans.drift import changed_copy
+from crdkit.explore.plans.samples import Samples, children
+from crdkit.explore.traces import keys
+from crdkit.explore.traces.histories import ExistingObject, Neighbor, PlannedHistory, Renaming
+from crdkit.explore.verdicts.reference import Reference
+from crdkit.simulation.objects import name_of, with_labels
+
+_UNUSUAL_NAMES: Final = {
+    "long": ("63 characters", "long-" * 12 + "one"),
+    "dot": ("a dot", "with.dot"),
+    "digit": ("a leading digit", "1st"),
+    "longer": ("68 characters", "long-" * 13 + "one"),
+}
+"""The name of a custom resource is any DNS subdomain. Many other names and all label values are more limited."""
+_NOT_MADE_BY_USERS: Final = (keys.POD, keys.JOB, keys.REVISION, keys.VOLUME, keys.CRD)
+_LABEL: Final = "made-by"
+_ALLOCATED: Final = ("clusterIP", "clusterIPs", "volumeName")
+
+
+def neighbors(samples: Samples, reference: Reference) -> Iterator[PlannedHistory]:
+    """Yield the histories of the check ``neighbors``. One existing object comes first, since that fails most often."""
+    if not samples.can_be_repeated:
+        return
+    step = samples.last_step
+    created = children(reference, step)
+    existing = list(_existing_objects(created, reference, step))
+    yield from existing[:1]
+    taken = set(map(name_of, samples.custom))
+    number = next(number for number in count(2) if taken.isdisjoint(f"{name}{number}" for name in taken))
+    new_names = {name: f"{name}{number}" for name in taken}
+    yield Neighbor(step, "name", copies.renamed(samples, new_names, created))
+    if manifests := copies.in_other_namespace(samples, created):
+        yield Neighbor(step, "namespace", manifests)
+    yield from existing[1:]
+
+
+def _existing_objects(created: Sequence[ObjectKey], reference: Reference, step: int) -> Iterator[ExistingObject]:
+    """Yield a user's object for one of each kind among those that the operator has ``created`` up to a step."""
+    kinds = set(_NOT_MADE_BY_USERS)
+    for key in created:
+        has_place = ObjectKey(keys.NAMESPACE, "", key.namespace) not in created
+        if has_place and key.group_kind not in kinds and not key.name.endswith("*"):
+            kinds.add(key.group_kind)
+            obj = _without_origin(reference.states[step].first(key))
+            change = None if key.group_kind == keys.CLAIM else changed_copy(obj, set())
+            if change is None:
+                change = (("metadata", "labels", _LABEL), with_labels(obj, {_LABEL: "user"}))
+            yield ExistingObject(step, key, *change)
+
+
+def renamings(samples: Samples) -> Iterator[Renaming]:
+    """Yield the histories of the check ``names``, for the first sample of each kind."""
+    if not samples.can_be_repeated:
+        return
+    firsts = list({group_kind(obj): obj for obj in reversed(samples.custom)}.values())[::-1]
+    for label, (description, name) in _UNUSUAL_NAMES.items():
+        for sample, name_in_id in zip(firsts, samples.names_in_ids(firsts), strict=True):
+            manifests = copies.renamed(samples, {name_of(sample): name})
+            key = samples.stored_key(sample)
+            yield Renaming(f"names:{name_in_id}:{label}", samples.last_step, key, name, description, manifests)
+
+
+def _without_origin(obj: JsonObject) -> JsonObject:
+    """Return an object of the operator without anything that shows who has made it, or that the cluster has set."""
+    metadata = {name: value for name, value in obj["metadata"].items() if name in ("namespace", "name")}
+    content = {name: value for name, value in obj.items() if name != "status"} | {"metadata": metadata}
+    if group_kind(obj) == keys.NAMESPACE:
+        del content["spec"]
+    elif group_kind(obj) in (keys.SERVICE, keys.CLAIM) and obj["spec"].get("clusterIP") != "None":
+        content["spec"] = {name: value for name, value in obj["spec"].items() if name not in _ALLOCATED}
+    return content

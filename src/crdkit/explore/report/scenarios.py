@@ -1,0 +1,66 @@
+"""Turns a finding into a scenario file, which serves as a regression test."""
+
+from __future__ import annotations
+
+import os
+import re
+from pathlib import Path
+from typing import Final
+
+from crdkit.apimachinery.gocompat import yaml
+from crdkit.apimachinery.meta.types import Json
+from crdkit.checkers.report.formats import printable
+from crdkit.explore.report.report import Finding, Report, command_line
+from crdkit.explore.traces.histories import History, InjectedFault
+
+_MAX_NAME_LENGTH: Final = 200
+
+
+def write(report: Report, directory: Path) -> list[Path]:
+    """Write a scenario for each finding into a directory, and return the files. Raises `OSError`."""
+    directory.mkdir(parents=True, exist_ok=True)
+    paths = []
+    for finding in report.findings:
+        path = directory / f"{_file_name(finding)}.yaml"
+        path.write_text(render(finding, report, path), encoding="utf-8")
+        paths.append(path)
+    return paths
+
+
+def _file_name(finding: Finding) -> str:
+    """Return a name that the same finding gets in each exploration, so that it replaces no other test."""
+    first = finding.results[0]
+    name = first.history.id
+    if first.history.check == "reference":
+        name = f"reference {finding.step.index} {first.differences[0].rule.value}"
+    return "-".join(re.findall(r"[a-z0-9]+", name.lower()))[:_MAX_NAME_LENGTH]
+
+
+def render(finding: Finding, report: Report, path: Path) -> str:
+    """Return a scenario, to be saved at ``path``, that ends with the step of a finding and tries only its history."""
+    exploration = report.exploration
+    # A scenario in which the operator does nothing cannot be explored.
+    active = next(step.index for step in report.reference.traces[0].steps[1:] if step.has_writes)
+    steps = exploration.steps[: max(finding.step.index, active) + 1]
+    content = exploration.settings | {
+        "setup": _relative(exploration.settings.get("setup", []), path.parent),
+        "steps": [entry for step in steps for entry in step.entries],
+        "only": [_selector(finding.results[0].history)],
+    }
+    comments = [f"{finding.title}.", command_line(exploration, [str(path), *exploration.options])]
+    return "".join(f"# {printable(line)}\n" for line in comments) + yaml.encode(content).decode()
+
+
+def _selector(history: History) -> str:
+    """Return the value of ``--only`` for a history. A fix often changes the requests, so it names none."""
+    if isinstance(history, InjectedFault):
+        return f"faults:{history.type}:{history.step}"
+    return "reference" if history.check == "reference" else history.id
+
+
+def _relative(setup: Json, directory: Path) -> Json:
+    if isinstance(setup, list):
+        return [_relative(entry, directory) for entry in setup]
+    if isinstance(setup, str) and Path(setup).is_absolute():
+        return os.path.relpath(setup, directory)
+    return setup

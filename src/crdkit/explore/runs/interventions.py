@@ -1,0 +1,155 @@
+"""The procedures of the interventions. Each raises `StepFailed` if it ends early."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from typing import Final
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import value_at
+from crdkit.checkers.manifests.identity import needs_operator, object_key
+from crdkit.explore.runs.attempt import SoleAttempt
+from crdkit.explore.runs.run import Run
+from crdkit.explore.traces import histories, keys, pointers
+from crdkit.explore.traces.keys import describe, key_of
+from crdkit.explore.traces.secrets import to_manifest
+from crdkit.explore.traces.trace import Phase
+from crdkit.testing import AdmissionRequest, Rejected
+
+_SIDECAR: Final = {"name": histories.Addition.name, "image": "example.com/proxy"}
+
+
+def perform(attempt: SoleAttempt, history: histories.Intervention) -> None:
+    """Perform the steps of an intervention."""
+    match history:
+        case histories.ManualChange():
+            _change_by_hand(attempt, history)
+        case histories.Addition():
+            _add(attempt, history)
+        case histories.Injection():
+            _inject(attempt, history)
+        case histories.NamespaceDeletion():
+            _delete_namespace(attempt, history)
+        case histories.LateDependency():
+            _withhold(attempt, history)
+        case histories.ExistingObject():
+            _take_name(attempt, history)
+        case histories.Neighbor():
+            _add_neighbor(attempt, history)
+        case histories.Renaming():
+            attempt.follow(0)
+            _apply(attempt, "creating the samples", history.manifests, Phase.INTERVENTION)
+            _delete_custom_resources(attempt, "deleting the samples", history.manifests)
+
+
+@contextmanager
+def _step(attempt: SoleAttempt, title: str, phase: Phase, index: int) -> Iterator[Run]:
+    """Record the block as a step, and wait for its effects. Nothing shows when they are complete, so wait longer."""
+    attempt.recorder.begin(title, phase, index)
+    with attempt.recording_failure():
+        yield attempt.run
+    attempt.wait(attempt.run.setup.timing.reference_quiet)
+
+
+def _apply(attempt: SoleAttempt, title: str, manifests: Sequence[Sequence[JsonObject]], last_phase: Phase) -> None:
+    """Apply some manifests in place of those of each step. All steps but the last are preparations."""
+    for index, objects in enumerate(manifests, 1):
+        phase = last_phase if index == len(manifests) else Phase.PREPARATION
+        with _step(attempt, title, phase, index) as run:
+            if objects:
+                run.server.apply(objects)
+
+
+def _samples(attempt: SoleAttempt, last_step: int) -> list[Sequence[JsonObject]]:
+    return [step.applied for step in attempt.run.setup.scenario.steps[1 : last_step + 1]]
+
+
+def _delete_custom_resources(attempt: SoleAttempt, title: str, manifests: Sequence[Sequence[JsonObject]]) -> None:
+    with _step(attempt, title, Phase.INTERVENTION, len(manifests)) as run:
+        run.cluster.delete([obj for objects in manifests for obj in objects if needs_operator(obj, run.setup.kube)])
+
+
+def _patch(run: Run, stored: JsonObject, patch: JsonObject | list[JsonObject]) -> None:
+    key = key_of(stored)
+    run.server.patch(str(key.group_kind), key.name, patch, namespace=key.namespace or "default")
+
+
+def _change_by_hand(attempt: SoleAttempt, history: histories.ManualChange) -> None:
+    attempt.follow(history.step)
+    with _step(attempt, "the change", Phase.INTERVENTION, history.step) as run:
+        stored = next(obj for obj in run.journal.objects.values() if key_of(obj) == history.key)
+        _patch(run, stored, pointers.json_patch(stored, to_manifest(history.changed), history.pointer))
+
+
+def _add(attempt: SoleAttempt, history: histories.Addition) -> None:
+    attempt.follow(history.step)
+    with _step(attempt, "the addition", Phase.INTERVENTION, history.step) as run:
+        for stored in [obj for obj in run.journal.objects.values() if key_of(obj) in history.keys]:
+            try:
+                _patch(run, stored, _patch_that_adds(history, stored))
+            except Rejected as error:
+                if error.code != 404:  # The rollout of one workload can take others with it.
+                    raise
+        # An operator that does not watch its objects would otherwise never look at them.
+        for sample in [obj for obj in run.journal.objects.values() if key_of(obj) in history.samples]:
+            _patch(run, sample, {"metadata": {"annotations": {"reconcile": "now"}}})
+
+
+def _patch_that_adds(history: histories.Addition, stored: JsonObject) -> JsonObject | list[JsonObject]:
+    if history.added == "container":
+        return [{"op": "add", "path": "/spec/template/spec/containers/-", "value": _SIDECAR}]
+    annotated: JsonObject = {"metadata": {"annotations": {history.name: "yes"}}}
+    return annotated | {"spec": {"template": annotated}} if keys.has_rollouts(stored) else annotated
+
+
+def _inject(attempt: SoleAttempt, history: histories.Injection) -> None:
+    attempt.follow(0)
+    with _step(attempt, "installing the webhook", Phase.PREPARATION, 0) as run:
+        for kind in sorted(history.kinds):
+            operations = ("CREATE",) if kind == keys.POD else ("CREATE", "UPDATE")
+            run.server.webhooks.mutate(str(kind), _add_sidecar, operations=operations)
+    _apply(attempt, "creating the samples", _samples(attempt, history.step), Phase.INTERVENTION)
+
+
+def _add_sidecar(request: AdmissionRequest) -> None:
+    spec = value_at(request.object, "spec", "template", "spec") or request.object["spec"]
+    if all(container["name"] != _SIDECAR["name"] for container in spec["containers"]):
+        spec["containers"].append(_SIDECAR)
+
+
+def _delete_namespace(attempt: SoleAttempt, history: histories.NamespaceDeletion) -> None:
+    attempt.follow(0)
+    _apply(attempt, "creating the samples", history.manifests, Phase.PREPARATION)
+    with _step(attempt, "the deletion of the namespace", Phase.INTERVENTION, history.step) as run:
+        run.server.delete("Namespace", history.namespace)
+
+
+def _withhold(attempt: SoleAttempt, history: histories.LateDependency) -> None:
+    attempt.follow(0)
+    with _step(attempt, f"removing {describe(history.key)}", Phase.PREPARATION, 0) as run:
+        run.cluster.delete([history.manifest])
+    withheld = object_key(history.manifest)
+    others = [[obj for obj in objects if object_key(obj) != withheld] for objects in _samples(attempt, history.step)]
+    _apply(attempt, "creating the samples", others, Phase.PREPARATION)
+    with _step(attempt, f"creating {describe(history.key)}", Phase.INTERVENTION, history.step) as run:
+        run.server.apply(history.manifest)
+
+
+def _take_name(attempt: SoleAttempt, history: histories.ExistingObject) -> None:
+    attempt.follow(0)
+    with _step(attempt, "creating the user's object", Phase.PREPARATION, 0) as run:
+        run.server.apply(to_manifest(history.changed))
+    samples = _samples(attempt, history.step)
+    _apply(attempt, "creating the samples", samples, Phase.INTERVENTION)
+    _delete_custom_resources(attempt, "deleting the samples", samples)
+
+
+def _add_neighbor(attempt: SoleAttempt, history: histories.Neighbor) -> None:
+    """Create the neighbor before the samples and again after them, since either the first or the last may win."""
+    attempt.follow(0)
+    _apply(attempt, "creating the neighbor", history.manifests, Phase.PREPARATION)
+    _apply(attempt, "creating the samples beside it", _samples(attempt, history.step), Phase.INTERVENTION)
+    _delete_custom_resources(attempt, "deleting the older neighbor", history.manifests)
+    _apply(attempt, "creating the neighbor again", history.manifests, Phase.INTERVENTION)
+    _delete_custom_resources(attempt, "deleting the younger neighbor", history.manifests)

@@ -1,0 +1,84 @@
+"""The exemption for an operator that declines a request clearly, so that its user knows what to change."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+from typing import Final
+
+from crdkit.explore.traces import pointers
+from crdkit.explore.traces.histories import Intervention, LateDependency, Neighbor, Renaming
+from crdkit.explore.traces.output import is_conflict, signature_of_message
+from crdkit.explore.traces.requests import rejections
+from crdkit.explore.traces.trace import Phase
+from crdkit.explore.verdicts.comparison import Comparison
+from crdkit.explore.verdicts.differences import Difference, Rule
+from crdkit.explore.verdicts.exemptions.context import Context
+
+_CHANGES: Final = (Phase.EDIT, Phase.UNDO, Phase.DELETION, Phase.INTERVENTION)
+_UNDONE_WORK: Final = (Rule.REJECTED_WRITE, Rule.MISSING, Rule.DIFFERENT)
+_QUOTED_WORDS: Final = 3
+_INVALID_SPEC: Final = re.compile(r'\S+ "[^"]*" is invalid: \[?spec\.')
+
+
+def is_declined(difference: Difference, context: Context) -> bool:
+    """Return whether a change has been rejected, or the operator says why it leaves a custom resource undone."""
+    comparison = context.comparison
+    history = comparison.trace.history
+    if difference.rule is Rule.STEP_REJECTED:
+        is_changed = comparison.step.phase in _CHANGES or isinstance(history, LateDependency | Neighbor | Renaming)
+        return is_changed and not is_own_mistake(comparison)
+    if difference.rule not in _UNDONE_WORK or not isinstance(history, Neighbor | Renaming):
+        return False
+    if comparison.actual.unfinished_handlers():
+        return False  # kopf reports each exception in an Event, and then tries again.
+    if isinstance(history, Neighbor) and _was_right(difference, comparison):
+        return False  # The harm has come later.
+    attempts = Counter(request.target for request in comparison.step.requests if request.is_write)
+    errors = [request.message for request in rejections(comparison.step.requests) if attempts[request.target] > 1]
+    texts = list(_explanations(comparison))
+    if errors:
+        return any(_quotes(text, error) for text in texts for error in errors)
+    # A word such as a phase may only say that the work is unfinished, unless the operator has not begun it.
+    has_begun = any(request.is_create for request in comparison.step.requests)
+    return any(_phrases(text) or not has_begun for text in texts)
+
+
+def is_own_mistake(comparison: Comparison) -> bool:
+    """Return whether a step was rejected since its object is gone, or since the schema forbids a renamed reference."""
+    failure = comparison.step.failure
+    if failure is None or not isinstance(comparison.trace.history, Intervention):
+        return False
+    is_renamed = isinstance(comparison.trace.history, Neighbor | Renaming)
+    return failure.code == 404 or (is_renamed and bool(_INVALID_SPEC.match(failure.message)))
+
+
+def _was_right(difference: Difference, comparison: Comparison) -> bool:
+    if difference.key not in comparison.previous.objects:
+        return False
+    return comparison.previous.value(difference.key, difference.path) == difference.expected
+
+
+def _explanations(comparison: Comparison) -> Iterator[str]:
+    """Yield the messages about the samples that no reference has, and that a user can still read."""
+    history = comparison.trace.history
+    for step in comparison.trace.steps[: comparison.position + 1]:
+        for message in step.messages:
+            is_about_neighbor = isinstance(history, Neighbor) and message.key not in comparison.expected.objects
+            if is_about_neighbor or is_conflict(message.text):
+                continue
+            status = comparison.actual.first(message.key).get("status")
+            is_readable = message.is_event or any(value == message.text for _, value in pointers.scalars(status))
+            if is_readable and signature_of_message(message) not in comparison.reference.messages:
+                yield message.text
+
+
+def _quotes(text: str, error: str) -> bool:
+    """Return whether a text repeats some consecutive words of an error. The parts of a name are not words."""
+    return not _phrases(text).isdisjoint(_phrases(error))
+
+
+def _phrases(text: str) -> set[tuple[str, ...]]:
+    words = re.findall(r"[\w.-]+", text.lower())
+    return {tuple(words[start : start + _QUOTED_WORDS]) for start in range(len(words) - _QUOTED_WORDS + 1)}

@@ -1,0 +1,184 @@
+"""`InterventionComparison`, which has the rule for each history whose result is not simply a fresh install."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator
+
+from typing_extensions import override
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import items_at, value_at
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
+from crdkit.checkers.report.formats import abbreviate
+from crdkit.explore.traces import histories, keys, pointers
+from crdkit.explore.traces.keys import describe, key_of
+from crdkit.explore.traces.requests import Request, rejections
+from crdkit.explore.traces.trace import Phase, StepTrace
+from crdkit.explore.verdicts.comparison import Comparison, TraceStates
+from crdkit.explore.verdicts.differences import Difference, Rule
+from crdkit.explore.verdicts.invariants import mentions
+from crdkit.explore.verdicts.reference import Reference
+from crdkit.explore.verdicts.state import State, words
+from crdkit.simulation.objects import annotations_of, is_deleted, name_of, namespace_of, uid_of
+
+
+class InterventionComparison(Comparison):
+    """A step that prepares an intervention, or is part of one."""
+
+    @override
+    def state_differences(self) -> list[Difference]:
+        history = self.trace.history
+        assert isinstance(history, histories.Intervention)
+        if self.step.phase is Phase.PREPARATION:
+            return []
+        return [*self._by_rule_of(history), *self._restless()]
+
+    @override
+    def endless_writes(self) -> list[Difference]:
+        # An operator is right to keep trying while something is in its way.
+        is_blocked = isinstance(self.trace.history, histories.ExistingObject | histories.Renaming)
+        return [] if is_blocked or self.step.phase is Phase.PREPARATION else super().endless_writes()
+
+    def _by_rule_of(self, history: histories.Intervention) -> Iterator[Difference]:
+        match history:
+            case histories.ManualChange():
+                yield from self._unrepaired(history) or super().state_differences()
+            case histories.Addition():
+                yield from self._removed_additions(history)
+            case histories.Injection():
+                yield from self._lacking_objects()
+            case histories.NamespaceDeletion():
+                yield from self._remaining_namespace(history)
+            case histories.LateDependency():
+                if history.key not in self.previous.objects:  # Otherwise it is optional, and the operator has made it.
+                    yield from super().state_differences()
+            case histories.ExistingObject():
+                yield from self._taken_over(history)
+            case histories.Neighbor():
+                yield from (found for found in self.object_differences() if self._is_due_to(history, found))
+            case histories.Renaming() if self.position > history.step:
+                yield from (found for found in self.object_differences() if found.rule is Rule.TERMINATING)
+            case histories.Renaming():
+                yield from self._invalid_names()
+
+    def _restless(self) -> Iterator[Difference]:
+        if not self.step.is_settled and self.step.changes:
+            key, _ = max(self.step.changes, key=lambda change: change[1])
+            stable = key._replace(name=self.actual.masks.stable_name(key.name))
+            yield Difference(Rule.ENDLESS_WRITES, stable, "keeps changing")
+
+    def _unrepaired(self, history: histories.ManualChange) -> list[Difference]:
+        if not _has_change(self.actual.first(history.key), history):
+            return []
+        return [Difference(Rule.NOT_REPAIRED, history.key, f"keeps the change of {pointers.describe(history.pointer)}")]
+
+    def _removed_additions(self, history: histories.Addition) -> Iterator[Difference]:
+        for key in sorted(history.keys & self.previous.keys & self.actual.keys):
+            obj = self.actual.first(key)
+            template = value_at(obj, "spec", "template") if keys.has_rollouts(obj) else obj
+            if history.added == "container":
+                is_kept = any(other["name"] == history.name for other in items_at(template, "spec", "containers"))
+            else:
+                is_kept = history.name in annotations_of(obj) and history.name in annotations_of(template)
+            if not is_kept and not self._is_replaced_with_owner(key):
+                yield Difference(Rule.ADDITION_REMOVED, key, f"loses the {history.added}")
+
+    def _is_replaced_with_owner(self, key: ObjectKey) -> bool:
+        """Return whether the owner of an object is a new one, as a pod is after a rollout."""
+        old = self.previous.owners(self.previous.first(key))
+        new = self.actual.owners(self.actual.first(key))
+        return list(map(uid_of, old)) != list(map(uid_of, new))
+
+    def _remaining_namespace(self, history: histories.NamespaceDeletion) -> Iterator[Difference]:
+        key = ObjectKey(keys.NAMESPACE, "", history.namespace)
+        if key not in self.actual.objects:
+            return
+        inside = [obj for obj in self.actual.snapshot.objects if namespace_of(obj) == history.namespace]
+        held = [f"{describe(key_of(obj))} ({', '.join(_finalizers(obj))})" for obj in inside if _finalizers(obj)]
+        yield Difference(Rule.TERMINATING, key, f"stays terminating, for the finalizers of {abbreviate(held)}")
+
+    def _taken_over(self, history: histories.ExistingObject) -> Iterator[Difference]:
+        original = self.states.steps[1].first(history.key)
+        obj = self.actual.first(history.key)
+        if not obj or uid_of(obj) != uid_of(original) or is_deleted(obj):
+            yield Difference(Rule.TAKEN_OVER, history.key, "the user's object is deleted")
+        elif not _has_change(obj, history):
+            detail = f"the user's {pointers.describe(history.pointer)} is overwritten"
+            if self.actual.owners(obj):
+                detail += ", and the object now has an owner with which it will be deleted"
+            yield Difference(Rule.TAKEN_OVER, history.key, detail)
+
+    def _is_due_to(self, neighbor: histories.Neighbor, difference: Difference) -> bool:
+        """Return whether a neighbor has harmed the samples' objects. It may add to those that they share."""
+        key = difference.key
+        if key not in self.expected.objects or difference.rule is Rule.EXTRA:
+            return difference.rule is Rule.TERMINATING
+        names = list(map(namespace_of if neighbor.differs_in == "namespace" else name_of, _custom_resources(neighbor)))
+        if difference.rule is Rule.RECREATED:  # The samples may take the place of an object that the neighbor had.
+            old = self.previous.first(key)
+            is_new = bool(old) and uid_of(old) != uid_of(self.actual.first(key))
+            return is_new and not any(mentions(old["metadata"], name) for name in names)
+        if difference.rule is not Rule.DIFFERENT:
+            return True
+        if difference.expected is None or len(self.actual.objects[key]) > len(self.expected.objects[key]):
+            return False
+        if words(difference.expected) <= words(difference.actual or ""):
+            return False
+        if key in self.previous.objects and self.previous.value(key, difference.path) == difference.expected:
+            return True
+        # A value that is given out in order, such as a port, rightly depends on who came first.
+        return "ownerReferences" in difference.path or any(mentions(difference.actual, name) for name in names)
+
+    def _invalid_names(self) -> list[Difference]:
+        """Return the rejected writes that keep objects from existing, or else those objects."""
+        lacking = list(self._lacking_objects())
+        rejected = [
+            Difference(Rule.REJECTED_WRITE, request.key, f"the server rejects it: {request.message}")
+            for request in rejections(self.step.requests)
+            if request.is_write and request.target not in self.reference.rejected
+        ]
+        return (rejected or lacking) if lacking else []
+
+    def _lacking_objects(self) -> Iterator[Difference]:
+        """Yield the workloads without all their pods, or else an object of each kind that the reference has more of."""
+        if len(self.actual.workloads_without_pods()) > len(self.expected.workloads_without_pods()):
+            for key in self.actual.workloads_without_pods():
+                yield Difference(Rule.NOT_READY, key, "its pods cannot be created")
+            return
+        lacking = _counts(self.expected) - _counts(self.actual)
+        for key in sorted(self.expected.keys - self.actual.keys):
+            if lacking.pop(key.group_kind, 0):
+                yield Difference(Rule.MISSING, key, "has no counterpart in this run")
+
+
+def why_untested(states: TraceStates, reference: Reference) -> str:
+    """Return why a history with a copy of the samples proves nothing, or "" if the operator has acted on the copy."""
+    history = states.trace.history
+    if not isinstance(history, histories.Neighbor | histories.NamespaceDeletion):
+        return ""
+    own = _writes(states.trace.steps[1 : history.step + 1])
+    usual = _writes(reference.traces[0].steps[1 : history.step + 1])
+    if any(request.is_create for request in usual) and not any(request.is_create for request in own):
+        return "the operator has created nothing for the copy of the samples"
+    return "" if own else "the operator has not acted on the copy of the samples"
+
+
+def _writes(steps: Iterable[StepTrace]) -> list[Request]:
+    return [request for step in steps for request in step.requests if request.changed]
+
+
+def _counts(state: State) -> Counter[GroupKind]:
+    return Counter(key.group_kind for key in state.keys for _ in state.objects[key])
+
+
+def _has_change(obj: JsonObject, history: histories.ManualChange | histories.ExistingObject) -> bool:
+    return bool(pointers.resolve(obj, history.pointer) == pointers.resolve(history.changed, history.pointer))
+
+
+def _custom_resources(neighbor: histories.Neighbor) -> list[JsonObject]:
+    return [obj for objects in neighbor.manifests for obj in objects if keys.is_custom(key_of(obj))]
+
+
+def _finalizers(obj: JsonObject) -> list[str]:
+    return value_at(obj, "metadata", "finalizers") or []

@@ -1,0 +1,170 @@
+"""The rules that hold after every step of every run.
+
+A comparison with the reference cannot find what the reference gets wrong too, so these need no second run.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Sequence
+from typing import Final
+
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import items_at, value_at
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind
+from crdkit.explore.traces import keys, pointers
+from crdkit.explore.traces.keys import describe, key_of
+from crdkit.explore.traces.trace import StepTrace
+from crdkit.explore.verdicts.differences import Difference, Rule
+from crdkit.explore.verdicts.state import State
+from crdkit.simulation.objects import is_deleted, labels_of, name_of, namespace_of, selects, uid_of
+
+RULES: Final = (Rule.LEFTOVER, Rule.OVERLAPPING_SELECTOR, Rule.STALE_PODS)
+_DISRUPTION_BUDGET: Final = GroupKind("policy", "PodDisruptionBudget")
+_ALL_KEYS: Final = ""
+
+
+def violations(steps: Sequence[StepTrace], states: Sequence[State]) -> list[Difference]:
+    """Return the violations after the last of some steps. ``states`` has the state after each."""
+    if len(steps) <= 1:
+        return []
+    previous, actual = states[-2:]
+    found = list(_leftovers(steps, states))
+    found += _overlapping_selectors(actual, samples_in(actual, steps, states[0]).values())
+    found += _stale_pods(steps[-1], previous, actual)
+    return list(dict.fromkeys(found))
+
+
+def mentions(value: Json, name: str) -> bool:
+    """Return whether a string within a value has a name, other than as part of a longer word."""
+    pattern = re.compile(rf"(?<![A-Za-z0-9]){re.escape(name)}(?![A-Za-z0-9])")
+    return any(isinstance(text, str) and pattern.search(text) for _, text in pointers.scalars(value))
+
+
+def is_named_after(obj: JsonObject, owner: JsonObject) -> bool:
+    """Return whether the metadata of an object has the name or the UID of another."""
+    metadata = {name: value for name, value in obj["metadata"].items() if name != "namespace"}
+    return mentions(metadata, name_of(owner)) or mentions(metadata, uid_of(owner))
+
+
+def samples_in(state: State, steps: Sequence[StepTrace], start: State) -> dict[ObjectKey, JsonObject]:
+    """Return the custom resources that the user has created in some steps, after the operator's ``start``."""
+    installed = start.keys | set(map(key_of, state.snapshot.originals))
+    custom = filter(keys.is_custom, state.keys - installed - state.created_by(steps))
+    return {key: state.first(key) for key in custom if not state.owners(state.first(key))}
+
+
+def _leftovers(steps: Sequence[StepTrace], states: Sequence[State]) -> Iterator[Difference]:
+    """Yield the objects that were made for the custom resources which the last step has deleted."""
+    previous, actual = states[-2:]
+    remaining = samples_in(actual, steps, states[0])
+    deleted = [obj for key, obj in samples_in(previous, steps, states[0]).items() if key not in actual.objects]
+    if not deleted:
+        return
+    claims = {key for key in actual.keys - states[0].keys if key.group_kind == keys.CLAIM}
+    dependents = {uid_of(obj) for obj in previous.snapshot.objects if previous.owners(obj)}
+    orphans = {key for key in actual.keys if uid_of(actual.first(key)) in dependents}
+    for key in sorted((actual.created_by(steps[1:]) - states[0].keys) | claims | orphans):
+        obj = actual.first(key)
+        expires = value_at(obj, "spec", "ttlSecondsAfterFinished") is not None
+        if actual.owners(obj) or is_deleted(obj) or expires:
+            continue
+        is_for_deleted = any(is_named_after(obj, sample) for sample in deleted)
+        is_for_remaining = any(is_named_after(obj, sample) for sample in remaining.values())
+        if not remaining or (is_for_deleted and not is_for_remaining):
+            yield Difference(Rule.LEFTOVER, key, f"still exists after the deletion of {describe(key_of(deleted[0]))}")
+
+
+def _overlapping_selectors(state: State, samples: Collection[JsonObject]) -> Iterator[Difference]:
+    """Yield the objects of one custom resource that select pods of another of the same kind."""
+    if len(samples) <= 1:
+        return
+    reported = set()  # The overlap is usually mutual, and the same fix covers both sides.
+    pods = [(pod, other) for pod in state.of_kind(keys.POD) if (other := _sample_of(pod, state, samples))]
+    for key in sorted(state.keys):
+        selector = _pod_selector(state.first(key))
+        sample = selector and _sample_of(state.first(key), state, samples)
+        if not selector or not sample or _has_chosen(sample, selector):
+            continue
+        for pod, other in pods:
+            is_foreign = other is not sample and group_kind(other) == group_kind(sample)
+            is_mirror = (uid_of(other), uid_of(sample), key.group_kind) in reported
+            if is_foreign and not is_mirror and namespace_of(pod) == key.namespace and selects(selector, pod):
+                reported.add((uid_of(sample), uid_of(other), key.group_kind))
+                detail = f"also selects the pods of {describe(key_of(other))}"
+                yield Difference(Rule.OVERLAPPING_SELECTOR, key, detail, ("spec", "selector"))
+
+
+def _sample_of(obj: JsonObject, state: State, samples: Collection[JsonObject]) -> JsonObject | None:
+    """Return the one sample that owns an object, or that its outermost owner is named after."""
+    top = [obj, *state.owners(obj)][-1]
+    found = [sample for sample in samples if sample is top]
+    if not found:
+        found = [sample for sample in samples if is_named_after(top, sample)]
+    return found[0] if len(found) == 1 else None
+
+
+def _pod_selector(obj: JsonObject) -> JsonObject | None:
+    selector: JsonObject | None = value_at(obj, "spec", "selector")
+    if group_kind(obj) == keys.SERVICE and selector:
+        return {"matchLabels": selector}
+    if keys.has_rollouts(obj) or group_kind(obj) == _DISRUPTION_BUDGET:
+        return selector
+    return None
+
+
+def _has_chosen(sample: JsonObject, selector: JsonObject) -> bool:
+    """Return whether the user has written all labels of a selector into the spec of a custom resource."""
+    given = {(pointer[-1], value) for pointer, value in pointers.scalars(sample.get("spec", {})) if pointer}
+    labels = set((selector.get("matchLabels") or {}).items())
+    return bool(labels) and labels <= given
+
+
+def _stale_pods(step: StepTrace, previous: State, actual: State) -> Iterator[Difference]:
+    """Yield the workloads whose pods still run with a value that the operator has changed in a step."""
+    written = {request.key for request in step.requests if request.changed}
+    older = {uid_of(pod): pod for pod in previous.of_kind(keys.POD) if pod["status"].get("phase") == "Running"}
+    for pod in actual.of_kind(keys.POD):
+        if uid_of(pod) not in older or is_deleted(pod) or keys.JOB_NAME_LABEL in labels_of(pod):
+            continue
+        workload = actual.workload_of(pod)
+        template = value_at(previous.workload_of(older[uid_of(pod)]), "spec", "template")
+        if template != value_at(workload, "spec", "template"):
+            continue  # A rollout has been asked for.
+        for source, name in _values_read_at_start(pod):
+            if source in written and _has_changed(previous.first(source), actual.first(source), name):
+                detail = f"its pods read {describe(source)} only at their start, and have not been replaced"
+                yield Difference(Rule.STALE_PODS, actual.masks.stable_key(workload), detail)
+
+
+def _has_changed(old: JsonObject, new: JsonObject, name: str) -> bool:
+    path = ("data",) if name == _ALL_KEYS else ("data", name)
+    return bool(old and new) and (value_at(old, *path) or None) != (value_at(new, *path) or None)
+
+
+def _values_read_at_start(pod: JsonObject) -> Iterator[tuple[ObjectKey, str]]:
+    """Yield each ConfigMap or Secret, with the key or `_ALL_KEYS`, whose changes never reach a running container."""
+    namespace = namespace_of(pod)
+    volumes = {volume["name"]: volume for volume in items_at(pod, "spec", "volumes")}
+    sidecars = [other for other in items_at(pod, "spec", "initContainers") if other.get("restartPolicy") == "Always"]
+    for container in (*items_at(pod, "spec", "containers"), *sidecars):
+        for kind, field in ((keys.CONFIG_MAP, "configMap"), (keys.SECRET, "secret")):
+            references = [value_at(entry, "valueFrom", f"{field}KeyRef") for entry in items_at(container, "env")]
+            references += [entry.get(f"{field}Ref") for entry in items_at(container, "envFrom")]
+            for reference in filter(None, references):
+                yield ObjectKey(kind, namespace, reference.get("name", "")), reference.get("key", _ALL_KEYS)
+            for mount in items_at(container, "volumeMounts"):
+                for name, key in _mounted_files(volumes.get(mount["name"], {}), field, mount.get("subPath", "")):
+                    yield ObjectKey(kind, namespace, name), key
+
+
+def _mounted_files(volume: JsonObject, field: str, sub_path: str) -> Iterator[tuple[str, str]]:
+    """Yield the name and the key of the source in a volume's ``field`` that provides the file ``sub_path``."""
+    for parent in (volume, *items_at(volume, "projected", "sources")):
+        source = parent.get(field)
+        if not (source and sub_path):
+            continue
+        name = source.get("name") or source.get("secretName", "")
+        for item in source.get("items") or [{"key": sub_path, "path": sub_path}]:
+            if f"{item['path']}/".startswith(f"{sub_path}/"):
+                yield name, item["key"]

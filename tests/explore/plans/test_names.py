@@ -1,0 +1,70 @@
+"""The copies of the samples with which neighbors and names are tried."""
+
+from __future__ import annotations
+
+from crdkit.explore.plans import names
+from crdkit.explore.plans.samples import Samples
+from crdkit.explore.runs.setup import Setup
+from crdkit.explore.scenario import Apply, Release, Scenario, Step
+from crdkit.explore.traces.histories import ReferenceRun
+from crdkit.explore.verdicts.reference import Reference
+from tests.explore.verdicts.builders import Objects, evaluator_of, make, request, secret, step, trace
+
+SAMPLE = make("Kite", "web", spec={"license": "license", "login": "web-login", "tlsSecret": "tls", "image": "web"})
+APPLIED = [secret("license"), SAMPLE]
+
+
+def planned(applied: Objects, watched: str = "") -> tuple[Samples, Reference]:
+    """Return the samples of an operator that creates the Secret ``tls``, and watches one namespace or all."""
+    scenario = Scenario("scenario.yaml", [[secret("web-login")]])
+    scenario.steps.append(Step("apply", Apply(applied)))
+    requests = [request("watch", make("Kite", metadata={"namespace": watched})), request("create", secret("tls"), 201)]
+    reference = evaluator_of([trace(ReferenceRun(0), step([*applied, secret("tls")], requests=requests))]).reference
+    return Samples(Setup(scenario, Release(scenario.setup)), reference), reference
+
+
+def test_a_neighbor_gets_its_own_names_and_shares_the_other_objects() -> None:
+    _, neighbor, _ = names.neighbors(*planned(APPLIED))
+    (objects,) = neighbor.manifests
+    assert [obj["metadata"]["name"] for obj in objects] == ["web2-login", "license", "web2"]
+    assert objects[-1]["spec"] == {"license": "license", "login": "web2-login", "tlsSecret": "tls2", "image": "web"}
+
+
+def test_another_namespace_is_tried_only_if_the_operator_watches_it() -> None:
+    *_, neighbor = names.neighbors(*planned(APPLIED))
+    assert [(obj["kind"], obj["metadata"].get("namespace")) for obj in neighbor.manifests[0]] == [
+        ("Namespace", None),
+        *[("Secret", "other-team")] * 2,
+        ("Kite", "other-team"),
+    ]
+    assert [history.id for history in names.neighbors(*planned(APPLIED, "default"))] == [
+        "neighbors:existing:Secret:default/tls",
+        "neighbors:name",
+    ]
+
+
+def test_the_dependencies_are_the_objects_that_a_sample_names_or_comes_with() -> None:
+    samples, _ = planned([secret("other"), *APPLIED])
+    assert [obj["metadata"]["name"] for obj in samples.dependencies()] == ["web-login", "other", "license"]
+
+
+def test_a_dependency_may_be_in_another_namespace() -> None:
+    samples, _ = planned([make("Secret", "license", {"namespace": "infra"}), SAMPLE])
+    assert [obj["metadata"]["namespace"] for obj in samples.dependencies()] == ["default", "infra"]
+
+
+def test_a_neighbor_never_has_the_name_of_a_sample() -> None:
+    _, neighbor, _ = names.neighbors(*planned([make("Kite", "a"), make("Kite", "a2")]))
+    assert [obj["metadata"]["name"] for obj in neighbor.manifests[0]] == ["a3", "a23"]
+
+
+def test_a_copy_gets_another_node_port() -> None:
+    _, *neighbors = names.neighbors(*planned([make("Kite", spec={"nodePort": 30000})]))
+    assert [history.manifests[0][-1]["spec"] for history in neighbors] == [{"nodePort": 30037}] * 2
+
+
+def test_a_renamed_sample_keeps_its_spec_and_others_follow_it() -> None:
+    first = make("Kite", "web", spec={"image": "web"})
+    samples, _ = planned([first, make("Kite", "backup", spec={"of": "web"})])
+    *_, renamed, other = next(history for history in names.renamings(samples) if history.name == "1st").manifests[0]
+    assert (renamed["metadata"]["name"], renamed["spec"], other["spec"]) == ("1st", first["spec"], {"of": "1st"})

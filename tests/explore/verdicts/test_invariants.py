@@ -1,0 +1,171 @@
+"""The rules that hold in the reference too."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.explore.report.report import Report
+from crdkit.explore.traces.histories import LongReference, ReferenceRun
+from crdkit.explore.traces.trace import StepTrace
+from crdkit.explore.verdicts.evaluator import Evaluator
+from tests.explore.verdicts.builders import (
+    Objects,
+    claim,
+    config,
+    edit,
+    evaluator,
+    evaluator_of,
+    kite,
+    make,
+    owned,
+    remaining,
+    request,
+    secret,
+    step,
+    trace,
+)
+
+
+def deletion(made: Objects, left: Objects, **details: Any) -> list[StepTrace]:
+    """Return the steps in which the operator makes some objects for a Kite, and the Kite is deleted."""
+    requests = [request("create", obj, 201) for obj in made]
+    return [step([kite(), *made], requests=requests), step(left, index=2, requests=[], **details)]
+
+
+def explored(made: Objects, left: Objects, in_the_end: Objects | None, *ignore: str) -> Evaluator:
+    source = evaluator_of([trace(ReferenceRun(number), *deletion(made, left)) for number in range(2)], ignore)
+    if in_the_end is not None:
+        source.add(trace(LongReference(2), *deletion(made, in_the_end, timed_out=True)))
+    return source
+
+
+def findings(source: Evaluator) -> list[str]:
+    report = Report(source, lambda entries: [False] * len(entries))
+    return [f"{finding.severity}: {finding.title}" for finding in report.findings]
+
+
+@pytest.mark.parametrize(
+    ("obj", "severity"),
+    [
+        (make("ConfigMap", "a-settings"), "bug"),
+        (make("ConfigMap", "settings", {"labels": {"kite": "a"}}), "bug"),
+        (make("ConfigMap", "shared", {"uid": "1"}), "warning"),
+        (secret(), "warning"),
+    ],
+)
+def test_a_leftover_is_a_bug_if_it_was_clearly_made_for_the_custom_resource(obj: JsonObject, severity: str) -> None:
+    subject = f"{obj['kind']} default/{obj['metadata']['name']}"
+    assert findings(explored([obj], [obj], [obj])) == [
+        f"{severity}: Deleting the custom resource leaves {subject} behind"
+    ]
+
+
+def test_kept_data_is_named_and_hides_no_other_leftover() -> None:
+    objects = [claim("1Gi"), secret(), config("1")]
+    report = Report(explored(objects, objects, objects), lambda entries: [False] * len(entries))
+    assert report.kept == ["PersistentVolumeClaim default/a", "Secret default/a"]
+    (finding,) = report.findings
+    assert finding.accepting_entries == ["ConfigMap default/a: leftover"]
+    assert findings(explored(objects, objects, objects, *finding.accepting_entries)) == []
+
+
+def test_a_leftover_must_last() -> None:
+    objects = [config("1")]
+    assert explored(objects, objects, []).results() == []
+    assert [result.status for result in explored(objects, objects, None).results()] == ["inconclusive"]
+
+
+def test_the_objects_of_a_remaining_custom_resource_are_no_leftovers() -> None:
+    other = make("Kite", "a2")
+    made = [make("ConfigMap", name, {"uid": name}) for name in ("a-own", "a2-own", "shared")]
+    steps = deletion(made, [other, *made], timed_out=True)
+    steps[0] = step([kite(), other, *made], requests=steps[0].requests)
+    source = evaluator_of([trace(ReferenceRun(number), *steps) for number in range(2)])
+    assert findings(source) == ["bug: Deleting the custom resource leaves ConfigMap default/a-own behind"]
+
+
+def running(container: JsonObject, *volumes: JsonObject, uid: str = "old", version: str = "1") -> Objects:
+    workload = make("StatefulSet", spec={"template": {"version": version}})
+    spec = {"containers": [container], "volumes": list(volumes)}
+    return [workload, owned(make("Pod", "a-0", {"uid": uid}, spec=spec, status={"phase": "Running"}), workload)]
+
+
+def after_edit(before: Objects, after: Objects) -> list[str]:
+    """Return the differences after the operator has changed the key ``value`` of a ConfigMap."""
+    first = [kite(), config("1"), *before]
+    second = [kite(), config("2"), *after]
+    return remaining(evaluator(first).evaluate(edit(first, second, second, requests=[request("update", config("2"))])))
+
+
+WRITE = [request("update", kite())]
+VOLUME = {"name": "files", "configMap": {"name": "a"}}
+FROM_ALL = {"envFrom": [{"configMapRef": {"name": "a"}}]}
+
+
+@pytest.mark.parametrize(
+    ("container", "volume", "is_stale"),
+    [
+        (FROM_ALL, VOLUME, True),
+        ({"envFrom": [{"secretRef": {"name": "a"}}]}, VOLUME, False),
+        ({"env": [{"valueFrom": {"configMapKeyRef": {"name": "a", "key": "value"}}}]}, VOLUME, True),
+        ({"env": [{"valueFrom": {"configMapKeyRef": {"name": "a", "key": "other"}}}]}, VOLUME, False),
+        ({"volumeMounts": [{"name": "files"}]}, VOLUME, False),
+        ({"volumeMounts": [{"name": "files", "subPath": "value"}]}, VOLUME, True),
+        ({"volumeMounts": [{"name": "files", "subPath": "other"}]}, VOLUME, False),
+        (
+            {"volumeMounts": [{"name": "files", "subPath": "etc"}]},
+            {
+                "name": "files",
+                "projected": {"sources": [{"configMap": {"name": "a", "items": [{"key": "value", "path": "etc/x"}]}}]},
+            },
+            True,
+        ),
+    ],
+)
+def test_pods_are_stale_if_they_read_a_changed_value_once(container: dict, volume: dict, is_stale: bool) -> None:
+    objects = running(container, volume)
+    message = "StatefulSet default/a: its pods read ConfigMap default/a only at their start, and have not been replaced"
+    assert after_edit(objects, objects) == ([message] if is_stale else [])
+
+
+@pytest.mark.parametrize("change", [{"uid": "new"}, {"version": "2"}])
+def test_pods_are_not_stale_if_they_are_being_replaced(change: dict) -> None:
+    assert after_edit(running(FROM_ALL), running(FROM_ALL, **change)) == []
+
+
+@pytest.mark.parametrize(
+    ("selector", "chosen", "count"),
+    [({"app": "kite"}, {}, 1), ({"app": "kite", "kite": "a"}, {}, 0), ({"app": "kite"}, {"app": "kite"}, 0)],
+)
+def test_a_selector_must_not_match_the_pods_of_another_custom_resource(
+    selector: dict, chosen: dict, count: int
+) -> None:
+    first = make("Kite", spec={"labels": chosen})
+    second = make("Kite", "b")
+    other_pod = make("Pod", "b-0", {"labels": {"app": "kite", "kite": "b"}})
+    objects = [first, second, owned(make("Service", spec={"selector": selector}), first), owned(other_pod, second)]
+    source = evaluator_of(
+        [trace(ReferenceRun(number), step(objects, requests=WRITE, timed_out=True)) for number in range(2)]
+    )
+    assert findings(source) == ["bug: The pods of another custom resource are selected by Service default/a"] * count
+
+
+def test_without_owners_the_names_show_whose_selector_overlaps() -> None:
+    service = make("Service", "a-web", {"uid": "1"}, spec={"selector": {"app": "kite"}})
+    objects = [kite(), make("Kite", "b"), service, make("Pod", "b-0", {"uid": "2", "labels": {"app": "kite"}})]
+    source = evaluator_of(
+        [trace(ReferenceRun(number), step(objects, requests=WRITE, timed_out=True)) for number in range(2)]
+    )
+    assert findings(source) == ["bug: The pods of another custom resource are selected by Service default/a-web"]
+
+
+def test_an_orphaned_pod_is_a_leftover() -> None:
+    job = make("Job")
+    orphan = make("Pod", "a-1")
+    steps = deletion([job], [orphan], timed_out=True)
+    steps[0].snapshot.objects.append(owned(orphan, job))
+    source = evaluator_of([trace(ReferenceRun(number), *steps) for number in range(2)])
+    assert findings(source) == ["bug: Deleting the custom resource leaves Pod default/a-1 behind"]
