@@ -165,7 +165,7 @@ OBSTACLES: Final = (
     Obstacle(
         "blocked-rollout",
         obstacles.blocked_rollout,
-        "An edit leaves pods unable to start or to become ready, even in a fresh create, and such a pod holds up the run.",
+        "An edit keeps pods from becoming ready, even in a fresh create, and such a pod holds up the run.",
         "A rolling update stops at a broken pod on purpose.",
     ),
     Obstacle(
