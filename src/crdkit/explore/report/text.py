@@ -120,11 +120,11 @@ def describe_finding(finding: Finding) -> str:
         new = [str(difference) for difference in result.differences if difference not in first.differences]
         same_cause += [f"  {text}" for text in _shortened(new, 3)]
     sections = {
-        "Same cause": same_cause,
         "Last writes (time in the run, status, request)": list(
             map(str, timeline.last_writes(finding.trace, finding.step))
         ),
         "Last output": finding.last_output,
+        "Same cause": same_cause,
     }
     for title, content in sections.items():
         if content:

@@ -42,7 +42,7 @@ def decisive_write(trace: Trace, failure: StepVerdict, reference: Trace) -> str:
     step = failure.step
     if key is None:
         return ""
-    if failure.differences[0].rule is Rule.LEFTOVER:
+    if failure.differences[0].rule in (Rule.LEFTOVER, Rule.TAKEN_OVER):
         return _last_write(key, [own for own in trace.steps if own.began <= step.began])
     if step.phase is not Phase.FAULT:
         return _last_write(key, [step])

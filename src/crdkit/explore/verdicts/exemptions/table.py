@@ -77,8 +77,9 @@ EXEMPTIONS: Final = (
         "declined",
         declines.is_declined,
         "The server or a webhook rejects the change. Or the operator explains why it does not act on an unusual name "
-        "or a second custom resource, with a text in the status or a warning Event that no reference has. One "
-        "word is enough if it creates nothing. If it repeats a rejected write, the text must quote the error.",
+        "or a second custom resource, in the status or in a Warning Event, with a text that no reference has. The text "
+        "needs three words, or one if the operator creates no child. If the operator keeps retrying a rejected write, "
+        "the text must quote the server's error.",
         "The user learns what is wrong.",
     ),
     Exemption(
