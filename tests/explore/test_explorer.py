@@ -78,7 +78,7 @@ def test_a_correct_operator_passes(scenario: Path) -> None:
 
 @pytest.mark.slow
 def test_a_finding_is_printed_when_it_is_confirmed_and_ctrl_c_keeps_it() -> None:
-    command = [*CRDKIT, "explore", *arguments("flag-first", "--jobs=1", "--save=traces")]
+    command = [*CRDKIT, "explore", *arguments("flag-first", "--only=faults", "--jobs=1", "--save=traces")]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
         announcement = next(line for line in process.stderr if line.startswith("Found"))
         process.send_signal(signal.SIGINT)
