@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import signal
 import subprocess
 import sys
@@ -83,8 +84,9 @@ def test_a_finding_is_printed_when_it_is_confirmed_and_ctrl_c_keeps_it() -> None
         announcement = next(line for line in process.stderr if line.startswith("Found"))
         process.send_signal(signal.SIGINT)
         report, summary = process.communicate()
-    assert announcement == "Found a bug: After a restart of the operator, Secret default/a is missing.\n"
-    assert "Bug 1: After a restart of the operator, Secret default/a is missing." in report
+    title = r"After [a-z ]+, Secret default/a is missing\.\n"  # Which fault is confirmed first depends on timing.
+    assert re.fullmatch(f"Found a bug: {title}", announcement)
+    assert re.search(f"Bug 1: {title}", report)
     assert "Missing write: create secrets default/a" in report
     assert (process.returncode, "not tried" in summary) == (130, True)
     assert run_explore("--load=traces").stdout == report
