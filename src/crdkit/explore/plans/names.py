@@ -7,7 +7,7 @@ from itertools import count
 from typing import Final
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests.identity import ObjectKey, group_kind
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, group_kind
 from crdkit.explore.plans import copies
 from crdkit.explore.plans.drift import changed_copy
 from crdkit.explore.plans.samples import Samples, children
@@ -63,7 +63,10 @@ def renamings(samples: Samples) -> Iterator[Renaming]:
     """Yield the histories of the check ``names``, for the first sample of each kind."""
     if not samples.can_be_repeated:
         return
-    firsts = list({group_kind(obj): obj for obj in reversed(samples.custom)}.values())[::-1]
+    by_kind: dict[GroupKind, JsonObject] = {}
+    for obj in samples.custom:
+        by_kind.setdefault(group_kind(obj), obj)
+    firsts = list(by_kind.values())
     for label, (description, name) in _UNUSUAL_NAMES.items():
         for sample, name_in_id in zip(firsts, samples.names_in_ids(firsts), strict=True):
             manifests = copies.renamed(samples, {name_of(sample): name})

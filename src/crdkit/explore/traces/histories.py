@@ -166,7 +166,7 @@ class Addition:
 
     @property
     def topic(self) -> object:
-        """What is added."""
+        """The sort of addition: ``annotation`` or ``container``."""
         return self.added
 
     @property
@@ -287,7 +287,7 @@ class Renaming:
     sample: ObjectKey
     name: str
     description: str
-    """What is unusual about the name, such as ``a dot``."""
+    """The unusual property of the name, such as ``a dot``."""
     manifests: list[list[JsonObject]] = field(compare=False)
 
     @property

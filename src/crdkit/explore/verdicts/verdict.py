@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.identity import ObjectKey
+from crdkit.explore.traces import pointers
 from crdkit.explore.traces.histories import Edit, InjectedFault, Intervention
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
@@ -133,13 +134,8 @@ def evaluate_reference(trace: Trace, reference: Reference, policy: Policy) -> li
 
 def scalars(value: Json) -> Iterator[str]:
     """Yield the strings and numbers in a value, as JSON."""
-    if isinstance(value, dict):
-        value = list(value.values())
-    if isinstance(value, list):
-        for item in value:
-            yield from scalars(item)
-    else:
-        yield json.encode(value).decode()
+    for _, scalar in pointers.scalars(value):
+        yield json.encode(scalar).decode()
 
 
 def _why_incomplete(states: TraceStates, steps: Sequence[StepVerdict], reference: Reference) -> str:
