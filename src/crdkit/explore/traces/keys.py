@@ -89,3 +89,14 @@ def is_derived(obj: JsonObject) -> bool:
     if kind == GroupKind("networking.k8s.io", "IPAddress"):
         return True
     return any(marker in labels_of(obj) or marker in annotations_of(obj) for marker in _DERIVED_MARKERS)
+
+
+def has_name(text: str, name: str) -> bool:
+    """Return whether a text contains a name, other than as part of a longer word."""
+    start = text.find(name)
+    while name and start >= 0:
+        end = start + len(name)
+        if not (text[start - 1 : start].isalnum() or text[end : end + 1].isalnum()):
+            return True
+        start = text.find(name, start + 1)
+    return False

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Sequence
 from itertools import takewhile
 from typing import Final
 
+from crdkit.explore.traces.keys import has_name
 from crdkit.explore.traces.trace import Failure, Line, Message
 
 _ERROR_LEVEL: Final = re.compile(r'\bERROR\b|^E\d{4} |level"?[=:] ?"?error')
@@ -61,9 +62,10 @@ def signature_of(text: str) -> str:
 
 def signature_of_message(message: Message) -> str:
     """Return the `signature_of` a message, without the words that have the name or the namespace of its object."""
-    names = "|".join(re.escape(name) for name in (message.key.name, message.key.namespace) if name)
-    named = re.compile(rf"(?<![A-Za-z0-9])(?:{names})(?![A-Za-z0-9])")
-    return signature_of(" ".join(word for word in message.text.split() if not named.search(word)))
+    words = message.text.split()
+    for name in (message.key.name, message.key.namespace):
+        words = [word for word in words if not has_name(word, name)]
+    return signature_of(" ".join(words))
 
 
 def logged_errors(lines: Iterable[Line]) -> dict[str, list[Line]]:

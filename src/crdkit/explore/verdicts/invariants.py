@@ -5,7 +5,6 @@ A comparison with the reference cannot find what the reference gets wrong too, s
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
@@ -37,8 +36,7 @@ def violations(steps: Sequence[StepTrace], states: Sequence[State]) -> list[Diff
 
 def mentions(value: Json, name: str) -> bool:
     """Return whether a string within a value has a name, other than as part of a longer word."""
-    pattern = re.compile(rf"(?<![A-Za-z0-9]){re.escape(name)}(?![A-Za-z0-9])")
-    return any(isinstance(text, str) and pattern.search(text) for _, text in pointers.scalars(value))
+    return any(isinstance(text, str) and keys.has_name(text, name) for _, text in pointers.scalars(value))
 
 
 def is_named_after(obj: JsonObject, owner: JsonObject) -> bool:

@@ -1,0 +1,19 @@
+"""Tests for the helpers for object keys."""
+
+import pytest
+
+from crdkit.explore.traces.keys import has_name
+
+
+@pytest.mark.parametrize("text", ["web", "web-config", "default/web", "website and web", "my.web.example"])
+def test_a_name_between_separators_is_found(text: str) -> None:
+    assert has_name(text, "web")
+
+
+@pytest.mark.parametrize("text", ["", "web2", "cobweb", "website and cobwebs"])
+def test_a_name_within_a_word_is_not_found(text: str) -> None:
+    assert not has_name(text, "web")
+
+
+def test_no_text_has_an_empty_name() -> None:
+    assert not has_name("a - b", "")
