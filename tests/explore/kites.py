@@ -305,7 +305,7 @@ CASES = {
         "any-name",
         "names:Lamp/desk:dot",
         "names: 1 failed",
-        "bug: No Lamp works if its name has a dot",
+        "bug: Lamp resources do not work if their name has a dot",
     ),
     "lamp-namespace": lamp(
         "farewell",

@@ -97,7 +97,7 @@ def _template(difference: Difference, comparison: Comparison) -> str:
     if difference.rule in _WHOLE_TITLES:
         return _WHOLE_TITLES[difference.rule]
     if isinstance(history, histories.Renaming) and difference.key:
-        return f"No {history.sample.group_kind.kind} works if its name has {{inputs}}"
+        return f"{history.sample.group_kind.kind} resources do not work if their name has {{inputs}}"
     if comparison.is_ignored_edit(difference) and not difference.is_in_status:
         if comparison.step.phase is Phase.UNDO:
             return "An edit of {inputs} cannot be undone in {subjects}"
