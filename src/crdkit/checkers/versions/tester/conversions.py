@@ -6,7 +6,6 @@ import asyncio
 import time
 from typing import Final
 
-from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.errors import ConversionFailed
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apiserver.conversion.converter import Converter, webhook_error
@@ -15,7 +14,6 @@ from crdkit.apiserver.webhooks.caller import UnresolvedService
 
 _HANGING_SECONDS: Final = 5
 """A call that has taken this long when the time limit ends it counts as a failure."""
-_MAX_RECENT: Final = 1000
 _SYSTEM_METADATA: Final = {
     "uid": "00000000-0000-4000-8000-000000000000",
     "creationTimestamp": "2025-01-01T00:00:00Z",
@@ -40,8 +38,6 @@ class TimedConverter:
     def __init__(self, converter: Converter, deadline: float) -> None:
         self._converter = converter
         self._deadline = deadline
-        self._recent: dict[bytes, bytes] = {}
-        """The latest results as JSON. Shrinking and server-side apply send a third of all objects more than once."""
 
     def check_time(self) -> None:
         """Raise `OutOfTime` if the deadline has passed."""
@@ -53,15 +49,6 @@ class TimedConverter:
         self.check_time()
         if obj.get("metadata"):  # Server-side apply may have removed it.
             obj = obj | {"metadata": _SYSTEM_METADATA | obj["metadata"]}
-        request = json.encode([api_version, obj])
-        result = self._recent.pop(request, None) or json.encode(await self._call(obj, api_version))
-        self._recent[request] = result
-        if len(self._recent) > _MAX_RECENT:
-            del self._recent[next(iter(self._recent))]
-        converted: JsonObject = json.decode(result)
-        return converted
-
-    async def _call(self, obj: JsonObject, api_version: str) -> JsonObject:
         if not isinstance(self._converter, WebhookConverter):  # A function may run without an event loop.
             return await self._converter.convert(obj, api_version)
         remaining = self._deadline - time.monotonic()
