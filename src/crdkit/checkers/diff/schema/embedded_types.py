@@ -1,56 +1,10 @@
-"""Recognizes the changes that a CRD inherits from a Kubernetes type, such as a PodSpec, when its libraries are updated.
-
-A CRD does not name its types, so parts of its schema are compared with the table of built-in types.
-"""
+"""Recognizes the changes that a CRD inherits from an embedded Kubernetes type when its libraries are updated."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from contextlib import suppress
-from functools import cache, lru_cache
-from typing import Final, NamedTuple
-
-from crdkit.apiextensions.schema.structural import Structural
-from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
-from crdkit.apimachinery.scheme import types
 from crdkit.checkers.diff.changes import Aspect, Difference
-from crdkit.checkers.samples.nodes import Node, SchemaPath
-
-_JSON_TYPES: Final = {"bool": "boolean", "int32": "integer", "int64": "integer", "float64": "number"}
-_MIN_EXACT_FEATURES: Final = 3
-"""The number of fields, defaults and markers from which an exact match is unlikely to be a coincidence."""
-_MIN_PARTIAL_FIELDS: Final = 8
-"""The number of matching fields that identifies an older release of a type, or one inlined among other fields."""
-
-
-class _Struct(NamedTuple):
-    """A built-in struct, such as ``core.v1.Container``, in one Kubernetes version."""
-
-    name: str
-    kube: KubeVersion
-
-    @property
-    def fields(self) -> Mapping[str, types.Field]:
-        return types.json_fields(self.name, self.kube)
-
-    @property
-    def map_type(self) -> str | None:
-        return types.get_type(self.name, self.kube).options.get("mapType")
-
-    def child(self, name: str) -> _Struct | None:
-        """Return the struct that a field holds, directly or in a list or map, or None if there is none."""
-        if name not in self.fields:
-            return None
-        child = _Struct(self.fields[name].element_type, self.kube)
-        return child if child.fields else None
-
-    def declaring_type(self, name: str) -> str:
-        """Return the name of this struct, or of the inlined struct that declares a field."""
-        for field in types.get_type(self.name, self.kube).fields:
-            if field.inline and name in types.json_fields(field.type, self.kube):
-                return _Struct(field.type, self.kube).declaring_type(name)
-        return self.name
+from crdkit.checkers.samples.built_in_types import Struct, conforms, has_default_of, recognize, structs_at
+from crdkit.checkers.samples.nodes import Node
 
 
 def followed_type(difference: Difference, old: Node, new: Node) -> str:
@@ -67,15 +21,15 @@ def followed_type(difference: Difference, old: Node, new: Node) -> str:
     parent = new.find(path[:index])
     if old_parent is None or parent is None:
         return ""
-    if difference.aspect is Aspect.REMOVAL and not any(name in struct.fields for struct in _recognize(old_parent)):
+    if difference.aspect is Aspect.REMOVAL and not any(name in struct.fields for struct in recognize(old_parent)):
         return ""  # The field was the author's own.
-    for struct in _structs_at(new, path[:index]):
+    for struct in structs_at(new, path[:index]):
         if _agrees(difference, struct, parent, name, new.find(path)):
             return struct.declaring_type(name)
     return ""
 
 
-def _agrees(difference: Difference, struct: _Struct, parent: Node, name: str, node: Node | None) -> bool:
+def _agrees(difference: Difference, struct: Struct, parent: Node, name: str, node: Node | None) -> bool:
     """Return whether a built-in struct has the result of a difference in its field ``name``.
 
     ``node`` is the new schema at the difference's path, and ``parent`` that of the object with the field.
@@ -83,14 +37,14 @@ def _agrees(difference: Difference, struct: _Struct, parent: Node, name: str, no
     field = struct.fields.get(name)
     if field is None or node is None:
         return field is None and difference.aspect is Aspect.REMOVAL
-    if not _conforms(parent.schema.properties.get(name), field.type, struct.kube):
+    if not conforms(parent.schema.properties.get(name), field.type, struct.kube):
         return False
     schema = node.schema
     match difference.aspect:
         case Aspect.REQUIRED:
             return field.required == (name in parent.schema.required)
         case Aspect.DEFAULT:
-            return _has_default_of(schema, field)
+            return has_default_of(schema, field)
         case Aspect.TOPOLOGY if schema.type == "array":
             keys = ",".join(schema.list_map_keys) or None
             return (schema.list_type, keys) == (field.options.get("listType"), field.options.get("listMapKeys"))
@@ -98,81 +52,3 @@ def _agrees(difference: Difference, struct: _Struct, parent: Node, name: str, no
             child = struct.child(name)
             return schema.map_type == (field.options.get("mapType") or (child and child.map_type))
     return difference.aspect is Aspect.ADDITION
-
-
-def _structs_at(root: Node, path: SchemaPath) -> Iterator[_Struct]:
-    """Yield the built-in structs that the object at ``path`` may be, starting with those that its parents imply."""
-    for depth in range(1, len(path) + 1):
-        node = root.find(path[:depth])
-        if node is None or not node.properties:
-            continue
-        for outer in _recognize(node):
-            struct: _Struct | None = outer
-            for step in path[depth:]:
-                if struct and isinstance(step, str):
-                    struct = struct.child(step)
-            if struct:
-                yield struct
-
-
-def _recognize(node: Node) -> list[_Struct]:
-    """Return the built-in structs that an object's schema matches, starting with those that explain most of it."""
-    schema = node.schema
-    matches = {}
-    for struct in _candidates(frozenset(schema.properties)):
-        fields = struct.fields
-        matching = sum(_conforms(schema.properties.get(name), fields[name].type, struct.kube) for name in fields)
-        is_large = matching >= _MIN_PARTIAL_FIELDS and 2 * matching > len(fields)
-        if is_large or (matching == len(fields) == len(schema.properties) and _is_exact_match(schema, struct)):
-            matches[struct] = matching
-    return sorted(matches, key=lambda struct: -matches[struct])
-
-
-@lru_cache(maxsize=1024)
-def _candidates(names: frozenset[str]) -> list[_Struct]:
-    """Return the built-in structs of which most fields are among ``names``."""
-    return [struct for struct, fields in _structs().items() if 2 * len(fields & names) > len(fields)]
-
-
-def _is_exact_match(schema: Structural, struct: _Struct) -> bool:
-    """Return whether an object with the fields of a struct also has its markers, and enough of both to be sure."""
-    fields = struct.fields
-    required = {name for name, field in fields.items() if field.required}
-    defaults = [name for name, field in fields.items() if _has_default_of(schema.properties[name], field)]
-    features = [*fields, *defaults, *filter(None, [schema.map_type])]
-    has_markers = set(schema.required) == required and schema.map_type == struct.map_type
-    return has_markers and len(features) >= _MIN_EXACT_FEATURES
-
-
-def _has_default_of(schema: Structural, field: types.Field) -> bool:
-    return "default" in field.options and json.decode(field.options["default"].encode()) == schema.default
-
-
-def _conforms(schema: Structural | None, expression: str, kube: KubeVersion) -> bool:
-    """Return whether a schema has the shape of a Go type. It may lack fields of structs, as older releases do."""
-    if schema is None:
-        return False
-    if expression in types.PRIMITIVES:
-        return schema.type == _JSON_TYPES.get(expression, "string")
-    container, element = types.split_container(expression)
-    if container:
-        return _conforms(schema.items if container == "[]" else schema.values, element, kube)
-    underlying = types.get_type(expression, kube).underlying
-    if underlying != types.STRUCT:
-        return underlying == types.CUSTOM or _conforms(schema, underlying, kube)
-    fields = types.json_fields(expression, kube)
-    return schema.type == "object" and all(
-        name in fields and _conforms(child, fields[name].type, kube) for name, child in schema.properties.items()
-    )
-
-
-@cache
-def _structs() -> dict[_Struct, frozenset[str]]:
-    """Return the field names of the built-in structs of all versions, the newest and the most often embedded first."""
-    names = sorted(types.type_names(), key=lambda name: not name.startswith(("core.", "meta.")))
-    structs = {}
-    for kube in reversed(SUPPORTED):
-        for name in names:
-            with suppress(KeyError):  # The version lacks the type.
-                structs[_Struct(name, kube)] = frozenset(types.json_fields(name, kube))
-    return structs
