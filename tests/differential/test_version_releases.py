@@ -209,6 +209,21 @@ def test_emptied_unserved_version_loses_the_objects_that_are_stored_in_it(cluste
     assert "spec" not in cluster.get("v2")
 
 
+def test_removed_webhook_loses_the_objects_that_are_stored_in_an_unserved_version(cluster):
+    def rename(obj, api_version):
+        return obj | {"apiVersion": api_version, "spec": {"b": obj["spec"]["a"]}}
+
+    cluster.install(version(A))
+    cluster.create("v1", {"a": 1})
+    versions = version(A, storage=False, served=False), version(struct({"b": integer()}), "v2", storage=True)
+    with conversion_webhook(rename) as conversion:
+        cluster.install(*versions, conversion=conversion)
+        assert cluster.get("v2")["spec"] == {"b": 1}
+        changes = cluster.install(*versions, conversion={"strategy": "None"})
+    assert only(changes, "no longer kept").verdict == "breaking"
+    assert cluster.get("v2")["spec"] == {}
+
+
 def test_set_of_objects_fails_server_side_apply(cluster):
     item = A | {"x-kubernetes-map-type": "atomic"}
     cluster.install(version(struct({"list": array(item)})))

@@ -167,6 +167,12 @@ def test_removing_the_webhook_brings_the_mismatches_about():
     assert verdicts(old, two_versions(AB, A)) == [("breaking", "v2", "spec.b")]
 
 
+@pytest.mark.parametrize(("stored", "expected"), [([], [("breaking", "v1", "spec.b")]), (["v2"], [])])
+def test_removing_the_webhook_loses_the_objects_that_are_stored_in_an_unserved_version(stored, expected):
+    versions = version(AB, storage=False, served=False), version(A, "v2", storage=True)
+    assert verdicts(webhook(*versions), manifest(*versions), stored_versions=stored) == expected
+
+
 def test_version_is_compared_when_it_starts_to_be_served():
     unserved = manifest(version(AB), version(A, "v2", served=False))
     assert described(manifest(version(AB)), unserved) == [ADDED]

@@ -41,7 +41,8 @@ def diff_crds(
         if stops_serving and not version.storage:
             changes += comparison.removed_fields()
         else:
-            changes += (*comparison.changes(), *comparison.storage_losses())
+            changes += comparison.changes()
+        changes += comparison.storage_losses()
     problems: list[Change] = []
     for name in new.versions:
         if name not in old.versions:

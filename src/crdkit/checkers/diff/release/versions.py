@@ -71,7 +71,9 @@ class VersionComparison:
                 change = self._classify(
                     Difference(difference.path, Verdict.REVIEW, message, probe, aspect=difference.aspect)
                 )
-                if change.proof or (is_lost and self._is_served):
+                # Only the webhook could convert the objects that are still stored in an unserved version.
+                was_converted = old.crd.uses_webhook and change.verdict is Verdict.BREAKING
+                if change.proof or (is_lost and (self._is_served or was_converted)):
                     yield change
 
     def _classify(self, difference: Difference) -> Change:
