@@ -31,10 +31,12 @@ class Struct(NamedTuple):
 
     @property
     def fields(self) -> Mapping[str, types.Field]:
+        """Return the struct's fields by their JSON names, including those of inlined structs."""
         return types.json_fields(self.name, self.kube)
 
     @property
     def map_type(self) -> str | None:
+        """Return the struct's ``x-kubernetes-map-type``, or None if it declares none."""
         return types.get_type(self.name, self.kube).options.get("mapType")
 
     def child(self, name: str) -> Struct | None:
@@ -50,6 +52,16 @@ class Struct(NamedTuple):
             if field.inline and name in types.json_fields(field.type, self.kube):
                 return Struct(field.type, self.kube).declaring_type(name)
         return self.name
+
+
+def has_built_in_default(root: Node, path: SchemaPath) -> bool:
+    """Return whether the field at ``path`` belongs to an embedded built-in type, and has the same default as there."""
+    node = root.find(path)
+    name = path[-1]
+    if node is None or not isinstance(name, str):
+        return False
+    fields = (struct.fields.get(name) for struct in structs_at(root, path[:-1]))
+    return any(field and has_default_of(node.schema, field) for field in fields)
 
 
 def structs_at(root: Node, path: SchemaPath) -> Iterator[Struct]:

@@ -147,6 +147,34 @@ def _stash_by_index(obj: dict, api_version: str) -> dict:
     return obj | {"apiVersion": api_version}
 
 
+def _merge_labels(obj: dict, api_version: str) -> dict:
+    """Keep a map of v1 in an annotation of v2, and add its keys to those that the object has."""
+    annotations = obj["metadata"].setdefault("annotations", {})
+    labels = (obj.get("spec") or {}).get("labels")
+    if labels and api_version.endswith("v2"):
+        annotations[STASH] = json.dumps(labels)
+    elif labels:
+        obj["spec"]["labels"] = json.loads(annotations.pop(STASH, "{}")) | labels
+    return obj | {"apiVersion": api_version}
+
+
+def _restore_zero(obj: dict, api_version: str) -> dict:
+    """Keep the size of v1 in an annotation of v2, and restore it in place of zero."""
+    annotations = obj["metadata"].setdefault("annotations", {})
+    spec = obj.get("spec") or {}
+    if api_version.endswith("v2"):
+        annotations[STASH] = json.dumps(spec.get("size"))
+    elif spec.get("size") == 0:
+        spec["size"] = json.loads(annotations.pop(STASH, "0")) or 0
+    return obj | {"apiVersion": api_version}
+
+
+def _omit_empty_protocols(spec: dict) -> None:
+    for port in spec.get("ports", ()):
+        if port.get("protocol") == "":
+            del port["protocol"]
+
+
 def _replace_annotations(obj: dict, api_version: str) -> dict:
     obj["metadata"]["annotations"] = {STASH: "{}"}
     return obj | {"apiVersion": api_version}
@@ -236,6 +264,22 @@ BROKEN = {
         "conversion-fails",
         "spec.pools",
     ),
+    "restores a removed key": Case(
+        (struct({"labels": mapping(string())}),) * 2, _merge_labels, "edit-reverted", "spec.labels"
+    ),
+    "restores in place of zero": Case((SIZE, SIZE), _restore_zero, "edit-reverted", "spec.size"),
+    "omits an empty string": Case(
+        (struct({"zone": string(default="west")}),) * 2,
+        by_spec(lambda spec: spec.pop("zone") if spec.get("zone") == "" else None),
+        "zero-value-lost",
+        "spec.zone",
+    ),
+    "crashes on all but the default": Case(
+        (struct({"host": string(default="local")}),) * 2,
+        by_spec(lambda spec: spec.get("host", "local") == "local" or None.name),
+        "conversion-fails",
+        "spec.host",
+    ),
     "crashes on a string": Case(
         (LOGIN, LOGIN), by_spec(lambda spec: spec.get("host") and None.name), "conversion-fails", "spec.host"
     ),
@@ -255,6 +299,16 @@ BROKEN = {
 }
 
 _INTERVAL = struct({"timeout": integer(minimum=0), "size": integer()})
+_CONTAINER_PORT = struct(
+    {
+        "name": string(),
+        "hostIP": string(),
+        "hostPort": integer(),
+        "containerPort": integer(),
+        "protocol": string(default="TCP"),
+    },
+    required=["containerPort"],
+)
 
 QUESTIONABLE = {
     "parses a duration": Case(
@@ -305,11 +359,17 @@ QUESTIONABLE = {
         "ambiguous-value",
         "spec.pools",
     ),
-    "omits an empty string": Case(
-        (struct({"zone": string(default="west")}),) * 2,
-        by_spec(lambda spec: spec.pop("zone") if spec.get("zone") == "" else None),
+    "omits an empty string in a built-in type": Case(
+        (struct({"ports": array(_CONTAINER_PORT)}),) * 2,
+        by_spec(_omit_empty_protocols),
         "ambiguous-value",
-        "spec.zone",
+        "spec.ports[*].protocol",
+    ),
+    "parses a duration with a default": Case(
+        (struct({"timeout": string(default="10s")}),) * 2,
+        by_spec(lambda spec: re.fullmatch(r"([0-9]+[hms])+", spec.get("timeout", "1s")).group()),
+        "unparsable-value",
+        "spec.timeout",
     ),
     "omits zero": Case((SIZE, SIZE), by_spec(_omit_zero), "ambiguous-value", "spec.size"),
     "has a default in one version": Case(

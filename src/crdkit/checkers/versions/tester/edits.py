@@ -46,18 +46,19 @@ class Edits:
         self._source = source
 
     async def failing_edits(self, obj: JsonObject) -> list[Edit]:
-        """Change all values of an object, remove them, and add to its lists. Return the edits that go wrong."""
+        """Change and remove all values and items of an object, and add items. Return the edits that go wrong."""
         view = await self._view(obj)
         if view is None:
             return []
         parts = list(whole(self._generator.root, view).walk())
         edits = []
-        for change in (self._other_value, self._with_another_item):
+        for change in (self._other_value, _zero, self._with_another_item):
             edits += [Edit(result.problem.field, change) for result in await self._try(view, parts, change)]
         # Removing a section also removes the fields in it, so each level needs an attempt of its own.
         for depth in sorted({len(part.path) for part in parts}):
             level = [part for part in parts if len(part.path) == depth]
-            edits += [Edit(result.problem.field, _removed) for result in await self._try(view, level, _removed)]
+            for change in (_removed, _without_last_item):
+                edits += [Edit(result.problem.field, change) for result in await self._try(view, level, change)]
         return list(dict.fromkeys(edits))
 
     async def prove(self, obj: JsonObject, edit: Edit) -> Proof | None:
@@ -164,6 +165,20 @@ class Edits:
         message = f"an edit in {edited_in} is undone if the object was written in {self._origin.source.version.name}"
         result = f"{show(value)} comes back as {show(part.value)}"
         return Problem(Rule.EDIT_REVERTED, part.field, message, result, part.path)
+
+
+def _zero(part: Part) -> Json:
+    """Return 0 for a number, which Go cannot tell from an absent one, and the value of any other part."""
+    return 0 if type(part.value) in (int, float) and part.node.accepts(0) else part.value
+
+
+def _without_last_item(part: Part) -> Json:
+    """Return a list or a map with several items without its last, and the value of any other part."""
+    if part.node.properties or len(part.children()) <= 1:
+        return part.value
+    if isinstance(part.value, list):
+        return part.value[:-1]
+    return dict(list(part.value.items())[:-1])
 
 
 def _removed(part: Part) -> Json:

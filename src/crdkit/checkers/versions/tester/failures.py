@@ -29,6 +29,8 @@ class _Repair(NamedTuple):
     part: Part
     values: Values
     syntax: Syntax | None = None
+    is_named: bool = False
+    """Whether they are values that the schema or a sample names, such as a default."""
 
     def apply(self, obj: JsonObject, index: int = 0) -> JsonObject:
         return replaced(obj, self.part.path, self.values.ordinary[index])
@@ -43,11 +45,14 @@ class Diagnosis:
 
     def unexplained(self, obj: JsonObject, failure: Failure) -> Proof:
         """Return the proof of a failure whose cause is not known."""
-        problem = Problem(Rule.CONVERSION_FAILS, (), f"the conversion {failure.direction} fails", failure.message)
-        return Proof(problem, obj, self._route.steps(problem.rule))
+        message = f"the conversion {failure.direction} fails"
+        return self._proof(Problem(Rule.CONVERSION_FAILS, (), message, failure.message), obj)
 
     async def explain(self, obj: JsonObject, failure: Failure, *, is_generated: bool) -> list[Proof]:
         """Return a proof for each field that makes the conversion of ``obj`` fail as it did."""
+        if await self._failure(obj) is None:
+            message = f"the conversion {failure.direction} fails only sometimes for the same object"
+            return [self._proof(Problem(Rule.CONVERSION_FAILS, (), message, failure.message), obj)]
         is_stable = await self._has_stable_message(obj, failure)
 
         async def fails_alike(candidate: JsonObject) -> bool:
@@ -66,14 +71,21 @@ class Diagnosis:
         if len(parts) > _MAX_PARTS:
             return [self.unexplained(smallest, failure)]
         if is_generated and (problem := await self._undeclared(smallest, failure)):
-            return [Proof(problem, smallest, self._route.steps(problem.rule))]
+            return [self._proof(problem, smallest)]
         repairs = await self._find_repairs(smallest, parts, failure if is_stable else None)
-        problems = [self._learn(repair, failure, is_generated=is_generated) for repair in repairs]
+        problems = []
+        for repair in repairs:
+            # If only the default works, the same error for all other values is more likely a crash.
+            is_crash = repair.is_named and not await self._depends_on_value(smallest, repair.part, failure)
+            problems.append(self._learn(repair, failure, may_be_unparsable=is_generated and not is_crash))
         if not problems:
             problems = await self._exclude(smallest, parts, failure, is_generated=is_generated)
         if not problems:
             return [self.unexplained(smallest, failure)]
-        return [Proof(problem, smallest, self._route.steps(problem.rule)) for problem in problems]
+        return [self._proof(problem, smallest) for problem in problems]
+
+    def _proof(self, problem: Problem, obj: JsonObject) -> Proof:
+        return Proof(problem, obj, self._route.steps(problem.rule))
 
     async def _failure(self, obj: JsonObject) -> Failure | None:
         return (await self._route.run(obj)).failure
@@ -126,6 +138,8 @@ class Diagnosis:
         untested = [part for part in made_up if not generator.has_tested(part.node, part.value)]
         for syntax in SYNTAXES:
             yield from self._in_syntax(untested or made_up, syntax)
+        for part in made_up:
+            yield from self._named_values(part)
         for parent in (whole(generator.root, obj), *parts):
             for name in subfields(parent.node):
                 child = parent.child(name) if isinstance(name, str) and isinstance(parent.value, dict) else None
@@ -134,6 +148,7 @@ class Diagnosis:
         for part in scalars:
             if part not in made_up:
                 yield from self._other_values(part)
+                yield from self._named_values(part)
         for part in parts:
             if subfields(part.node) and not part.node.properties and len(part.value or ()) != 1:
                 yield _Repair(part, Values([generator.shallow(part.node)], [], []))
@@ -145,11 +160,13 @@ class Diagnosis:
             yield from (_Repair(part, Values([value], [], [])) for value in others)
         elif others:
             yield _Repair(part, Values(others[:1], [], []))
-        named = [value for value in values.boundary if value and value != part.value]
-        other_types = [[value] for value in values.unusual if is_free_form(part.node)]
-        for known in (named, *other_types):
-            if known and part.value not in known:
-                yield _Repair(part, Values(known, [], []))
+        if is_free_form(part.node):
+            yield from (_Repair(part, Values([value], [], [])) for value in values.unusual if value != part.value)
+
+    def _named_values(self, part: Part) -> Iterator[_Repair]:
+        named = [value for value in self._generator.values(part.node).boundary if value and value != part.value]
+        if named:
+            yield _Repair(part, Values(named, [], []), is_named=True)
 
     def _in_syntax(self, parts: list[Part], syntax: Syntax) -> Iterator[_Repair]:
         for part in parts:
@@ -178,7 +195,7 @@ class Diagnosis:
                 ]
         return []
 
-    def _learn(self, repair: _Repair, failure: Failure, *, is_generated: bool) -> Problem:
+    def _learn(self, repair: _Repair, failure: Failure, *, may_be_unparsable: bool) -> Problem:
         """Make the generator do without the value that a repair replaces, and describe the problem with that value."""
         part = repair.part
         generator = self._generator
@@ -190,7 +207,7 @@ class Diagnosis:
             elif part.value in values.unusual:  # The others would only give the same warning.
                 generator.use(part.node, values._replace(unusual=[]))
         generator.avoid(part.node, part.value)
-        if not (is_arbitrary and is_generated):
+        if not (is_arbitrary and may_be_unparsable):
             message = f"the conversion {failure.direction} fails if this field {_condition(part)}"
             return Problem(Rule.CONVERSION_FAILS, part.field, message, failure.message)
         advice = "convert them, or constrain the field"
@@ -225,9 +242,13 @@ class Diagnosis:
             return False
         if node.schema.format or node.schema.has_default:  # The conversion also fails with what the schema names.
             return False
-        if is_free_form(node):
+        return await self._depends_on_value(obj, part, failure)
+
+    async def _depends_on_value(self, obj: JsonObject, part: Part, failure: Failure) -> bool:
+        """Return whether another made-up value in a part gives another error. That of a structure always could."""
+        if is_free_form(part.node):
             return True
-        others = [value for value in self._generator.values(node).ordinary if value != part.value]
+        others = [value for value in self._generator.values(part.node).ordinary if value != part.value]
         return bool(others) and await self._failure(replaced(obj, part.path, others[0])) != failure
 
 

@@ -348,9 +348,9 @@ class ObjectGenerator:
 
     def _collection(self, node: Node, style: Style, size: int) -> Json:
         (child,) = subfields(node).values()
-        # Later items are sparse, so that nested lists do not multiply into a huge object.
+        # All items but the last are sparse, so that nested lists do not multiply into a huge object.
         sparse = style._replace(density=style.density / 2, several=0.0)
-        items = [self.draw(child, sparse if index else style) for index in range(size)]
+        items = [self.draw(child, style if index == size - 1 else sparse) for index in range(size)]
         if node.items:
             repeated = [*items, *items[:1]]
             if style.repeated and self._random.random() < style.repeated and node.accepts(repeated):

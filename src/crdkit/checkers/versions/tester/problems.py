@@ -182,5 +182,5 @@ class Proof(NamedTuple):
 
 
 def show(value: Json) -> str:
-    """Return a value as JSON, or ``no value`` for `ABSENT`."""
-    return "no value" if value is ABSENT else json.encode(value).decode()
+    """Return a value as JSON with sorted keys, as kubectl shows it, or ``no value`` for `ABSENT`."""
+    return "no value" if value is ABSENT else json.encode(value, sort=True).decode()

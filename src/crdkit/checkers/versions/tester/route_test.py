@@ -30,7 +30,11 @@ _UNUSUAL_STYLES: Final = (
     *[Style(density=1.0, unusual=0.5, several=0.0)] * 8,
     *[Style(density=1.0, several=0.0, repeated=0.5)] * 4,
 )
-_EDITED_STYLES: Final = (*[Style(density=1.0, several=0.0)] * 2, *[Style(density=0.7, boundary=0.2, several=0.0)] * 4)
+_EDITED_STYLES: Final = (
+    Style(density=1.0, several=0.0),
+    Style(density=1.0, several=1.0),
+    *[Style(density=0.7, boundary=0.2, several=0.0)] * 4,
+)
 _MAX_REPEATED_FAILURES: Final = 3
 """After so many failures without a new cause, the test goes on to its next object."""
 

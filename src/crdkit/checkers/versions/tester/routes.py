@@ -15,6 +15,7 @@ from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.apiserver.conversion.converter import convert_and_prune
 from crdkit.checkers.dry_run.result import ValidationError
 from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE
+from crdkit.checkers.samples.built_in_types import has_built_in_default
 from crdkit.checkers.samples.nodes import SchemaPath
 from crdkit.checkers.samples.sampler import Sampler
 from crdkit.checkers.versions.tester.comparison import Difference, Outcome, compare, is_blank
@@ -126,7 +127,7 @@ class Route:
             if part.path in defaulted and part.value is ABSENT:
                 rule = Rule.DEFAULT_ADDED
                 message = "gets a default in {}"
-            elif part.path in defaulted and part.value == "":  # By convention, that is a string which is not set.
+            elif part.path in defaulted and self._is_unset_in_kubernetes(part, after):
                 rule, message = _DIFFERENCES[Outcome.AMBIGUOUS]
             elif part.path in defaulted:
                 rule = Rule.ZERO_VALUE_LOST
@@ -136,6 +137,12 @@ class Route:
                 message = "made-up fields in it do not survive {}"
             problems.append(Problem(rule, part.field, message.format(self.name), _describe(part, after), part.path))
         return problems
+
+    def _is_unset_in_kubernetes(self, part: Part, after: Json) -> bool:
+        """Return whether an empty string in an embedded built-in type got the default that Kubernetes gives it too."""
+        if part.value != "" or after not in (ABSENT, part.node.schema.default):
+            return False
+        return has_built_in_default(self.source.root, part.field)
 
     async def _defaulted(self, obj: JsonObject, differences: list[Difference]) -> set[Path]:
         """Return the paths at which a default, and not the conversion, has replaced an absent, empty or zero value."""
