@@ -109,6 +109,18 @@ def test_a_race_is_confirmed_by_another_fault() -> None:
     assert len(explored(first, second, LONG).findings()) == 1
 
 
+@pytest.mark.parametrize(
+    ("value", "has_waited", "status"), [("2", True, "inconclusive"), ("2", False, "failed"), ("3", True, "failed")]
+)
+def test_a_fault_is_not_blamed_for_a_value_that_a_run_has_without_it(value: str, has_waited: bool, status: str) -> None:
+    faults = [fault(FRESH, name, timed_out=True) for name in ("kill", "lost")]
+    untouched = replace(
+        fault(BEFORE, "error"), steps=[step(index=0), step([kite(), config(value)], timed_out=has_waited)]
+    )
+    results = explored(*faults, untouched, LONG).results()
+    assert [result.status for result in results] == [status, status, "inconclusive"]
+
+
 @pytest.mark.parametrize(("is_copy", "status"), [(False, "passed"), (True, "failed")])
 def test_a_value_that_only_the_edit_creates_is_random_if_two_fresh_creates_differ(is_copy: bool, status: str) -> None:
     first, second = (

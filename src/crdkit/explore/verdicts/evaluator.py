@@ -163,6 +163,8 @@ class Evaluator:
         if isinstance(trace.history, LongReference):
             self.reference.add_long(trace, trace.history)
             has_learned = True
+        elif self.reference.note_races(trace):
+            has_learned = True
         if has_learned:
             self.revision += 1
             self._verdicts = {

@@ -14,9 +14,9 @@ from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.output import logged_errors, signature_of_message
 from crdkit.explore.traces.requests import Target, rejections
-from crdkit.explore.traces.trace import StepTrace, Trace
+from crdkit.explore.traces.trace import Phase, StepTrace, Trace
 from crdkit.explore.verdicts import activity, invariants, soundness
-from crdkit.explore.verdicts.differences import Rule, object_differences
+from crdkit.explore.verdicts.differences import Difference, Rule, object_differences
 from crdkit.explore.verdicts.state import Masks, State
 
 
@@ -44,6 +44,8 @@ class Reference:
         """The requests that the server rejects."""
         self.places: set[tuple[Rule, ObjectKey | None, Path]] = set()
         """The places of the differences that a reference has too, such as those that come with time."""
+        self._races: dict[tuple[ObjectKey | None, Path], set[str | None]] = {}
+        """The values with which runs have ended before any fault or edit, for each field that has had several."""
         self.long_traces: list[Trace] = []
         self.long_steps: set[int] = set()
         """The steps for which there is a long reference."""
@@ -74,6 +76,25 @@ class Reference:
                 if len({str(condition.get("type")) for condition in conditions}) < len(conditions):
                     self.condition_logs.add(key_of(obj).group_kind)
         return len(self.condition_logs) > known
+
+    def note_races(self, trace: Trace) -> bool:
+        """Look for fields that differ for good before any fault or edit. Return whether one has a new value.
+
+        The operator then has a race, in which the reference runs have agreed by chance.
+        """
+        last = trace.steps[-1] if trace.steps else None
+        if last is None or last.phase is not Phase.SCENARIO or not last.timed_out or trace.is_copy:
+            return False
+        found = object_differences(self.states[last.index], State(last.snapshot, self.masks))
+        new = [other for other in found if other.rule is Rule.DIFFERENT and not self.is_race(other)]
+        for difference in new:
+            values = self._races.setdefault((difference.key, difference.path), set())
+            values.update((difference.expected, difference.actual))
+        return bool(new)
+
+    def is_race(self, difference: Difference) -> bool:
+        """Return whether runs without a fault or an edit have ended with each of the two values of a field."""
+        return {difference.expected, difference.actual} <= self._races.get((difference.key, difference.path), set())
 
     def fullest_step(self) -> int:
         """Return the first step after which the most objects exist."""

@@ -169,6 +169,8 @@ def _evaluate_step(comparison: Comparison, policy: Policy) -> StepVerdict:
     follows_downtime = comparison.position > 0 and trace.steps[comparison.position - 1].phase is Phase.DOWN
     if step.phase is Phase.SCENARIO or is_unprovoked:
         verdict.inconclusive = "the run differs from the reference before anything has happened to it"
+    elif all(map(comparison.reference.is_race, verdict.differences)):
+        verdict.inconclusive = "the operator has a race, since these fields also differ without any fault or edit"
     elif step.failure and not step.failure.is_crash and (step.phase is Phase.PREPARATION or is_own_mistake(comparison)):
         verdict.inconclusive = f"{step.title} failed: {step.failure.message}"
     elif step.failure and follows_downtime and failure_difference(step.failure).rule is not Rule.CRASH:
