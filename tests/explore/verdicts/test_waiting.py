@@ -10,7 +10,18 @@ from crdkit.explore.scenario import ExploreError
 from crdkit.explore.traces.histories import ReferenceRun
 from crdkit.explore.traces.trace import Phase, Trace
 from crdkit.explore.verdicts.waiting import Waiting
-from tests.explore.verdicts.builders import config, evaluator, fault, kite, long_reference, request, step, trace
+from tests.explore.verdicts.builders import (
+    config,
+    edit,
+    evaluator,
+    fault,
+    kite,
+    long_reference,
+    request,
+    secret,
+    step,
+    trace,
+)
 
 RIGHT = [kite(), config("1")]
 WRONG = [kite()]
@@ -82,3 +93,15 @@ def test_a_reference_waits_for_an_operator_that_is_computing(waiting: Waiting) -
     )
     with pytest.raises(ExploreError, match="still using the CPU, and has changed nothing"):
         may_end(waiting, trace(ReferenceRun(0), step(RIGHT, is_idle=False, timed_out=True, requests=[])))
+
+
+def test_an_edit_that_changes_a_generated_value_waits_if_it_has_other_differences() -> None:
+    before = [*RIGHT, secret(key="a")]
+    waiting = Waiting(evaluator(before, [*RIGHT, secret(key="b")]))
+
+    def edited(value: str) -> Trace:
+        finished = edit(before, [kite(), config("2"), secret(key="c")], [kite(), config(value), secret(key="d")])
+        return replace(finished, steps=finished.steps[:-1])
+
+    assert may_end(waiting, edited("2"))
+    assert not may_end(waiting, edited("1"))

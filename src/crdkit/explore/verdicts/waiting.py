@@ -9,8 +9,9 @@ from crdkit.explore.traces.histories import InjectedFault, LongReference, Refere
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
 from crdkit.explore.verdicts import activity, soundness
 from crdkit.explore.verdicts.causes import Cause
+from crdkit.explore.verdicts.differences import Rule
 from crdkit.explore.verdicts.evaluator import Evaluator
-from crdkit.explore.verdicts.verdict import Verdict
+from crdkit.explore.verdicts.verdict import StepVerdict, Verdict
 
 _GRACE_SECONDS: Final = 3.0
 """How long the objects must have stayed the same before a run gives up on them."""
@@ -85,7 +86,8 @@ class Waiting:
         if verdict.cause is None:
             return False
         self._last_causes[trace.history.id] = verdict.cause
-        return not verdict.cause.can_recover or verdict.cause in self._lasting - self._recoverable
+        is_final = not (verdict.cause.can_recover or _depends_on_undo(current))
+        return is_final or verdict.cause in self._lasting - self._recoverable
 
     def _verdict(self, trace: Trace) -> Verdict:
         revision, verdict = self._verdicts.get(trace.history.id, (-1, None))
@@ -112,6 +114,15 @@ class Waiting:
 
 def _is_stalled(step: StepTrace) -> bool:
     return step.ended - step.last_change >= _GRACE_SECONDS or not step.is_settled
+
+
+def _depends_on_undo(verdict: StepVerdict) -> bool:
+    """Return whether an edit has changed a generated value, and has other differences.
+
+    The value is exempt if undoing the edit brings it back. The others then decide, and so need the wait.
+    """
+    rules = [difference.rule for difference in verdict.differences]
+    return verdict.step.phase is Phase.EDIT and rules[0] is Rule.REGENERATED and len(set(rules)) > 1
 
 
 def _may_repeat_write(trace: Trace, step: StepTrace) -> bool:
