@@ -130,7 +130,9 @@ class Operator:
         is_late = bool(self._missing_watches) or (self._needs_lock and not self._cluster.journal.locks)
         if self._is_watching and not (is_late and seconds < timeout):
             failures = self._cluster.monitor.wait_for_webhooks()
-            if failures and self.programs.process_ids() == running:
+            # If the program has just exited, the next update restarts it.
+            has_exited = not running or self.programs.process_ids() != running
+            if failures and (not has_exited or seconds > max(_START_SECONDS, timeout)):
                 raise ExploreError(failures[0])
             self.is_starting = bool(failures)
             return
