@@ -64,6 +64,14 @@ def test_a_deletion_can_be_awaited(tmp_path: Path, apiserver: Server) -> None:
     assert condition.is_met(apiserver)
 
 
+def test_a_field_of_a_list_item_can_be_awaited(tmp_path: Path, apiserver: Server) -> None:
+    (condition,) = read(tmp_path, "steps: [{wait: kite/a, for: 'metadata.finalizers[0]=a/b'}]").steps[0].conditions
+    apiserver.apply([CRD, KITE])
+    assert not condition.is_met(apiserver)
+    apiserver.patch("kite", "a", {"metadata": {"finalizers": ["a/b"]}})
+    assert condition.is_met(apiserver)
+
+
 def test_a_wait_belongs_to_the_step_before_it(tmp_path: Path, apiserver: Server) -> None:
     (tmp_path / "kite.yaml").write_text(KITE)
     steps = "- apply: kite.yaml\n- wait: kite/a\n  for: spec.lines=3\n- patch: kite/a\n  with: {spec: {lines: 3}}\n"

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
+from crdkit.apiextensions.schema.structural import ABSENT
 from crdkit.apimachinery.gocompat import duration, json, yaml
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
@@ -16,6 +17,7 @@ from crdkit.checkers.manifests import documents, lines
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES
+from crdkit.explore.traces import pointers
 from crdkit.testing import ManifestError, Rejected, Server, manifests, waiting
 
 _KEYS: Final = dict.fromkeys(("setup", "steps", "rules", "ignore", "only"), list) | {
@@ -106,8 +108,9 @@ class Condition(NamedTuple):
         path, _, expected = self.expression.partition("=")
         if not path.startswith(("metadata.", "spec.", "status.", "data.")):
             return waiting.unmet_reason(self.expression or None, value) is None
-        for name in path.split("."):
-            value = value.get(name) if isinstance(value, dict) else None
+        value = pointers.resolve(value, pointers.parse(path))
+        if value is ABSENT:
+            value = None
         return expected in (value, json.encode(value).decode())
 
     def __str__(self) -> str:

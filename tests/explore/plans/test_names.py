@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from crdkit.explore.plans import names
+from crdkit.explore.plans import copies, names
 from crdkit.explore.plans.samples import Samples
 from crdkit.explore.runs.setup import Setup
 from crdkit.explore.scenario import Apply, Release, Scenario, Step
 from crdkit.explore.traces.histories import ReferenceRun
+from crdkit.explore.traces.keys import key_of
 from crdkit.explore.verdicts.reference import Reference
 from tests.explore.verdicts.builders import Objects, evaluator_of, make, request, secret, step, trace
 
@@ -56,6 +57,19 @@ def test_a_dependency_may_be_in_another_namespace() -> None:
 def test_a_neighbor_never_has_the_name_of_a_sample() -> None:
     _, neighbor, _ = names.neighbors(*planned([make("Kite", "a"), make("Kite", "a2")]))
     assert [obj["metadata"]["name"] for obj in neighbor.manifests[0]] == ["a3", "a23"]
+
+
+def test_a_neighbor_gets_another_prefix_for_the_names_of_its_children() -> None:
+    spec = {"namePrefix": "team", "nameOverride": "other", "type": "team"}
+    samples, _ = planned([make("Kite", "web", spec=spec)])
+    (copy,) = copies.renamed(samples, {"other": "other2"}, [key_of(secret("team-config"))])[0]
+    assert copy["spec"] == spec | {"namePrefix": "team2"}
+
+
+def test_wherever_the_long_names_are_cut_one_ends_in_a_hyphen() -> None:
+    samples, _ = planned(APPLIED)
+    unusual = [history.name for history in names.renamings(samples)]
+    assert all(any(name[:length].endswith("-") for name in unusual) for length in range(2, 64))
 
 
 def test_a_copy_gets_another_node_port() -> None:

@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
 
-from crdkit.explore.traces.histories import LateDependency, Neighbor, ReferenceRun, Renaming
+from crdkit.explore.traces.histories import Injection, LateDependency, Neighbor, ReferenceRun, Renaming
 from crdkit.explore.traces.keys import key_of
-from crdkit.explore.traces.trace import Failure, Message, Phase
+from crdkit.explore.traces.trace import Failure, Line, Message, Phase
 from crdkit.explore.verdicts.verdict import Verdict
 from tests.explore.verdicts.builders import (
     Objects,
     config,
+    edit,
     evaluator,
     evaluator_of,
     kite,
@@ -46,7 +48,7 @@ def renamed(objects: Objects, **details: Any) -> Verdict:
         ("the name is invalid", "an earlier status", [], False),
         ("waiting for default/a.b to start", "status", [], False),
         (f"cannot create it: {ERROR}", "status", [REJECTED] * 2, True),
-        ("the name is not allowed", "event", [REJECTED], True),
+        ("the name is not allowed", "event", [REJECTED], False),
         ("the object has been modified; try again", "event", [], False),
         ("the Service is not ready", "status", [REJECTED] * 2, False),
         ("Error", "status", [], True),
@@ -57,6 +59,13 @@ def test_an_operator_can_decline_a_name(text: str, place: str, requests: list, i
     sample = RENAMED | {"status": {"message": text if place == "status" else ""}}
     message = Message(1, key_of(sample), text, is_event=place == "event")
     assert (renamed([sample], messages=[message], requests=requests).failure is None) == is_declined
+
+
+@pytest.mark.parametrize(("attempts", "is_declined"), [(1, True), (2, False)])
+def test_only_the_whole_timeout_shows_that_a_rejected_write_is_not_retried(attempts: int, is_declined: bool) -> None:
+    message = Message(1, key_of(RENAMED), "the name is not allowed", is_event=True)
+    verdict = renamed([RENAMED], messages=[message], requests=[REJECTED] * attempts, timed_out=True)
+    assert (verdict.failure is None) == is_declined
 
 
 def test_the_event_for_an_exception_that_kopf_retries_declines_nothing() -> None:
@@ -118,6 +127,71 @@ def test_only_the_neighbors_own_object_may_be_replaced_after_it_is_gone(owner: s
     ]
     verdict = evaluator([kite(), owned(first, kite())]).evaluate(trace(Neighbor(1, "name", [[other]]), *steps))
     assert (verdict.failure is not None) == has_failed
+
+
+def beside(alone: Objects, *later: Objects, reference: Objects, **details: Any) -> Verdict:
+    """Evaluate a run in which the neighbor ``a2`` has some objects ``alone``, and the ``later`` steps follow."""
+    other = make("Kite", "a2")
+    first = step([other, *alone], Phase.PREPARATION, requests=[request("create", other, 201)])
+    steps = [step([kite(), other, *objects], Phase.INTERVENTION, **details) for objects in later]
+    return evaluator([kite(), *reference]).evaluate(trace(Neighbor(1, "name", [[other]]), first, *steps))
+
+
+@pytest.mark.parametrize(("namespaces", "has_failed"), [(["other", "default"], False), (["other", "other"], True)])
+def test_a_neighbor_may_add_an_item_with_the_same_name(namespaces: list[str], has_failed: bool) -> None:
+    def binding(*namespaces: str) -> Objects:
+        return [make("Service", "shared", subjects=[{"name": "a", "namespace": name} for name in namespaces])]
+
+    verdict = beside([], binding("default"), binding(*namespaces), reference=binding("default"))
+    assert (verdict.failure is not None) == has_failed
+
+
+@pytest.mark.parametrize(("address", "has_failed"), [("a2:80", False), ("a:80 a2:80", False), ("a:80", True)])
+def test_the_objects_of_a_neighbor_must_not_refer_to_the_sample_instead(address: str, has_failed: bool) -> None:
+    def worker(value: str) -> Objects:
+        return [make("ConfigMap", "a2-worker", data={"server": value})]
+
+    verdict = beside(worker("a2:80"), [], worker(address), reference=[])
+    titles = [str(own.title) for own in verdict.steps if own.has_failed]
+    assert titles == (["The objects of a second custom resource refer to the first"] if has_failed else [])
+
+
+def test_an_error_that_is_copied_to_the_status_and_retried_makes_a_neighbor_a_warning() -> None:
+    text = "ConfigMap a is already owned by another controller"
+    details = {"reference": [config("1")], "messages": [Message(1, key_of(kite()), text, is_event=True)]}
+    assert beside([], [], **details).failure is None
+    output = [Line(second, f"ERROR {text}") for second in range(3)]
+    assert beside([], [], output=output, **details).failure.severity == "warning"
+
+
+def injected(ready: str, **details: Any) -> list[str]:
+    """Return the differences with an injected container, for a Kite that is ready in the reference."""
+    before, after = (kite(conditions=[{"type": "Ready", "status": status}]) for status in ("True", ready))
+    history = Injection(1, frozenset())
+    return remaining(evaluator([before]).evaluate(trace(history, step([after], Phase.INTERVENTION, **details))))
+
+
+def test_an_operator_must_come_to_rest_and_be_ready_with_an_injected_container() -> None:
+    updates = [request("update", config("1"), seconds=second) for second in range(20)]
+    assert injected("True", requests=updates) == []
+    assert injected("True", requests=updates, is_idle=False) == [
+        'ConfigMap default/a: the operator never stops sending "update configmaps default/a"'
+    ]
+    assert injected("False") == [
+        'Kite.example.com default/a: status.conditions[Ready].status: "False", expected "True"'
+    ]
+
+
+@pytest.mark.parametrize("has_acted", [True, False])
+def test_a_random_checksum_hides_whether_an_edit_of_a_dependency_is_ignored(has_acted: bool) -> None:
+    def objects(checksum: str) -> Objects:
+        return [kite(), make("Service", spec={"template": {"metadata": {"annotations": {"checksum": checksum}}}})]
+
+    requests = [request("update", make("Service"))] if has_acted else []
+    edited = edit(objects("x"), objects("y"), objects("x"), requests=requests)
+    edited.history = replace(edited.history, sample=key_of(secret()))
+    verdict = evaluator(objects("v"), objects("w")).evaluate(edited)
+    assert (verdict.failure, "checksum of Service default/a is random" in verdict.incomplete) == (None, not has_acted)
 
 
 def test_a_neighbor_that_the_operator_ignores_proves_nothing() -> None:

@@ -10,6 +10,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.explore.report.report import Report
 from crdkit.explore.traces.histories import LongReference, ReferenceRun
 from crdkit.explore.traces.trace import StepTrace
+from crdkit.explore.verdicts import invariants
 from crdkit.explore.verdicts.evaluator import Evaluator
 from tests.explore.verdicts.builders import (
     Objects,
@@ -61,6 +62,12 @@ def test_a_leftover_is_a_bug_if_it_was_clearly_made_for_the_custom_resource(obj:
     assert findings(explored([obj], [obj], [obj])) == [
         f"{severity}: Deleting the custom resource leaves {subject} behind"
     ]
+
+
+def test_the_name_of_the_application_does_not_show_whom_an_object_was_made_for() -> None:
+    shared = make("ConfigMap", "shared", {"uid": "1", "labels": {"managed-by": "kite-operator"}})
+    assert invariants.is_named_after(shared, make("Kite", "kite"))
+    assert not invariants.is_clearly_for(shared, make("Kite", "kite"))
 
 
 def test_kept_data_is_named_and_hides_no_other_leftover() -> None:
@@ -131,6 +138,26 @@ def test_pods_are_stale_if_they_read_a_changed_value_once(container: dict, volum
     assert after_edit(objects, objects) == ([message] if is_stale else [])
 
 
+SCRATCH = {"name": "scratch", "emptyDir": {}}
+
+
+@pytest.mark.parametrize(
+    ("reads", "init_mounts", "mounts", "is_stale"),
+    [
+        (FROM_ALL, ["scratch"], ["scratch"], True),
+        (FROM_ALL, [], ["scratch"], False),
+        ({}, ["files", "scratch"], ["scratch"], True),
+        ({}, ["files", "scratch"], ["files", "scratch"], False),
+    ],
+)
+def test_pods_are_stale_if_an_init_container_passes_a_changed_value_on(
+    reads: dict, init_mounts: list[str], mounts: list[str], is_stale: bool
+) -> None:
+    objects = running({"volumeMounts": [{"name": name} for name in mounts]}, VOLUME, SCRATCH)
+    objects[-1]["spec"]["initContainers"] = [reads | {"volumeMounts": [{"name": name} for name in init_mounts]}]
+    assert bool(after_edit(objects, objects)) == is_stale
+
+
 @pytest.mark.parametrize("change", [{"uid": "new"}, {"version": "2"}])
 def test_pods_are_not_stale_if_they_are_being_replaced(change: dict) -> None:
     assert after_edit(running(FROM_ALL), running(FROM_ALL, **change)) == []
@@ -153,9 +180,11 @@ def test_a_selector_must_not_match_the_pods_of_another_custom_resource(
     assert findings(source) == ["bug: The pods of another custom resource are selected by Service default/a"] * count
 
 
-def test_without_owners_the_names_show_whose_selector_overlaps() -> None:
+@pytest.mark.parametrize("other", ["b", "a2"])
+def test_without_owners_the_names_show_whose_selector_overlaps(other: str) -> None:
     service = make("Service", "a-web", {"uid": "1"}, spec={"selector": {"app": "kite"}})
-    objects = [kite(), make("Kite", "b"), service, make("Pod", "b-0", {"uid": "2", "labels": {"app": "kite"}})]
+    labels = {"app": "kite", "product": other[0]}
+    objects = [kite(), make("Kite", other), service, make("Pod", f"{other}-0", {"uid": "2", "labels": labels})]
     source = evaluator_of(
         [trace(ReferenceRun(number), step(objects, requests=WRITE, timed_out=True)) for number in range(2)]
     )

@@ -13,6 +13,8 @@ from crdkit.simulation.objects import labels_of, name_of, with_metadata
 
 OTHER_NAMESPACE: Final = "other-team"
 _REFERENCE_ENDINGS: Final = ("name", "ref", "secret", "configmap")
+_PREFIX_ENDINGS: Final = ("prefix", "nameoverride")
+"""The endings of the fields in which a user chooses how the names of the children begin."""
 _PORT_OFFSET: Final = 37
 """More than a sample with consecutive ports is likely to have."""
 
@@ -80,6 +82,10 @@ def _adjusted(obj: JsonObject, names: Mapping[str, str]) -> JsonObject:
         # A sample is often named after its image or its type, so its own name counts only as a reference.
         if value == name_of(obj) and not field.endswith(_REFERENCE_ENDINGS):
             return value
+        if field.endswith(_PREFIX_ENDINGS) and isinstance(value, str) and value not in names:
+            stem = value.removesuffix("-")
+            if stem and any(name.startswith(f"{stem}-") for name in names):
+                return value.replace(stem, f"{stem}2")
         return names.get(value, value)
 
     return obj | {"spec": adjust(obj["spec"], "")} if "spec" in obj else obj

@@ -27,8 +27,9 @@ from crdkit.explore.verdicts.reference import Reference
 
 _NOT_RESTORED: Final = (keys.CLAIM, keys.VOLUME, keys.NAMESPACE, keys.CRD, keys.JOB, keys.REVISION)
 """Data and a record of history cannot be restored, and a Job need not run twice."""
+_CONTAINER: Final = ("spec", "template", "spec", "containers", "0")
 _PREFERRED_FIELDS: Final = (
-    ("spec", "template", "spec", "containers", "0", "image"),
+    (*_CONTAINER, "image"),
     ("rules", "0", "verbs", "0"),
     ("subjects", "0", "name"),
 )
@@ -45,6 +46,8 @@ def plan(samples: Samples, reference: Reference) -> list[PlannedHistory]:
     for key in named:
         random = {path[1] for other, path in reference.masks.values if other == key and path[0] == "data"}
         if change := changed_copy(reference.states[step].first(key), random):
+            changes.append(ManualChange(step, key, *change))
+        if change := _changed_setting(reference.states[step].first(key)):
             changes.append(ManualChange(step, key, *change))
     planned: list[PlannedHistory] = [*changes[:1], *deletions[:1]]
     custom = frozenset(map(samples.stored_key, samples.custom))
@@ -68,6 +71,17 @@ def _before_the_samples(samples: Samples, reference: Reference) -> Iterator[Plan
     if len(state.of_kind(keys.POD)) > len(reference.states[0].of_kind(keys.POD)):
         workloads = [key.group_kind for key in children(reference, step) if keys.has_rollouts(state.first(key))]
         yield Injection(step, frozenset([keys.POD, *workloads]))
+
+
+def _changed_setting(obj: JsonObject) -> tuple[Pointer, JsonObject] | None:
+    """Return a variable or an argument of a workload, and a copy with another value, or None if it has neither.
+
+    Many operators repair only the image.
+    """
+    for pointer, value in pointers.scalars(pointers.resolve(obj, _CONTAINER), _CONTAINER):
+        if "args" in pointer or pointer[-3::2] == ("env", "value"):
+            return pointer, pointers.replaced(obj, pointer, changed_text(value))
+    return None
 
 
 def changed_copy(obj: JsonObject, skipped: set[str]) -> tuple[Pointer, JsonObject] | None:

@@ -17,12 +17,15 @@ from crdkit.explore.verdicts.reference import Reference
 from crdkit.simulation.objects import name_of, with_labels
 
 _UNUSUAL_NAMES: Final = {
-    "long": ("63 characters", "long-" * 12 + "one"),
+    "long": ("63 characters", "-".join("long" * 8)),
     "dot": ("a dot", "with.dot"),
     "digit": ("a leading digit", "1st"),
-    "longer": ("68 characters", "long-" * 13 + "one"),
+    "longer": ("68 characters", "xx-x-" + "-".join("long" * 8)),
 }
-"""The name of a custom resource is any DNS subdomain. Many other names and all label values are more limited."""
+"""The name of a custom resource is any DNS subdomain. Many other names and all label values are more limited.
+
+Wherever an operator cuts the long names, one of them ends in a hyphen, which no name or label value may.
+"""
 _NOT_MADE_BY_USERS: Final = (keys.POD, keys.JOB, keys.REVISION, keys.VOLUME, keys.CRD)
 _LABEL: Final = "made-by"
 _ALLOCATED: Final = ("clusterIP", "clusterIPs", "volumeName")

@@ -44,6 +44,16 @@ def format_path(path: Path) -> str:
     return ".".join(path).replace(".[", "[")
 
 
+def has_index(path: Path) -> bool:
+    """Return whether a path leads through a list item that only its position identifies."""
+    return any(part.startswith("[") and part.strip("[]").isdecimal() for part in path)
+
+
+def without_items(path: Path) -> Path:
+    """Return a path without the keys of list items."""
+    return tuple(part for part in path if not part.startswith("["))
+
+
 def without_times(value: str, now: float) -> str:
     """Replace the dates since the day before ``now``, and the Unix times within a day of it, with a placeholder."""
     yesterday = time.strftime("%Y%m%d", time.gmtime(now - _DAY))

@@ -139,8 +139,8 @@ class ManualChange:
 
     @property
     def id(self) -> str:
-        """Such as ``drift:change:Service:default/web``."""
-        return f"drift:change:{_name_in_id(self.key)}"
+        """Such as ``drift:change:ConfigMap:default/web:data.title``."""
+        return f"drift:change:{_name_in_id(self.key)}:{pointers.describe(self.pointer)}"
 
     def __str__(self) -> str:
         return f"Someone changes {pointers.describe(self.pointer)} in {describe(self.key)}."

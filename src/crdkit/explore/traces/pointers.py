@@ -17,6 +17,11 @@ def describe(pointer: Pointer) -> str:
     return "".join(f"[{step}]" if step.isdecimal() else f".{step}" for step in pointer).removeprefix(".")
 
 
+def parse(text: str) -> Pointer:
+    """Return the pointer for a text in the form ``spec.ports[0].port``."""
+    return tuple(text.replace("[", ".").replace("]", "").split("."))
+
+
 def resolve(value: Json, pointer: Pointer) -> Json:
     """Return the value at a pointer, or `ABSENT`."""
     for step in pointer:

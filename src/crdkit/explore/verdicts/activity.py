@@ -14,12 +14,18 @@ from crdkit.explore.verdicts.differences import Difference, Rule
 
 _HOT_LOOP_RATE: Final = 1.5
 """Writes of one object per second. A timer rarely fires more than once."""
+_SLOW_LOOP_RATE: Final = 0.5
 _HOT_LOOP_SECONDS: Final = 3.0
 _REST_SECONDS: Final = 1.0
 
 
 def hot_loop(step: StepTrace) -> list[Difference]:
     """Report a write that the operator repeats rapidly, if it has not come to rest."""
+    return repeated_write(step, _HOT_LOOP_RATE)
+
+
+def repeated_write(step: StepTrace, rate: float = _SLOW_LOOP_RATE) -> list[Difference]:
+    """Report a write that the operator sends more than ``rate`` times a second, if it has not come to rest."""
     if step.is_idle or not step.requests:
         return []
     # Requests get their time when a run looks at them, so those that have piled up count once.
@@ -28,7 +34,7 @@ def hot_loop(step: StepTrace) -> list[Difference]:
         if request.is_write and request.seconds > step.requests[-1].seconds - _HOT_LOOP_SECONDS:
             moments.setdefault((request.key, request.target), set()).add(round(request.seconds, 1))
     for (key, target), times in sorted(moments.items()):
-        if len(times) > _HOT_LOOP_RATE * _HOT_LOOP_SECONDS:
+        if len(times) > rate * _HOT_LOOP_SECONDS:
             return [Difference(Rule.ENDLESS_WRITES, key, f'the operator never stops sending "{target}"')]
     return []
 

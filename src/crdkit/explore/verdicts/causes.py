@@ -7,13 +7,14 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from crdkit.explore.traces import keys
-from crdkit.explore.traces.fields import Path
+from crdkit.explore.traces.fields import Path, without_items
 from crdkit.explore.traces.histories import Edit, History, Neighbor, Renaming
 from crdkit.explore.traces.output import signature_of
 from crdkit.explore.traces.trace import Phase, StepTrace
 from crdkit.explore.verdicts import invariants
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, Rule
+from crdkit.explore.verdicts.exemptions.declines import is_explained
 from crdkit.explore.verdicts.exemptions.objects import WITH_DATA
 from crdkit.explore.verdicts.exemptions.status import condition_status_path
 
@@ -120,13 +121,15 @@ def _may_be_intended(difference: Difference, comparison: Comparison) -> bool:
     if difference.rule is Rule.LEFTOVER:
         obj = comparison.actual.first(difference.key)
         deleted = invariants.samples_in(comparison.previous, comparison.trace.steps, comparison.states.steps[0])
-        is_shared = not any(invariants.is_named_after(obj, other) for other in deleted.values())
+        is_shared = not any(invariants.is_clearly_for(obj, other) for other in deleted.values())
         deletes = [request for request in comparison.step.requests if request.target.verb == "delete"]
         has_tried = any(request.key == difference.key and request.is_rejected for request in deletes)
         is_new = difference.key not in comparison.previous.objects  # Such as a last backup.
         return not has_tried and (is_shared or is_new or difference.is_about(keys.SECRET, keys.NAMESPACE))
     if difference.rule is Rule.STALE_PODS:
         return comparison.step.phase in (Phase.DELETION, Phase.INTERVENTION, Phase.UPGRADE)
+    if is_explained(difference, comparison):
+        return True
     # The operator may expect other objects that are named after the sample.
     return isinstance(comparison.trace.history, Renaming) and difference.rule is Rule.MISSING
 
@@ -166,9 +169,8 @@ def _symptom(difference: Difference, history: History) -> tuple[object, ...]:
 def _general_path(path: Path) -> Path:
     """Return a path up to the first map that is copied as a whole, without the keys of list items."""
     general = []
-    for part in path:
-        if not part.startswith("["):
-            general.append(part)
+    for part in without_items(path):
+        general.append(part)
         if part in _MAPS:
             break
     return tuple(general)

@@ -4,23 +4,28 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator
+from typing import Final
 
 from typing_extensions import override
 
-from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, value_at
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.traces import histories, keys, pointers
+from crdkit.explore.traces.fields import has_index, without_items
 from crdkit.explore.traces.keys import describe, key_of
 from crdkit.explore.traces.requests import Request, rejections
 from crdkit.explore.traces.trace import Phase, StepTrace
+from crdkit.explore.verdicts import activity
 from crdkit.explore.verdicts.comparison import Comparison, TraceStates
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.invariants import mentions
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import State, words
 from crdkit.simulation.objects import annotations_of, is_deleted, name_of, namespace_of, uid_of
+
+_READY: Final = ("status", "conditions", "[Ready]", "status")
 
 
 class InterventionComparison(Comparison):
@@ -46,8 +51,10 @@ class InterventionComparison(Comparison):
                 yield from self._unrepaired(history) or super().state_differences()
             case histories.Addition():
                 yield from self._removed_additions(history)
+                yield from self._fights()
             case histories.Injection():
                 yield from self._lacking_objects()
+                yield from self._fights()
             case histories.NamespaceDeletion():
                 yield from self._remaining_namespace(history)
             case histories.LateDependency():
@@ -57,6 +64,7 @@ class InterventionComparison(Comparison):
                 yield from self._taken_over(history)
             case histories.Neighbor():
                 yield from (found for found in self.object_differences() if self._is_due_to(history, found))
+                yield from self._references_to_samples(history)
             case histories.Renaming() if self.position > history.step:
                 yield from (found for found in self.object_differences() if found.rule is Rule.TERMINATING)
             case histories.Renaming():
@@ -67,6 +75,15 @@ class InterventionComparison(Comparison):
             key, _ = max(self.step.changes, key=lambda change: change[1])
             stable = key._replace(name=self.actual.masks.stable_name(key.name))
             yield Difference(Rule.ENDLESS_WRITES, stable, "keeps changing")
+
+    def _fights(self) -> Iterator[Difference]:
+        """Yield the signs that the operator is never satisfied with an object to which another client has added."""
+        usually_rests = self.reference.traces[0].steps[self.step.index].is_idle
+        if usually_rests and self.step.is_settled and not activity.is_computing(self.step):
+            yield from activity.repeated_write(self.step)
+        for found in self.object_differences():
+            if found.path == _READY and found.expected == '"True"' and found.key and keys.is_custom(found.key):
+                yield found
 
     def _unrepaired(self, history: histories.ManualChange) -> list[Difference]:
         if not _has_change(self.actual.first(history.key), history):
@@ -118,17 +135,44 @@ class InterventionComparison(Comparison):
         if difference.rule is Rule.RECREATED:  # The samples may take the place of an object that the neighbor had.
             old = self.previous.first(key)
             is_new = bool(old) and uid_of(old) != uid_of(self.actual.first(key))
-            return is_new and not any(mentions(old["metadata"], name) for name in names)
+            return is_new and not _mentions_any(old["metadata"], names)
         if difference.rule is not Rule.DIFFERENT:
             return True
         if difference.expected is None or len(self.actual.objects[key]) > len(self.expected.objects[key]):
             return False
-        if words(difference.expected) <= words(difference.actual or ""):
+        if words(difference.expected) <= words(difference.actual or "") or self._is_in_other_item(difference):
             return False
         if key in self.previous.objects and self.previous.value(key, difference.path) == difference.expected:
             return True
         # A value that is given out in order, such as a port, rightly depends on who came first.
-        return "ownerReferences" in difference.path or any(mentions(difference.actual, name) for name in names)
+        return "ownerReferences" in difference.path or _mentions_any(difference.actual, names)
+
+    def _is_in_other_item(self, difference: Difference) -> bool:
+        """Return whether the expected value is in the same list, whose items an addition has given other keys."""
+        assert difference.key is not None
+        if difference.actual is not None and not has_index(difference.path):
+            return False
+        place = without_items(difference.path)
+        fields = self.actual.fields(difference.key)[0]
+        return any(value == difference.expected and without_items(path) == place for path, value in fields.items())
+
+    def _references_to_samples(self, neighbor: histories.Neighbor) -> Iterator[Difference]:
+        """Yield the fields of the neighbor's new objects that name a sample, where they named it while it was alone."""
+        copies = list(map(name_of, _custom_resources(neighbor)))
+        samples = {key.name for key in self.expected.keys if keys.is_custom(key)}
+        alone = self.states.steps[neighbor.step]
+        own_values = {}
+        for key in alone.keys:
+            for path, value in alone.fields(key)[0].items():
+                if _mentions_any(value, copies) and not has_index(path) and path[0] != "status":
+                    own_values[key.group_kind, path] = value
+        for key in sorted(self.actual.keys - self.previous.keys - self.expected.keys):
+            if not _mentions_any(self.actual.first(key)["metadata"], copies):
+                continue
+            for path, value in self.actual.fields(key)[0].items():
+                expected = own_values.get((key.group_kind, path))
+                if expected and _mentions_any(value, samples) and not _mentions_any(value, copies):
+                    yield Difference(Rule.DIFFERENT, key, f"{value}, expected {expected}", path, expected, value)
 
     def _invalid_names(self) -> list[Difference]:
         """Return the rejected writes that keep objects from existing, or else those objects."""
@@ -162,6 +206,10 @@ def why_untested(states: TraceStates, reference: Reference) -> str:
     if any(request.is_create for request in usual) and not any(request.is_create for request in own):
         return "the operator has created nothing for the copy of the samples"
     return "" if own else "the operator has not acted on the copy of the samples"
+
+
+def _mentions_any(value: Json, names: Iterable[str]) -> bool:
+    return any(mentions(value, name) for name in names)
 
 
 def _writes(steps: Iterable[StepTrace]) -> list[Request]:

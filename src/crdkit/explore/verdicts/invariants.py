@@ -6,6 +6,7 @@ A comparison with the reference cannot find what the reference gets wrong too, s
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
+from itertools import product
 from typing import Final
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
@@ -43,6 +44,15 @@ def is_named_after(obj: JsonObject, owner: JsonObject) -> bool:
     """Return whether the metadata of an object has the name or the UID of another."""
     metadata = {name: value for name, value in obj["metadata"].items() if name != "namespace"}
     return mentions(metadata, name_of(owner)) or mentions(metadata, uid_of(owner))
+
+
+def is_clearly_for(obj: JsonObject, owner: JsonObject) -> bool:
+    """Return whether an object `is_named_after` another, which is not itself named after the application."""
+    kind = group_kind(owner)
+    name = name_of(owner)
+    if kind.kind.lower().startswith(name) or keys.has_name(kind.group, name):
+        return mentions(obj["metadata"], uid_of(owner))
+    return is_named_after(obj, owner)
 
 
 def samples_in(state: State, steps: Sequence[StepTrace], start: State) -> dict[ObjectKey, JsonObject]:
@@ -98,7 +108,9 @@ def _sample_of(obj: JsonObject, state: State, samples: Collection[JsonObject]) -
     top = [obj, *state.owners(obj)][-1]
     found = [sample for sample in samples if sample is top]
     if not found:
-        found = [sample for sample in samples if is_named_after(top, sample)]
+        named = [sample for sample in samples if is_named_after(top, sample)]
+        # Beside "redis2", the name "redis" may be that of the application.
+        found = [sample for sample in named if all(name_of(sample).startswith(name_of(other)) for other in named)]
     return found[0] if len(found) == 1 else None
 
 
@@ -141,28 +153,44 @@ def _has_changed(old: JsonObject, new: JsonObject, name: str) -> bool:
 
 
 def _values_read_at_start(pod: JsonObject) -> Iterator[tuple[ObjectKey, str]]:
-    """Yield each ConfigMap or Secret, with the key or `_ALL_KEYS`, whose changes never reach a running container."""
-    namespace = namespace_of(pod)
+    """Yield each ConfigMap or Secret, with the key or `_ALL_KEYS`, whose changes never reach a running container.
+
+    An init container counts if it can leave a file, such as a rendered configuration, for a running one.
+    """
     volumes = {volume["name"]: volume for volume in items_at(pod, "spec", "volumes")}
-    sidecars = [other for other in items_at(pod, "spec", "initContainers") if other.get("restartPolicy") == "Always"]
-    for container in (*items_at(pod, "spec", "containers"), *sidecars):
-        for kind, field in ((keys.CONFIG_MAP, "configMap"), (keys.SECRET, "secret")):
-            references = [value_at(entry, "valueFrom", f"{field}KeyRef") for entry in items_at(container, "env")]
-            references += [entry.get(f"{field}Ref") for entry in items_at(container, "envFrom")]
-            for reference in filter(None, references):
-                yield ObjectKey(kind, namespace, reference.get("name", "")), reference.get("key", _ALL_KEYS)
-            for mount in items_at(container, "volumeMounts"):
-                for name, key in _mounted_files(volumes.get(mount["name"], {}), field, mount.get("subPath", "")):
-                    yield ObjectKey(kind, namespace, name), key
+    init_containers = items_at(pod, "spec", "initContainers")
+    sidecars = [container for container in init_containers if container.get("restartPolicy") == "Always"]
+    running = [*items_at(pod, "spec", "containers"), *sidecars]
+    in_use = {mount["name"] for container in running for mount in items_at(container, "volumeMounts")}
+    shared = {name for name in in_use if "emptyDir" in volumes.get(name, ())}
+    readers = list(running)
+    for container in init_containers:
+        if any(mount["name"] in shared for mount in items_at(container, "volumeMounts")):
+            readers.append(container)
+    for container, (kind, field) in product(readers, ((keys.CONFIG_MAP, "configMap"), (keys.SECRET, "secret"))):
+        values = list(_variables(container, field))
+        for mount in items_at(container, "volumeMounts"):
+            if mount.get("subPath") or mount["name"] not in in_use:
+                values += _mounted_files(volumes.get(mount["name"], {}), field, mount.get("subPath", ""))
+        for name, key in values:
+            yield ObjectKey(kind, namespace_of(pod), name), key
+
+
+def _variables(container: JsonObject, field: str) -> Iterator[tuple[str, str]]:
+    """Yield the name and the key of each source of environment variables that is a ``configMap`` or a ``secret``."""
+    references = [value_at(entry, "valueFrom", f"{field}KeyRef") for entry in items_at(container, "env")]
+    references += [entry.get(f"{field}Ref") for entry in items_at(container, "envFrom")]
+    for reference in filter(None, references):
+        yield reference.get("name", ""), reference.get("key", _ALL_KEYS)
 
 
 def _mounted_files(volume: JsonObject, field: str, sub_path: str) -> Iterator[tuple[str, str]]:
-    """Yield the name and the key of the source in a volume's ``field`` that provides the file ``sub_path``."""
+    """Yield the name and the key of each source in a volume's ``field`` that provides ``sub_path``, or any file."""
     for parent in (volume, *items_at(volume, "projected", "sources")):
         source = parent.get(field)
-        if not (source and sub_path):
+        if not source:
             continue
         name = source.get("name") or source.get("secretName", "")
-        for item in source.get("items") or [{"key": sub_path, "path": sub_path}]:
-            if f"{item['path']}/".startswith(f"{sub_path}/"):
+        for item in source.get("items") or [{"key": sub_path or _ALL_KEYS, "path": sub_path}]:
+            if not sub_path or f"{item['path']}/".startswith(f"{sub_path}/"):
                 yield name, item["key"]

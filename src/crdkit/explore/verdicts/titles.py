@@ -108,6 +108,8 @@ def _template(difference: Difference, comparison: Comparison) -> str:
     if isinstance(history, histories.Neighbor) and is_deleted:
         return "A second custom resource takes {subjects} away from the first"
     if isinstance(history, histories.Neighbor) and difference.rule is Rule.DIFFERENT and not difference.is_in_status:
+        if difference.key not in comparison.expected.objects:
+            return "The objects of a second custom resource refer to the first"
         return "Two custom resources share {subjects}, so that one harms the other"
     harm = _harm(difference, comparison)
     if occasion := _occasion(comparison):

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.identity import ObjectKey
-from crdkit.explore.traces import pointers
+from crdkit.explore.traces import keys, pointers
 from crdkit.explore.traces.histories import Edit, InjectedFault, Intervention
 from crdkit.explore.traces.ignore import Ignore
 from crdkit.explore.traces.trace import Phase, StepTrace, Trace
@@ -149,8 +149,22 @@ def _why_incomplete(states: TraceStates, steps: Sequence[StepVerdict], reference
     history = trace.history
     if isinstance(history, Edit) and history.lacks_running_job(trace.steps[history.step].snapshot.compared):
         return "no Job could be kept running"
+    if isinstance(history, Edit) and not keys.is_custom(history.sample):
+        return _random_checksum(steps)
     if isinstance(history, Intervention):
         return why_untested(states, reference)
+    return ""
+
+
+def _random_checksum(steps: Sequence[StepVerdict]) -> str:
+    """Return why an edit of a dependency that the operator has not acted on proves nothing, or "" if it does."""
+    for verdict in steps:
+        if verdict.step.phase is not Phase.EDIT or verdict.step.has_writes:
+            continue
+        for exemption, difference in verdict.exempted:
+            if exemption == "random-value" and difference.path[-4:-1] == ("template", "metadata", "annotations"):
+                checksum = f"the annotation {difference.path[-1]} of {difference.subject}"
+                return f"the operator has not acted, and {checksum} is random, so nothing shows whether it should have"
     return ""
 
 

@@ -9,8 +9,8 @@ from typing import Final
 
 from crdkit.explore.traces import pointers
 from crdkit.explore.traces.histories import Intervention, LateDependency, Neighbor, Renaming
-from crdkit.explore.traces.output import is_conflict, signature_of_message
-from crdkit.explore.traces.requests import rejections
+from crdkit.explore.traces.output import is_conflict, logged_errors, signature_of_message
+from crdkit.explore.traces.requests import REPEATS, rejections
 from crdkit.explore.traces.trace import Phase
 from crdkit.explore.verdicts.comparison import Comparison
 from crdkit.explore.verdicts.differences import Difference, Rule
@@ -29,6 +29,14 @@ def is_declined(difference: Difference, context: Context) -> bool:
     if difference.rule is Rule.STEP_REJECTED:
         is_changed = comparison.step.phase in _CHANGES or isinstance(history, LateDependency | Neighbor | Renaming)
         return is_changed and not is_own_mistake(comparison)
+    if isinstance(history, Neighbor) and _keeps_failing(comparison):
+        return False  # It may only copy an error into the status, such as that a child has another owner.
+    return is_explained(difference, comparison)
+
+
+def is_explained(difference: Difference, comparison: Comparison) -> bool:
+    """Return whether the operator says why it does not act on an unusual name or a second custom resource."""
+    history = comparison.trace.history
     if difference.rule not in _UNDONE_WORK or not isinstance(history, Neighbor | Renaming):
         return False
     if comparison.actual.unfinished_handlers():
@@ -36,7 +44,10 @@ def is_declined(difference: Difference, context: Context) -> bool:
     if isinstance(history, Neighbor) and _was_right(difference, comparison):
         return False  # The harm has come later.
     attempts = Counter(request.target for request in comparison.step.requests if request.is_write)
-    errors = [request.message for request in rejections(comparison.step.requests) if attempts[request.target] > 1]
+    rejected = list(rejections(comparison.step.requests))
+    if comparison.step.timed_out:  # Only now is it known that the operator has given the others up.
+        rejected = [request for request in rejected if attempts[request.target] > 1]
+    errors = [request.message for request in rejected if request.is_write]
     texts = list(_explanations(comparison))
     if errors:
         return any(_quotes(text, error) for text in texts for error in errors)
@@ -52,6 +63,11 @@ def is_own_mistake(comparison: Comparison) -> bool:
         return False
     is_renamed = isinstance(comparison.trace.history, Neighbor | Renaming)
     return failure.code == 404 or (is_renamed and bool(_INVALID_SPEC.match(failure.message)))
+
+
+def _keeps_failing(comparison: Comparison) -> bool:
+    errors = logged_errors(comparison.step.output)
+    return any(len(errors[signature]) >= REPEATS for signature in errors.keys() - comparison.reference.errors)
 
 
 def _was_right(difference: Difference, comparison: Comparison) -> bool:

@@ -78,8 +78,8 @@ EXEMPTIONS: Final = (
         declines.is_declined,
         "The server or a webhook rejects the change. Or the operator explains why it does not act on an unusual name "
         "or a second custom resource, in the status or in a Warning Event, with a text that no reference has. The text "
-        "needs three words, or one if the operator creates no child. If the operator keeps retrying a rejected write, "
-        "the text must quote the server's error.",
+        "needs three words, or one if the operator creates no child. If the operator retries a rejected write, the "
+        "text must quote the server's error. A second custom resource with a recurring error in the log is a warning.",
         "The user learns what is wrong.",
     ),
     Exemption(
