@@ -103,6 +103,12 @@ def test_a_further_difference_is_not_buried_in_a_known_cause() -> None:
     assert len(explored(WAITED, further).suspects()) == 2
 
 
+@pytest.mark.parametrize(("undone", "has_failed"), [("1", False), ("0", False), ("2", True)])
+def test_after_an_undo_a_field_may_be_as_in_the_reference_or_as_before_the_edit(undone: str, has_failed: bool) -> None:
+    verdict = evaluator(BEFORE).evaluate(edit([kite(), config("0")], FRESH, FRESH, [kite(), config(undone)]))
+    assert (verdict.failure is not None) == has_failed
+
+
 def test_a_race_is_confirmed_by_another_fault() -> None:
     first, second = (fault([kite()], name, timed_out=True) for name in ("kill", "lost"))
     assert explored(first, LONG).findings() == []

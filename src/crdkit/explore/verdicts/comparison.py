@@ -141,6 +141,8 @@ class Comparison:
         is_deletion = isinstance(history, Deletion) and self.step.phase is Phase.DELETION
         deleted = history.key if isinstance(history, Deletion) and is_deletion else None
         found = list(differences.object_differences(self.expected, self.actual))
+        if self.step.phase is Phase.UNDO:  # The edit may have begun before the operator had finished.
+            found = [difference for difference in found if not self._is_as_in_reference(difference)]
         if any(difference.place == (Rule.MISSING, deleted, ()) for difference in found):
             return [Difference(Rule.NOT_RESTORED, deleted, "is not created again")]
         baseline = self.previous if self.is_change else self.expected
@@ -151,6 +153,12 @@ class Comparison:
         found += differences.unready_workloads(self.expected, self.actual)
         found += self._unfinished_handlers()
         return found
+
+    def _is_as_in_reference(self, difference: Difference) -> bool:
+        state = self.reference.states[self.step.index]
+        if difference.rule is not Rule.DIFFERENT or difference.key not in state.objects:
+            return False
+        return state.value(difference.key, difference.path) == difference.actual
 
     def _with_dependents(self, deleted: ObjectKey | None) -> set[ObjectKey]:
         """Return an object that the history has deleted, and those that the garbage collector has deleted with it."""
