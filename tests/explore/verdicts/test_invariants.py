@@ -20,6 +20,7 @@ from tests.explore.verdicts.builders import (
     evaluator,
     evaluator_of,
     kite,
+    long_reference,
     make,
     owned,
     remaining,
@@ -77,6 +78,14 @@ def test_kept_data_is_named_and_hides_no_other_leftover() -> None:
     (finding,) = report.findings
     assert finding.accepting_entries == ["ConfigMap default/a: leftover"]
     assert findings(explored(objects, objects, objects, *finding.accepting_entries)) == []
+
+
+def test_objects_that_only_a_long_reference_has_are_named_as_not_checked() -> None:
+    source = evaluator([kite()])
+    source.add(long_reference([kite(), config("1")], requests=[request("create", config("1"), 201)]))
+    assert Report(source, lambda entries: [False] * len(entries)).omissions == [
+        "ConfigMap default/a, which the operator creates only some time after step 1. Add a wait to a scenario"
+    ]
 
 
 def test_a_leftover_must_last() -> None:

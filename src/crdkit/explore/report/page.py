@@ -61,7 +61,7 @@ def _index(report: Report) -> str:
     if not report.exploration.unedited:
         del links["unedited"]
     others = " ".join(f'<a href="#{anchor}">{name}</a>' for anchor, name in links.items())
-    omissions = [f"Not checked: {omission}." for omission in report.exploration.omissions]
+    omissions = [f"Not checked: {omission}." for omission in report.omissions]
     outcomes = escape("\n".join([*text.summary(report).splitlines()[:-1], *omissions]))
     return f'<nav class="card"><ul>{"".join(entries)}</ul><pre>{outcomes}</pre><p class="links">{others}</p></nav>'
 

@@ -4,20 +4,23 @@ from __future__ import annotations
 
 import shlex
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
 from crdkit.checkers.report import findings
+from crdkit.checkers.report.formats import abbreviate
 from crdkit.explore.report import timeline
 from crdkit.explore.traces.fields import format_path
 from crdkit.explore.traces.ignore import entry_for
+from crdkit.explore.traces.keys import describe
 from crdkit.explore.traces.output import is_panic, logged_errors, signature_of, summarize
 from crdkit.explore.traces.trace import Exploration, Phase, StepTrace, Trace
 from crdkit.explore.verdicts import invariants
 from crdkit.explore.verdicts.causes import Severity
 from crdkit.explore.verdicts.differences import Difference
 from crdkit.explore.verdicts.evaluator import Evaluator, Result, Status
+from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.verdict import StepVerdict
 
 _MAX_ACCEPTING_ENTRIES: Final = 4
@@ -75,6 +78,8 @@ class Report:
         self.results = self._with_baseline(evaluator.results(), accepts)
         self.kept = _kept_data(evaluator)
         """The objects with data that the references leave after the deletion of the samples."""
+        self.omissions = [*self.exploration.omissions, *_late_objects(self.reference)]
+        """What could not be checked, and why."""
         self.findings: list[Finding] = []
         numbers: Counter[Severity] = Counter()
         for results in _by_root(self.with_status(Status.FAILED)):
@@ -196,6 +201,12 @@ def _by_root(failed: Sequence[Result]) -> list[list[Result]]:
         first_roots |= roots
         members.append(result)
     return sorted((members for _, members in groups), key=lambda members: _failure(members[0]).severity)
+
+
+def _late_objects(reference: Reference) -> Iterator[str]:
+    for index, late in sorted(reference.late_keys().items()):
+        objects = abbreviate(sorted(map(describe, late)))
+        yield f"{objects}, which the operator creates only some time after step {index}. Add a wait to a scenario"
 
 
 def _kept_data(evaluator: Evaluator) -> list[str]:

@@ -19,7 +19,7 @@ def to_json(report: Report) -> str:
         "groups": list(map(_finding_json, report.findings)),
         "histories": list(map(_result_json, report.results)),
         "kept": report.kept,
-        "notChecked": report.exploration.omissions,
+        "notChecked": report.omissions,
         "unedited": report.exploration.unedited,
         "varying": text.varying_fields(report.reference),
     }

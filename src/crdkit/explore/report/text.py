@@ -92,7 +92,7 @@ def render(report: Report) -> str:
         if any(len(fields) > _SHOWN_FIELDS for fields in unedited.values()):
             lines.append("  --html and -o json list all of them.")
         parts.append(_joined(lines))
-    if omissions := report.exploration.omissions:
+    if omissions := report.omissions:
         parts.append(_joined(["Not checked:", *(f"  {omission}." for omission in omissions)]))
     if report.kept:
         parts.append(_joined([f"Kept after the deletion of the samples, as data: {abbreviate(report.kept, _SHOWN)}"]))

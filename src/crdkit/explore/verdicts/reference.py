@@ -100,6 +100,15 @@ class Reference:
         """Return the first step after which the most objects exist."""
         return max(range(len(self.states)), key=lambda index: len(self.states[index].keys))
 
+    def late_keys(self) -> dict[int, set[ObjectKey]]:
+        """Return the objects that the operator has created only in a long reference, by the step that it extends."""
+        late = {}
+        for trace in self.long_traces:
+            step = trace.steps[-1]
+            if created := State(step.snapshot, self.masks).created_by([step]) - self.states[step.index].keys:
+                late[step.index] = created
+        return late
+
     def transient_keys(self) -> set[ObjectKey]:
         """Return the objects that the operator creates but that no step ends with, such as a Job with a short TTL."""
         last = self.states[-1]
