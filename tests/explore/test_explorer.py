@@ -107,7 +107,10 @@ def test_a_hot_loop_is_a_finding_without_a_fault(scenario: Path) -> None:
 @pytest.mark.slow
 def test_a_finite_burst_is_no_hot_loop() -> None:
     result = explore("burst", "--only=reference", "--recovery-timeout=10s")
-    assert (result.returncode, result.stderr.splitlines()[-1]) == (0, "Only the reference runs were made")
+    assert (result.returncode, result.stderr.splitlines()[-1]) == (
+        0,
+        "Only the reference runs were made, without a finding",
+    )
 
 
 @pytest.mark.slow

@@ -56,6 +56,13 @@ def test_the_paths_with_custom_resources_but_no_crd_have_the_samples(tmp_path: P
     ]
 
 
+def test_several_scenarios_are_rejected(tmp_path: Path) -> None:
+    path = tmp_path / "scenario.yaml"
+    path.write_text("steps: []")
+    with pytest.raises(ExploreError, match="Give one scenario at a time"):
+        load([str(path)] * 2, ReadOptions())
+
+
 def test_a_deletion_can_be_awaited(tmp_path: Path, apiserver: Server) -> None:
     (condition,) = read(tmp_path, "steps: [{wait: kite/a, for: delete}]").steps[0].conditions
     apiserver.apply([CRD, KITE])

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.explore.report import scenarios
 from crdkit.explore.report.report import Report
 from crdkit.explore.traces.histories import LongReference, ReferenceRun
-from crdkit.explore.traces.trace import StepTrace
+from crdkit.explore.traces.trace import Failure, StepTrace
 from crdkit.explore.verdicts import invariants
 from crdkit.explore.verdicts.evaluator import Evaluator
 from tests.explore.verdicts.builders import (
@@ -19,6 +21,7 @@ from tests.explore.verdicts.builders import (
     edit,
     evaluator,
     evaluator_of,
+    fault,
     kite,
     long_reference,
     make,
@@ -86,6 +89,18 @@ def test_objects_that_only_a_long_reference_has_are_named_as_not_checked() -> No
     assert Report(source, lambda entries: [False] * len(entries)).omissions == [
         "ConfigMap default/a, which the operator creates only some time after step 1. Add a wait to a scenario"
     ]
+
+
+def test_the_scenario_of_another_finding_ignores_the_leftovers_of_the_references() -> None:
+    objects = [config("1")]
+    source = explored(objects, objects, objects)
+    crashed = fault([kite(), *objects], failure=Failure("the operator exited with status 2", is_crash=True))
+    source.exploration.plan = [crashed.history]
+    for _ in range(2):
+        source.add(crashed)
+    report = Report(source, lambda entries: [False] * len(entries))
+    files = [scenarios.render(finding, report, Path("scenario.yaml")) for finding in report.findings]
+    assert ["ConfigMap: leftover" in text for text in files] == [False, True]
 
 
 def test_a_leftover_must_last() -> None:

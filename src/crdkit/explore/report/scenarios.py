@@ -12,6 +12,7 @@ from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.report.formats import printable
 from crdkit.explore.report.report import Finding, Report, command_line
 from crdkit.explore.traces.histories import History, InjectedFault
+from crdkit.explore.verdicts import invariants
 
 _MAX_NAME_LENGTH: Final = 200
 
@@ -47,8 +48,18 @@ def render(finding: Finding, report: Report, path: Path) -> str:
         "steps": [entry for step in steps for entry in step.entries],
         "only": [_selector(finding.results[0].history)],
     }
+    if finding.results[0].history.check != "reference" and (entries := _violations_of_references(report)):
+        content["ignore"] = [*content.get("ignore", ()), *entries]
     comments = [f"{finding.title}.", command_line(exploration, [str(path), *exploration.options])]
     return "".join(f"# {printable(line)}\n" for line in comments) + yaml.encode(content).decode()
+
+
+def _violations_of_references(report: Report) -> list[str]:
+    """Return entries of ``ignore`` for the invariants that a fresh install violates, which have tests of their own."""
+    results = [result for finding in report.findings for result in finding.results]
+    differences = [found for result in results if result.history.check == "reference" for found in result.differences]
+    violations = [found for found in differences if found.rule in invariants.RULES]
+    return sorted({f"{found.key.group_kind.kind}: {found.rule.value}" for found in violations if found.key})
 
 
 def _selector(history: History) -> str:

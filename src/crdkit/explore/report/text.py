@@ -147,7 +147,7 @@ def summary(report: Report) -> str:
             lines.append(f"{check}: none, since {_NOTHING_TO_TRY[check]}")
         if 2 * (counts[Status.NOT_TRIED] + counts[Status.INCONCLUSIVE]) > counts.total():
             mostly_unchecked.append(check)
-    verdict = count_findings(report) if report.results else "Only the reference runs were made"
+    verdict = count_findings(report) if report.results else "Only the reference runs were made, without a finding"
     if mostly_unchecked:
         verdict += f", but less than half of the {' and '.join(mostly_unchecked)} could be checked"
         if report.with_status(Status.NOT_TRIED):

@@ -148,8 +148,8 @@ def _take_name(attempt: SoleAttempt, history: histories.ExistingObject) -> None:
 def _add_neighbor(attempt: SoleAttempt, history: histories.Neighbor) -> None:
     """Create the neighbor before the samples and again after them, since either the first or the last may win."""
     attempt.follow(0)
-    _apply(attempt, "creating the neighbor", history.manifests, Phase.PREPARATION)
-    _apply(attempt, "creating the samples beside it", _samples(attempt, history.step), Phase.INTERVENTION)
-    _delete_custom_resources(attempt, "deleting the older neighbor", history.manifests)
-    _apply(attempt, "creating the neighbor again", history.manifests, Phase.INTERVENTION)
-    _delete_custom_resources(attempt, "deleting the younger neighbor", history.manifests)
+    _apply(attempt, "creating the copy", history.manifests, Phase.PREPARATION)
+    _apply(attempt, "creating the samples beside the copy", _samples(attempt, history.step), Phase.INTERVENTION)
+    _delete_custom_resources(attempt, "deleting the copy that was there first", history.manifests)
+    _apply(attempt, "creating the copy beside the samples", history.manifests, Phase.INTERVENTION)
+    _delete_custom_resources(attempt, "deleting the copy that came second", history.manifests)

@@ -13,7 +13,7 @@ from typing import ClassVar, Final
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
 from crdkit.explore.traces import pointers
-from crdkit.explore.traces.keys import describe, fits, is_custom, place_of
+from crdkit.explore.traces.keys import describe, fits, is_custom, key_of, place_of
 from crdkit.explore.traces.pointers import Pointer
 from crdkit.explore.traces.requests import Target
 
@@ -272,8 +272,9 @@ class Neighbor:
         return f"neighbors:{self.differs_in}"
 
     def __str__(self) -> str:
-        place = "under other names" if self.differs_in == "name" else "in another namespace"
-        return f"A copy of the samples {place} is created and deleted, before and after them."
+        first = next(key for objects in self.manifests for key in map(key_of, objects) if is_custom(key))
+        copy = f"A copy of the samples, with {describe(first)}, is created and deleted twice"
+        return f"{copy}: first it is older than the samples, and then younger."
 
 
 @dataclass(frozen=True)
