@@ -230,10 +230,9 @@ def load(paths: Sequence[str], reading: ReadOptions) -> Scenario:
         may_be_scenario = first.is_file() and (len(paths) == 1 or first.suffix == ".yaml")
         data = first.read_bytes() if may_be_scenario else b""
         content = yaml.read(data).value if data else None
-        is_scenario = isinstance(content, dict) and "kind" not in content
-        if is_scenario and len(paths) > 1 and "steps" in content:
-            raise ExploreError(f"{paths[0]} is a scenario. Give one scenario at a time, without other paths")
-        if is_scenario and len(paths) == 1:
+        if isinstance(content, dict) and "kind" not in content:
+            if len(paths) > 1:
+                raise ExploreError(f"{paths[0]} is a scenario. Give one scenario at a time, without other paths")
             return _parse(paths[0], content, documents.Source(data, 1), reading)
         return _from_manifests(paths, [read(path, Path(), reading) for path in paths], reading)
     except (OSError, ValueError, ManifestError) as error:
