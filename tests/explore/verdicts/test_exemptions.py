@@ -126,11 +126,11 @@ def deleted(target: JsonObject, *, keeps_other: bool) -> Case:
     return evaluator(first, second), trace(Deletion(1, key_of(target)), *steps)
 
 
-def down(metadata: JsonObject) -> Case:
+def down(metadata: JsonObject, *others: JsonObject) -> Case:
     """Return a history in which the operator is down while a Kite is deleted, and never creates a Secret for it."""
     leftover = make("Secret", metadata=metadata)
-    reference = trace(ReferenceRun(0), step([kite(), leftover]), step([leftover], index=2))
-    steps = step([kite()], Phase.DOWN), step([], Phase.FAULT, 2)
+    reference = trace(ReferenceRun(0), step([kite(), leftover, *others]), step([leftover, *others], index=2))
+    steps = step([kite()], Phase.DOWN), step(others, Phase.FAULT, 2)
     return evaluator_of([reference]), trace(InjectedFault("down", 1, Target("create")), *steps, has_fired=True)
 
 
@@ -335,6 +335,10 @@ CASES: dict[str, tuple[Callable[[], Case], ...]] = {
         lambda: deleted(secret(), keeps_other=False),
     ),
     "skipped-work": (lambda: down({}), lambda: down({"ownerReferences": [{"name": "other"}]})),
+    "skipped-work: a dependent": (
+        lambda: down({"ownerReferences": [{"uid": "ConfigMap-a"}]}, config("1")),
+        lambda: down({"ownerReferences": [{"uid": "Kite-b"}]}, make("Kite", "b")),
+    ),
     "installed-manifest": (upgraded, lambda: upgraded(request("update", config("old")))),
     "fresh-create-fails": (
         lambda: leftover(output=repeated("the size is invalid")),

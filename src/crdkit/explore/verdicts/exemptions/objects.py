@@ -179,7 +179,7 @@ def is_after_deleted_secret(difference: Difference, context: Context) -> bool:
 def is_skipped_work(difference: Difference, context: Context) -> bool:
     """Return whether a missing object is only a leftover of work that the operator has skipped while it was down.
 
-    That is a claim, or an object without an owner that the reference keeps after the deletion of a sample.
+    That is a claim, or an object that the reference keeps after the deletion of a sample and that no sample owns.
     """
     comparison = context.comparison
     skipped = next((step.index for step in comparison.trace.steps if step.phase is Phase.DOWN), 0)
@@ -191,7 +191,11 @@ def is_skipped_work(difference: Difference, context: Context) -> bool:
     if difference.is_about(keys.CLAIM):
         return True
     deleted = [before.first(key) for key in before.keys if key not in after.objects]
-    return not _has_owner(after.first(difference.key)) and not all(map(_has_owner, deleted))
+    obj = after.first(difference.key)
+    owners = after.owners(obj) if obj else []
+    if any(keys.is_custom(keys.key_of(owner)) for owner in owners):
+        return False
+    return not _has_owner([obj, *owners][-1]) and not all(map(_has_owner, deleted))
 
 
 def _has_owner(obj: JsonObject) -> bool:
