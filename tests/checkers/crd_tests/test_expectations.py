@@ -4,20 +4,22 @@ from __future__ import annotations
 
 import pytest
 
+from crdkit.apimachinery.meta.errors import Check
 from crdkit.apimachinery.meta.paths import ROOT
 from crdkit.checkers.crd_tests.expectations import failures
 from crdkit.checkers.crd_tests.file_format import json_schema, validate_case, validate_suite
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
-from crdkit.checkers.validate.results import RULES_NOT_CHECKED
 
 ACCEPTED = ValidationResult(201, {"a": [{"b": 1, "c": True}], "d": "é"}, warnings=["old version", "odd name"])
 NO_KEY = 'spec: Invalid value: "object": no such key: a evaluating rule: a must be positive'
 CASE = {"name": "a", "object": {}}
+RULES_NOT_CHECKED = "some validation rules were not checked"
 NOT_TEXT = "must be a non-empty string; quote it if it contains a colon"
 
 
 def rejected(*messages):
-    return ValidationResult(422, None, [ValidationError("", message, "") for message in messages])
+    errors = [ValidationError("", text, "", check=Check(has_run=text != RULES_NOT_CHECKED)) for text in messages]
+    return ValidationResult(422, None, errors)
 
 
 @pytest.mark.parametrize(

@@ -13,9 +13,9 @@ from crdkit.apimachinery.meta.version import KubeVersion
 
 def create_warnings(crd: JsonObject, *, kube: KubeVersion) -> list[str]:
     """Return the API warnings for a new CRD: unrecognized formats, and sets whose items are not scalars."""
-    format_warnings = _format_warnings(crd, kube) if kube.has(Feature.UNKNOWN_FORMAT_WARNINGS) else ()
+    unknown_formats = format_warnings(crd, kube) if kube.has(Feature.UNKNOWN_FORMAT_WARNINGS) else ()
     set_warnings = _set_warnings(crd) if kube.has(Feature.NON_SCALAR_SET_WARNINGS) else ()
-    return list(dict.fromkeys((*format_warnings, *sorted(set_warnings))))
+    return list(dict.fromkeys((*unknown_formats, *sorted(set_warnings))))
 
 
 def update_warnings(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> list[str]:
@@ -24,7 +24,8 @@ def update_warnings(new: JsonObject, old: JsonObject, *, kube: KubeVersion) -> l
     return [warning for warning in create_warnings(new, kube=kube) if warning not in existing]
 
 
-def _format_warnings(crd: JsonObject, kube: KubeVersion) -> Iterator[str]:
+def format_warnings(crd: JsonObject, kube: KubeVersion) -> Iterator[str]:
+    """Yield a warning for each format in the schemas of a CRD that the server does not recognize."""
     from crdkit.apiextensions.schema.formats.recognized import is_recognized  # noqa: PLC0415 (keeps start-up fast)
 
     for node in all_nodes(crd):

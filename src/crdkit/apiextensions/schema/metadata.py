@@ -50,7 +50,11 @@ def decode_metadata(metadata: Json, kube: KubeVersion, *, drop_invalid: bool = F
 
 
 def _decode(metadata: Json, kube: KubeVersion) -> Metadata:
-    decoded = decode(OBJECT_META, _reencode(metadata), kube=kube)
+    try:
+        decoded = decode(OBJECT_META, _reencode(metadata), kube=kube)
+    except DecodeError as error:
+        error.path = f"metadata.{error.path}".removesuffix(".")
+        raise
     return Metadata(decoded.value, decoded.strict_paths)
 
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterable, Sequence
+from dataclasses import field
 from typing import Any, Final
 
 from crdkit.apimachinery.gocompat import fmt
@@ -45,6 +46,27 @@ OMITTED: Final = _Omitted.OMITTED
 _WITHOUT_VALUE: Final = (ErrorKind.REQUIRED, ErrorKind.FORBIDDEN, ErrorKind.TOO_LONG, ErrorKind.INTERNAL)
 
 
+@record(kw_only=True)
+class Check:
+    """The facts about a failed check that its message has only as text. They are for tools, and are never sent."""
+
+    path: str = ""
+    """The value that was examined, if the error names another field or none."""
+    expressions: tuple[str, ...] = ()
+    """The CEL expressions that decided the result."""
+    variables: tuple[tuple[str, str], ...] = ()
+    """The name and the expression of each variable that they can use."""
+    policy: str = ""
+    """The name of the ValidatingAdmissionPolicy that has denied the request."""
+    supported: tuple[str, ...] = ()
+    """The values of an enumeration."""
+    has_run: bool = True
+    """False if the error says that CEL expressions could not be run."""
+
+
+NO_CHECK: Final = Check()
+
+
 @record
 class FieldError:
     """A validation error in one field, such as ``spec.replicas: Invalid value: -1: must be positive``.
@@ -57,11 +79,17 @@ class FieldError:
     path: str
     value: Any
     detail: str
+    check: Check = field(default=NO_CHECK, compare=False, repr=False)
+
+    @property
+    def shows_value(self) -> bool:
+        """Whether the message has the value."""
+        return self.kind not in _WITHOUT_VALUE and self.value is not OMITTED
 
     def body(self, kube: KubeVersion) -> str:
         """Return the message without the field path, such as ``Invalid value: "x": must be shorter``."""
         message = self.kind.label
-        if self.kind not in _WITHOUT_VALUE and self.value is not OMITTED:
+        if self.shows_value:
             message = f"{message}: {format_value(self.value, kube)}"
         return f"{message}: {self.detail}" if self.detail else message
 
@@ -119,7 +147,7 @@ def type_invalid(path: FieldPath | str, value: Any, detail: str) -> FieldError:
 def not_supported(path: FieldPath | str, value: Any, supported: Sequence[str]) -> FieldError:
     """Return an error for a value outside an enumeration, listing the supported values in the given order."""
     detail = "supported values: " + ", ".join(fmt.quote(item) for item in supported) if supported else ""
-    return FieldError(ErrorKind.NOT_SUPPORTED, _format_path(path), value, detail)
+    return FieldError(ErrorKind.NOT_SUPPORTED, _format_path(path), value, detail, Check(supported=tuple(supported)))
 
 
 def duplicate(path: FieldPath | str, value: Any) -> FieldError:

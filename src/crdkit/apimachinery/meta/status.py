@@ -5,18 +5,24 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from crdkit.apimachinery.gocompat import fmt
-from crdkit.apimachinery.meta.errors import FieldError, join_messages
+from crdkit.apimachinery.meta.errors import NO_CHECK, Check, FieldError, join_messages
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
 
 
 class StatusError(Exception):
-    """A request failed; ``status`` is the Status object to return."""
+    """A request failed; ``status`` is the Status object to return.
 
-    def __init__(self, status: JsonObject) -> None:
+    For tools in the same process, ``field_errors`` has the causes of a failed validation as data, and ``check``
+    describes the admission policy that has denied the request.
+    """
+
+    def __init__(self, status: JsonObject, field_errors: Sequence[FieldError] = ()) -> None:
         super().__init__(status.get("message", ""))
         self.status = status
+        self.field_errors = field_errors
+        self.check: Check = NO_CHECK
 
     @property
     def code(self) -> int:
@@ -122,7 +128,7 @@ def invalid(resource: GroupResource, name: str, errors: Sequence[FieldError], ku
     details = _details(name, resource)
     causes = details["causes"] = [error.cause(kube) for error in errors]
     detail = join_messages(f"{cause['field']}: {cause['message']}" for cause in causes)
-    return StatusError(failure(422, "Invalid", f"{resource} {fmt.quote(name)} is invalid: {detail}", details))
+    return StatusError(failure(422, "Invalid", f"{resource} {fmt.quote(name)} is invalid: {detail}", details), errors)
 
 
 def unsupported_media_type(accepted: Sequence[str]) -> StatusError:

@@ -9,8 +9,27 @@ from __future__ import annotations
 from crdkit.apimachinery.meta.types import Json
 
 
+class UnknownField(str):
+    """A message such as ``unknown field "spec.a"``, which also knows the path of its field."""
+
+    __slots__ = ("path",)
+
+    path: str
+
+
+def unknown_field(path: str, quoted_path: str = "") -> UnknownField:
+    """Return the message for a field that a schema lacks. By default, the path is quoted without escapes."""
+    quoted_path = quoted_path or f'"{path}"'
+    message = UnknownField(f"unknown field {quoted_path}")
+    message.path = path
+    return message
+
+
 class DecodeError(ValueError):
     """Raised when JSON does not fit a built-in Kubernetes type. The message matches kube-apiserver's."""
+
+    path = ""
+    """The field that does not fit, such as ``spec.ports[0].port``."""
 
 
 class TypeMismatch(DecodeError):

@@ -12,7 +12,13 @@ from crdkit.apimachinery.gocompat.json_scanner import DuplicateField
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.apimachinery.scheme.decode_errors import DecodeError, TypeMismatch, converter_mismatch, json_type_name
+from crdkit.apimachinery.scheme.decode_errors import (
+    DecodeError,
+    TypeMismatch,
+    converter_mismatch,
+    json_type_name,
+    unknown_field,
+)
 
 _MAX_STRICT_ERRORS: Final = 100  # the limit of sigs.k8s.io/json
 _DUPLICATE_PATH_OFFSET: Final = len('duplicate field "')
@@ -85,7 +91,11 @@ class DecodeState:
 
     def run(self, decoder: Decoder, value: Json) -> Json:
         """Decode a complete JSON value with ``decoder``. Raises the first `DecodeError` found."""
-        decoded = decoder.zero() if value is None else decoder.decode(value, self)
+        try:
+            decoded = decoder.zero() if value is None else decoder.decode(value, self)
+        except DecodeError as error:
+            error.path = _format_path(self.path)
+            raise
         if self.error is not None:
             raise self.error
         return decoded
@@ -114,13 +124,14 @@ class DecodeState:
             from_converter = converter_mismatch(value, expected.go_name, expected.reflect_kind)
             struct, fields = self._error_context()
             self.error = TypeMismatch(actual or json_type_name(value), expected.go_name, struct, fields, from_converter)
+            self.error.path = _format_path(self.path)
         return None
 
     def add_unknown_field(self, name: str) -> None:
         """Record an "unknown field" error for the key ``name`` of the JSON object being decoded."""
         if len(self.strict_errors) < _MAX_STRICT_ERRORS:
             path = _format_path(self.path, name)
-            self.strict_errors[f"unknown field {fmt.quote(path)}"] = path
+            self.strict_errors[unknown_field(path, fmt.quote(path))] = path
             without_map_keys = _format_path([step for step in self.path if type(step) is not str], name)
             self.converter_errors.append(f'unknown field "{without_map_keys}"')
 
@@ -176,8 +187,8 @@ def _match_step(offset: int, messages: frozenset[str], step: PathStep) -> tuple[
     return offset + len(quoted), frozenset(message for message in messages if message.startswith(quoted, offset))
 
 
-def _format_path(steps: list[PathStep], name: str) -> str:
-    return "".join(map(_format_step, (*steps, name))).removeprefix(".")
+def _format_path(steps: list[PathStep], *names: str) -> str:
+    return "".join(map(_format_step, (*steps, *names))).removeprefix(".")
 
 
 def _format_step(step: PathStep) -> str:

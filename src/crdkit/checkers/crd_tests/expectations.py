@@ -10,7 +10,6 @@ from typing import Final
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.checkers.dry_run.result import ValidationResult
-from crdkit.checkers.validate.results import RULES_NOT_CHECKED
 
 _EVALUATION_ERROR: Final = re.compile(r" evaluating rule: |(?:cost exceeds limit|macro signature) for rule: ")
 """The text between the reason why a rule could not be evaluated and that rule's message."""
@@ -21,19 +20,23 @@ def failures(expect: JsonObject, result: ValidationResult) -> Iterator[str]:
     if result.accepted and expect.get("errors"):
         yield f"expected an error containing {_show(expect['errors'][0])}, but the object was accepted"
     else:
-        yield from _compare_messages("error", expect.get("errors", ()), [str(error) for error in result.errors])
+        messages = [str(error) for error in result.errors]
+        optional = [str(error) for error in result.errors if error.says_rules_were_skipped]
+        yield from _compare_messages("error", expect.get("errors", ()), messages, optional)
     if "warnings" in expect:
         yield from _compare_messages("warning", expect["warnings"], result.warnings)
     if result.accepted:
         yield from _compare_values(expect.get("object", {}), result.object, ROOT)
 
 
-def _compare_messages(noun: str, fragments: Sequence[str], messages: Sequence[str]) -> Iterator[str]:
+def _compare_messages(
+    noun: str, fragments: Sequence[str], messages: Sequence[str], optional: Sequence[str] = ()
+) -> Iterator[str]:
     for fragment in fragments:
         if not any(_satisfies(message, fragment) for message in messages):
             yield f"no {noun} contains {_show(fragment)}"
     for message in messages:
-        if not any(_satisfies(message, fragment) for fragment in (*fragments, RULES_NOT_CHECKED)):
+        if message not in optional and not any(_satisfies(message, fragment) for fragment in fragments):
             yield f"unexpected {'evaluation ' if _EVALUATION_ERROR.search(message) else ''}{noun}: {message}"
 
 

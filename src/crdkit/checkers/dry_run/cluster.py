@@ -38,7 +38,7 @@ from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
 from crdkit.apiserver.storage.types import ABSENT, Entry
-from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, status_errors
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, status_errors, unknown_field_paths
 from crdkit.checkers.manifests import kubectl_apply
 from crdkit.checkers.manifests.identity import object_key
 
@@ -47,7 +47,6 @@ _OPTIONS: Final = ClusterOptions(service_cluster_ip_range=(ip_network("0.0.0.0/0
 """Service networks differ between clusters, so every address of both families is allowed."""
 _WITHOUT_RULES: Final = ("ServiceAccount",)
 """The kinds of which Kubernetes itself validates only the types and metadata."""
-_UNKNOWN_FIELD: Final = 'unknown field "'
 
 
 class Method(enum.StrEnum):
@@ -168,7 +167,8 @@ class TargetCluster:
             if error.code == 409 and retries and self._stored(resource, manifest) != entry:
                 return await self.apply(resource, manifest, deployer, dry_run=dry_run, retries=retries - 1)
             errors = status_errors(error)
-            return ValidationResult(error.code, None, errors, request.warnings, _unknown_fields(request), str(error))
+            unknown_fields = unknown_field_paths(request.warnings)
+            return ValidationResult(error.code, None, errors, request.warnings, unknown_fields, str(error))
         assert isinstance(response, Response)
         if not dry_run:
             self._last_applied[_storage_key(resource, manifest)] = manifest
@@ -176,7 +176,7 @@ class TargetCluster:
         if self.uses_conversion_webhook(resource) and resource.info.api_version != resource.info.stored_api_version:
             obj = _decoded(resource, manifest)  # Without the webhook, the storage version has pruned the response.
         obj = without_metadata(obj, "uid", "resourceVersion", "creationTimestamp", "managedFields")
-        return ValidationResult(response.code, obj, [], request.warnings, _unknown_fields(request))
+        return ValidationResult(response.code, obj, [], request.warnings, unknown_field_paths(request.warnings))
 
     async def restore(self, resource: Resource, manifest: JsonObject) -> None:
         """Put an object straight into storage, so that later manifests are validated as updates of it.
@@ -298,10 +298,6 @@ def _decoded(resource: Resource, manifest: JsonObject) -> JsonObject:
     obj: JsonObject = deep_copy(manifest)
     resource.main.codec.decode_object(obj)
     return obj
-
-
-def _unknown_fields(request: Request) -> list[str]:
-    return [warning[len(_UNKNOWN_FIELD) : -1] for warning in request.warnings if warning.startswith(_UNKNOWN_FIELD)]
 
 
 def _without_empty_metadata(obj: JsonObject) -> JsonObject:

@@ -20,12 +20,11 @@ from crdkit.apiserver.registry.options import IGNORE, STRICT, WARN, WriteOptions
 from crdkit.apiserver.registry.pipeline import prepare_write
 from crdkit.apiserver.registry.request import Request
 from crdkit.apiserver.registry.resource import Endpoint
-from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, status_errors
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, status_errors, unknown_field_paths
 from crdkit.checkers.manifests.identity import DEFAULT_NAMESPACE
 
 _GENERATED_SUFFIX: Final = "xxxxx"
 """Replaces the random suffix of a generated name, so that results are reproducible."""
-_UNKNOWN_FIELD_PREFIX: Final = "unknown field "
 _PLACEHOLDER_RESOURCE_VERSION: Final = "1"
 
 
@@ -111,7 +110,7 @@ class DryRunWrite:
             ctx.request.body = json.encode(self.obj, sort=True)
             raise bodies.status_error(bodies.BodyError(error), ctx.request, codec.kind) from error
         if self.validation is not FieldValidation.IGNORE:
-            self.unknown_fields += [error.removeprefix(_UNKNOWN_FIELD_PREFIX).strip('"') for error in strict_errors]
+            self.unknown_fields += unknown_field_paths(strict_errors)
         if message := apply_field_validation(strict_errors, ctx.request, ctx.options):
             raise bodies.cannot_be_handled(self.obj["kind"], api_version, codec.kind, message)
         if api_version != codec.api_version:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from crdkit.apiextensions.crd.model import CRD
+from crdkit.apiextensions.crd.warnings import format_warnings
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.lint import cel_rules, crd_rules, node_rules, value_rules, version_rules
 from crdkit.checkers.lint.crd_rules import CRDWithPeers
@@ -17,8 +18,6 @@ from crdkit.checkers.validate.crds import ValidCRD, check_crds
 _NODE_RULES: Final = (*cel_rules.RULES, *value_rules.RULES, *node_rules.RULES)
 RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.PEER_RULES, *version_rules.RULES, *_NODE_RULES)
 DEFAULT_RULES: Final = frozenset(rule.id for rule in RULES if rule.severity is not Severity.NOTE)
-_UNKNOWN_FORMAT_WARNING: Final = "unrecognized format"
-_Target = TypeVar("_Target")
 
 
 def lint(
@@ -39,12 +38,11 @@ def lint(
 
 def add_rule_findings(report: Report, valid_crds: Iterable[ValidCRD], enabled: frozenset[str]) -> None:
     """Run the lint rules whose IDs are in ``enabled`` on each valid CRD, and add their findings to ``report``."""
-    report.findings = [
-        finding for finding in report.findings if not finding.message.startswith(_UNKNOWN_FORMAT_WARNING)
-    ]
     previous: list[CRD] = []
     for valid in valid_crds:
         crd = valid.stored
+        replaced = set(format_warnings(crd.raw, crd.kube))  # A lint rule says more about these.
+        report.findings = [finding for finding in report.findings if finding.message not in replaced]
         report.findings += _findings(valid, _violations(crd, previous, enabled))
         previous.append(crd)
 

@@ -100,7 +100,7 @@ def variations(sample: JsonObject, sampler: Sampler) -> list[tuple[Variation, Js
         created = sampler.write(edited)
         if not original.accepted:  # A mutating webhook may complete the sample.
             return len(created.errors) <= len(original.errors)
-        if created.object is None or any("unknown field" in warning for warning in created.warnings):
+        if created.object is None or created.unknown_fields:
             return False
         return _content_of(created.object) != content and sampler.write(edited, original.object).accepted
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Callable
-from dataclasses import field
+from dataclasses import field, replace
 from hashlib import blake2b
 from typing import Final, TypeAlias
 
@@ -17,7 +17,7 @@ from crdkit.apiextensions.schema.structural import TYPE_FIELDS
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.gocompat.lru import LRUCache
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import OMITTED, FieldError
+from crdkit.apimachinery.meta.errors import OMITTED, Check, FieldError
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.apimachinery.meta.paths import ROOT, FieldPath
@@ -232,7 +232,8 @@ class RuleRunner:
         try:
             result = self._evaluate(compiled.program, variables)
         except (CelError, _OutOfBudget) as error:
-            self._add(errors.invalid(subject.at, subject.type, _describe_evaluation_error(error, rule)))
+            failure = errors.invalid(subject.at, subject.type, _describe_evaluation_error(error, rule))
+            self._add(_with_rule(failure, rule, subject))
             if isinstance(error, CostLimitExceeded | _OutOfBudget):
                 raise _Stop from error
         else:
@@ -282,7 +283,8 @@ class RuleRunner:
         value: Json = subject.type
         if self._kube.has(Feature.RULE_ERRORS_SHOW_VALUE):
             value = OMITTED if subject.type in ("object", "array") else subject.value
-        self._add(_violation(rule.spec.get("reason"), at, value, detail), ratcheted=ratcheted)
+        violation = _violation(rule.spec.get("reason"), at, value, detail)
+        self._add(_with_rule(violation, rule, subject), ratcheted=ratcheted)
 
     def _evaluate_message(self, rule: Rule, subject: _Subject) -> str | None:
         """Return the result of a rule's messageExpression, or None if it has none or the result is unusable."""
@@ -315,6 +317,10 @@ class RuleRunner:
         self._results.errors.append(error)
         if not self._error_budget.spend(error.text(self._kube)):
             raise _Stop
+
+
+def _with_rule(error: FieldError, rule: Rule, subject: _Subject) -> FieldError:
+    return replace(error, check=Check(path=str(subject.at), expressions=(rule.spec["rule"],)))
 
 
 def _label(rule: Rule) -> str:

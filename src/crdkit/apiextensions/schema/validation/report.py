@@ -6,12 +6,13 @@ Their messages are built lazily, because many, such as those in an anyOf branch,
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.apiextensions.schema.error_limits import ErrorBudget
 from crdkit.apimachinery.gocompat.fmt import quote
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import Check, FieldError
 from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.apimachinery.meta.paths import FieldPath
 from crdkit.apimachinery.meta.types import Json
@@ -94,7 +95,11 @@ class SchemaReport:
         The offending field, ``location``, appears only in the message, which is built as
         ``detail("spec.ports[0]")``.
         """
-        self.add(location, lambda at, name: errors.invalid(at, "", detail(name)), at_root=True)
+
+        def build(at: FieldPath, name: str) -> FieldError:
+            return replace(errors.invalid(at, "", detail(name)), check=Check(path=name))
+
+        self.add(location, build, at_root=True)
 
     def merge(self, other: SchemaReport) -> None:
         """Add the violations and passed checks of another report, such as that of an allOf branch, to this one."""

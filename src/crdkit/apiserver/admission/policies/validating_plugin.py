@@ -6,10 +6,11 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from crdkit.apimachinery.gocompat import json
-from crdkit.apimachinery.meta.errors import ConversionFailed
+from crdkit.apimachinery.meta.errors import Check, ConversionFailed
 from crdkit.apimachinery.meta.status import StatusError
 from crdkit.apimachinery.meta.time_slice import time_sliced
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import items_at
 from crdkit.apiserver.admission.attributes import Attributes, EquivalentResource
 from crdkit.apiserver.admission.cel.evaluation import Activation, evaluate_without_blocking
 from crdkit.apiserver.admission.context import PluginContext
@@ -100,7 +101,7 @@ class _Dispatcher:
         actions = binding.spec.get("validationActions") or ()
         for index, message, reason in result.failures:
             if "Deny" in actions:
-                self._deny(policy, binding, message, reason)
+                self._deny(policy, binding, message, reason, index)
             if "Warn" in actions:
                 self._attributes.warnings.append(f"Validation failed for {_describe(policy, binding)}: {message}")
             if "Audit" in actions and len(self.audited_failures) < _MAX_AUDITED_FAILURES:
@@ -113,11 +114,29 @@ class _Dispatcher:
         if not policy.ignores_failures:
             self._deny(policy, binding, message)
 
-    def _deny(self, policy: ValidatingPolicy, binding: Binding | None, message: str, reason: str = "Invalid") -> None:
+    def _deny(
+        self,
+        policy: ValidatingPolicy,
+        binding: Binding | None,
+        message: str,
+        reason: str = "Invalid",
+        validation_index: int | None = None,
+    ) -> None:
         if self.denial is None:
             message = f"{_describe(policy, binding)} denied request: {message}"
             self.denial = denial_error(self._attributes, reason, [message])
             self.denial.status["code"] = _STATUS_CODES.get(reason, 422)
+            self.denial.check = _failed_check(policy, validation_index)
+
+
+def _failed_check(policy: ValidatingPolicy, index: int | None) -> Check:
+    """Describe one validation of a policy, or without an index, a policy that could not be evaluated."""
+    if index is None:
+        return Check(policy=policy.name, has_run=False)
+    validations = items_at(policy.spec, "validations")[index : index + 1]
+    expressions = [entry["expression"] for entry in (*validations, *items_at(policy.spec, "matchConditions"))]
+    variables = [(entry["name"], entry["expression"]) for entry in items_at(policy.spec, "variables")]
+    return Check(policy=policy.name, expressions=tuple(expressions), variables=tuple(variables))
 
 
 def _describe(policy: ValidatingPolicy, binding: Binding | None) -> str:

@@ -33,6 +33,7 @@ class ValidationErrors(ValueError):
 
     def __init__(self, errors: list[Mismatch]) -> None:
         super().__init__(str(errors[0]) if len(errors) == 1 else "\n  ".join(["errors:", *map(str, errors)]))
+        self.errors = errors
 
 
 def validate(type_: Type, value: Json, *, duplicates: bool) -> None:

@@ -11,6 +11,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.status import internal_error
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
+from crdkit.apimachinery.scheme.decode_errors import unknown_field
 from crdkit.apiserver.managedfields import kinds as field_managers
 from crdkit.apiserver.managedfields.manager import FieldManager
 from crdkit.apiserver.managedfields.typed.schema import Type
@@ -129,7 +130,7 @@ class CustomCodec(Codec):
             paths = self._version.compiled.coerce_metadata(obj) if schema is None else schema.prune_and_default(obj)
         except ValueError as error:
             raise ObjectDecodeError(str(error)) from error
-        return [f'unknown field "{path}"' for path in paths]
+        return [unknown_field(path) for path in paths]
 
 
 def _require_kind(obj: JsonObject) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import replace
 from typing import Final, TypeAlias
 
 from typing_extensions import override
@@ -10,7 +11,7 @@ from typing_extensions import override
 from crdkit.apiextensions.crd.model import CRD, CRDVersion
 from crdkit.apimachinery.gocompat import fmt
 from crdkit.apimachinery.meta import errors
-from crdkit.apimachinery.meta.errors import FieldError
+from crdkit.apimachinery.meta.errors import Check, FieldError
 from crdkit.apimachinery.meta.features import Feature
 from crdkit.apimachinery.meta.offload import BudgetExceeded
 from crdkit.apimachinery.meta.paths import ROOT
@@ -131,7 +132,7 @@ class CustomStrategy(Strategy):
                 "some validation rules were not checked because the object was invalid; "
                 "correct the existing errors to complete validation"
             )
-            return [errors.invalid(ROOT, None, message)]
+            return [replace(errors.invalid(ROOT, None, message), check=Check(has_run=False))]
         if ctx.on_event_loop and schema.has_cold_rules:
             raise BudgetExceeded
         if schema.rules is None:
