@@ -78,7 +78,7 @@ def test_borrowed_context(new: Places, old: Places, expected: dict[str, str]) ->
 
 
 @pytest.mark.parametrize(
-    ("others", "is_disputed"),
+    ("others", "has_variants"),
     [
         ({"y": [B, CRD], "z": [B, OTHER_CRD]}, True),
         ({"y": [B, CRD], "z": [B, make_crd(scope="Cluster")]}, False),
@@ -86,8 +86,8 @@ def test_borrowed_context(new: Places, old: Places, expected: dict[str, str]) ->
         ({"y.yaml": [CRD], "z": [B, OTHER_CRD]}, False),
     ],
 )
-def test_crd_is_disputed_if_overlays_give_it_different_schemas(others: Places, *, is_disputed: bool) -> None:
-    assert [step.is_disputed for step in cluster_of_a({"x": [A]} | others).borrowed.values()] == [is_disputed]
+def test_crd_has_variants_if_overlays_give_it_different_schemas(others: Places, *, has_variants: bool) -> None:
+    assert [step.has_variants for step in cluster_of_a({"x": [A]} | others).borrowed.values()] == [has_variants]
 
 
 @pytest.mark.parametrize(

@@ -11,9 +11,9 @@ from pathlib import Path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import deep_equal
 from crdkit.checkers.manifests import crossplane, files, git, sources, variables
+from crdkit.checkers.manifests.coverage import Unrendered
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import ObjectKey, object_key
-from crdkit.checkers.manifests.ledger import Unrendered
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.renderers import RENDERERS, other_tools
 from crdkit.checkers.manifests.renderers.plain import Plain
@@ -111,8 +111,8 @@ def _render(tree: Tree) -> Manifests:
     inputs = scheduler.run()
     if tree.options.variables:
         inputs = variables.substitute_all(inputs, tree.options.variables)
-    used, skipped = tree.ledger.account(tree.listing)
-    unrendered = tree.ledger.unrendered + other_tools.unrendered(inputs, were_followed=tree.options.render)
+    used, skipped = tree.coverage.account(tree.listing)
+    unrendered = tree.coverage.unrendered + other_tools.unrendered(inputs, were_followed=tree.options.render)
     skipped |= scheduler.excluded
     return Manifests(inputs, used, skipped, list(dict.fromkeys(unrendered)), [], scheduler.depends_on_version)
 

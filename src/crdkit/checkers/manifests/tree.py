@@ -12,8 +12,8 @@ from typing import Any, Final, TypeAlias, TypeVar
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, files, parallel
 from crdkit.checkers.manifests.cache import Cache
+from crdkit.checkers.manifests.coverage import Coverage
 from crdkit.checkers.manifests.documents import Document, Input, NoInput
-from crdkit.checkers.manifests.ledger import Ledger
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.origin import Overlay
 from crdkit.checkers.report.progress import Progress
@@ -70,7 +70,7 @@ class Tree:
         self.listing = files.Listing(paths, options.exclusions._replace(working_directory=working_directory))
         self.named = {files.locate(path) for path in paths} | {files.real(path) for path in paths}
         """The files and directories that the user named, as opposed to those that were found below them."""
-        self.ledger = Ledger()
+        self.coverage = Coverage()
         self.built = Inventory()
         """The output of the builds so far."""
         self.working_directory = files.real(working_directory)

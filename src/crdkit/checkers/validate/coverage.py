@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Final
 
 from crdkit.checkers.manifests import documents, exclusions, files
+from crdkit.checkers.manifests.coverage import Unrendered
 from crdkit.checkers.manifests.documents import DocumentSyntaxError, Input
-from crdkit.checkers.manifests.ledger import Unrendered
 from crdkit.checkers.manifests.loading import Manifests
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.unchecked import Level, Reason

@@ -28,7 +28,7 @@ class GateHints:
 
     def __init__(self, kube: KubeVersion) -> None:
         self._kube = kube
-        self._suspects: list[tuple[Step, list[str], bool]] = []
+        self._candidates: list[tuple[Step, list[str], bool]] = []
         """Each object with the paths of its faulty fields, and whether it was accepted without them."""
         self._clusters: dict[frozenset[str], TargetCluster] = {}
         self._running = AsyncExitStack()
@@ -39,13 +39,13 @@ class GateHints:
         if step.key.group_kind.group not in builtin_groups() or is_crd(manifest):
             return
         if paths := _faulty_fields(manifest, result):
-            self._suspects.append((step, paths, result.accepted))
+            self._candidates.append((step, paths, result.accepted))
 
     async def findings(self) -> list[Finding]:
         """Return a note for each invalid field and a warning for each dropped field that feature gates account for."""
         findings = []
         async with self._running:
-            for step, paths, is_dropped in self._suspects:
+            for step, paths, is_dropped in self._candidates:
                 for path, gates in (await self._gates_by_field(step.document.value, paths)).items():
                     flag = "--feature-gates=" + ",".join(f"{gate}=true" for gate in gates)
                     problem = "a value is dropped" if is_dropped else "rejected"

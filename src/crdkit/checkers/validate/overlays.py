@@ -42,7 +42,7 @@ def assign(steps: Sequence[Step]) -> list[Step]:
     Directories of plain manifests that define an object differently are overlays too. An existing object belongs to
     the overlay that has taken the place of its own.
     """
-    directories = _rival_directories([step for step in steps if step.role is Role.CHECKED])
+    directories = _conflicting_directories([step for step in steps if step.role is Role.CHECKED])
     new = {_own_overlay(step, directories) for step in steps if step.role is Role.CHECKED}
     old = {step.overlay for step in steps if step.role is not Role.CHECKED} - {NO_OVERLAY}
     successors = {overlay: _successor(overlay, old, new) for overlay in old}
@@ -56,10 +56,10 @@ def assign(steps: Sequence[Step]) -> list[Step]:
     return assigned
 
 
-def _own_overlay(step: Step, rival_directories: Collection[PurePath]) -> Overlay:
-    if rival_directories and step.overlay == NO_OVERLAY:
+def _own_overlay(step: Step, conflicting_directories: Collection[PurePath]) -> Overlay:
+    if conflicting_directories and step.overlay == NO_OVERLAY:
         for parent in PurePath(step.document.file).parents:
-            if parent in rival_directories:
+            if parent in conflicting_directories:
                 return Overlay(relative_path(str(parent)))
     return step.overlay
 
@@ -70,12 +70,12 @@ def _moved(step: Step, overlay: Overlay) -> Step:
     return step._replace(document=replace(step.document, origin=step.document.origin._replace(overlay=overlay)))
 
 
-def _rival_directories(steps: Sequence[Step]) -> set[PurePath]:
+def _conflicting_directories(steps: Sequence[Step]) -> set[PurePath]:
     found = set()
     plain = [step for step in steps if step.is_context and step.overlay == NO_OVERLAY]
-    for rivals in grouped(plain, lambda step: step.key).values():
-        directories = {PurePath(step.document.file).parent for step in rivals}
-        if len(directories) > 1 and not _agree(rivals):
+    for definitions in grouped(plain, lambda step: step.key).values():
+        directories = {PurePath(step.document.file).parent for step in definitions}
+        if len(directories) > 1 and not _agree(definitions):
             found |= directories
     return found
 
@@ -117,20 +117,20 @@ def clusters(steps: Sequence[Step]) -> Iterator[Contents]:
             own_old += existing.get(first, [])
         borrowed = _agreed_context(candidates, {step.key for step in own_old}, is_plain=first.is_plain) | shared
         borrowed = {
-            key: step._replace(is_disputed=_is_disputed(step, candidates[key])) for key, step in borrowed.items()
+            key: step._replace(has_variants=_has_variants(step, candidates[key])) for key, step in borrowed.items()
         }
         yield Contents(own_new, [step for step in own_old if step.is_context], borrowed)
 
 
-def _previous(step: Step, namesakes: Sequence[Step]) -> Document | None:
+def _previous(step: Step, same_name: Sequence[Step]) -> Document | None:
     """Return the object that an ordinary one updates: that of its own overlay, or else one that it can reach.
 
-    ``namesakes`` has all steps with the object's key.
+    ``same_name`` has all steps with the object's key.
     """
     if step.is_context or not step.key.name:
         return None
-    old = [other for other in namesakes if other.role is Role.EXISTING]
-    new = [other for other in namesakes if other.role is Role.CHECKED]
+    old = [other for other in same_name if other.role is Role.EXISTING]
+    new = [other for other in same_name if other.role is Role.CHECKED]
     candidates = [other for other in old if other.overlay == step.overlay]
     if candidates:
         new = [other for other in new if other.overlay == step.overlay]
@@ -194,12 +194,12 @@ def _agreed_context(
     return found
 
 
-def _is_disputed(step: Step, others: Sequence[Step]) -> bool:
+def _has_variants(step: Step, others: Sequence[Step]) -> bool:
     if not is_crd(step.document.value) or step.overlay == NO_OVERLAY:
         return False
     versions = value_at(step.document.value, "spec", "versions")
-    rivals = [other for other in others if other.role is Role.CHECKED and not other.overlay.is_left_out]
-    return any(value_at(rival.document.value, "spec", "versions") != versions for rival in rivals)
+    definitions = [other for other in others if other.role is Role.CHECKED and not other.overlay.is_left_out]
+    return any(value_at(definition.document.value, "spec", "versions") != versions for definition in definitions)
 
 
 def _agree(steps: Sequence[Step]) -> bool:

@@ -85,7 +85,7 @@ class Step(NamedTuple):
     key: ObjectKey
     subject: Subject
     document: Document
-    is_disputed: bool = False
+    has_variants: bool = False
     """Whether this is a CRD from another overlay, and a third one has different schemas for it."""
     previous: Document | None = None
     """The existing object that this one updates, unless it is context."""

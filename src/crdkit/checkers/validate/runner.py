@@ -92,7 +92,9 @@ class Runner:
         self._existing = {step.key: step for step in steps if step.role in (Role.EXISTING, Role.CATALOG)}
         from_catalog = [step.document.value for step in steps if step.role is Role.CATALOG]
         self._catalog = {defined_kind(crd): crd for crd in from_catalog}
-        self._disputed = {defined_kind(step.document.value): step.subject for step in steps if step.is_disputed}
+        self._crds_with_variants = {
+            defined_kind(step.document.value): step.subject for step in steps if step.has_variants
+        }
         self._unusable_crds: dict[GroupKind, str] = {}
         self._policies: list[tuple[Step, JsonObject]] = []
         self._stored_policies: list[JsonObject] = []
@@ -264,7 +266,7 @@ class Runner:
     def _partial_reason(self, step: Step) -> Unchecked | None:
         if json_schemas.is_converted(self._catalog.get(step.key.group_kind, {})):
             return Unchecked(Reason.JSON_SCHEMA)
-        if crd := self._disputed.get(step.key.group_kind):
+        if crd := self._crds_with_variants.get(step.key.group_kind):
             return Unchecked(Reason.SEVERAL_CRDS, crd.file)
         resource = self._cluster.find(step.document.value)
         if resource and not validates_spec(resource):

@@ -135,8 +135,8 @@ def _with_old_value(new: Json, old: Json, path: Sequence[str]) -> Json:
     return new if rest else {name: item for name, item in new.items() if name != key}
 
 
-def predecessor(step: Step, candidates: Sequence[Step], rivals: Iterable[Step]) -> Step | None:
-    """Return the existing object that a manifest updates, unless one of its ``rivals`` has a better claim to it.
+def predecessor(step: Step, candidates: Sequence[Step], definitions: Iterable[Step]) -> Step | None:
+    """Return the existing object that a manifest updates, unless one of its ``definitions`` has a better claim to it.
 
     All have the same name. Examples and environments often share one, so each is compared with its own earlier self.
     """
@@ -145,8 +145,8 @@ def predecessor(step: Step, candidates: Sequence[Step], rivals: Iterable[Step]) 
         return None
     if _is_guessed(best.document) and not _is_guessed(step.document):
         return None
-    rivals = (rival for rival in rivals if not rival.document.is_kept)
-    return None if any(_likeness(rival, best) > _likeness(step, best) for rival in rivals) else best
+    definitions = (definition for definition in definitions if not definition.document.is_kept)
+    return None if any(_likeness(definition, best) > _likeness(step, best) for definition in definitions) else best
 
 
 def _is_guessed(document: Document) -> bool:

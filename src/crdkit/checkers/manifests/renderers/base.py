@@ -100,7 +100,7 @@ class Renderer:
     """Claims some files of a tree and prepares their builds. The methods are called in the order of definition.
 
     To add a renderer, override the methods that it needs and list it in `RENDERERS`. Each file that it claims
-    should be among the sources of a build, or get a reason with `Ledger.skip`.
+    should be among the sources of a build, or get a reason with `Coverage.skip`.
     """
 
     marker_files: ClassVar[tuple[str, ...]] = ()

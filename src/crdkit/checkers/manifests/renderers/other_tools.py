@@ -13,9 +13,9 @@ from typing_extensions import override
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import string_at, value_at
 from crdkit.checkers.manifests import causes, documents, files
+from crdkit.checkers.manifests.coverage import Unrendered
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.identity import group_kind
-from crdkit.checkers.manifests.ledger import Unrendered
 from crdkit.checkers.manifests.renderers.base import Build, Renderer
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
@@ -94,11 +94,11 @@ class OtherTools(Renderer):
         for path, content in contents.items():
             for tool, inputs in (*self._template_inputs(path, content, templates), *self._test_inputs(path, paths)):
                 unnamed = set(inputs) - tree.named
-                tree.ledger.skip(unnamed, Reason.OTHER_TOOL, tool)
+                tree.coverage.skip(unnamed, Reason.OTHER_TOOL, tool)
                 claimed |= unnamed
         for name in tree.listing.skipped:
             if "helmfile" in name and name.endswith(".gotmpl") and "values" not in Path(name).name:
-                tree.ledger.unrendered.append(Unrendered(name, "helmfile", _HELMFILE_CAUSE))
+                tree.coverage.unrendered.append(Unrendered(name, "helmfile", _HELMFILE_CAUSE))
         return claimed
 
     @override
@@ -117,7 +117,7 @@ class OtherTools(Renderer):
     def _template_inputs(self, path: Path, content: bytes, templates: Sequence[Path]) -> Iterator[_Inputs]:
         """Yield the template tool that a file belongs to, if any."""
         if _HELMFILE.search(content) and (b"chart:" in content or "helmfile" in str(path) + content.decode("latin-1")):
-            self.tree.ledger.unrendered.append(Unrendered(self.tree.name(path), "helmfile", _HELMFILE_CAUSE))
+            self.tree.coverage.unrendered.append(Unrendered(self.tree.name(path), "helmfile", _HELMFILE_CAUSE))
             names = _FILE_NAME.findall(_EXPRESSION.sub(b"*", content).decode(errors="replace"))
             yield _Inputs("helmfile", [path, *_matching(path, names, templates)])
         elif _YTT.search(content):

@@ -57,7 +57,7 @@ def is_readable(tree: Tree, path: Path) -> bool:
         reason = Reason.NO_TYPE
     else:
         reason = Reason.NOT_A_MANIFEST
-    tree.ledger.skip([path], reason)
+    tree.coverage.skip([path], reason)
     return False
 
 

@@ -10,9 +10,9 @@ from pathlib import Path
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.values import value_at
 from crdkit.checkers.manifests import documents, files, parallel
+from crdkit.checkers.manifests.coverage import Unrendered
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import display_name
-from crdkit.checkers.manifests.ledger import Unrendered
 from crdkit.checkers.manifests.origin import PLAIN, Assumption
 from crdkit.checkers.manifests.renderers.base import (
     Build,
@@ -52,7 +52,7 @@ class Scheduler:
         self._expected: set[Path] = set()
 
     def run(self) -> list[Input]:
-        """Return the objects and errors of all builds, and complete the tree's ledger. Raises `NoInput`."""
+        """Return the objects and errors of all builds, and complete the tree's coverage. Raises `NoInput`."""
         left = list(self._tree.listing.found)
         for renderer in self._renderers:
             claimed = set(renderer.claim(left))
@@ -65,7 +65,7 @@ class Scheduler:
         inputs = []
         for result in self._results:
             inputs += result.inputs
-            self._tree.ledger.unrendered += result.unrendered
+            self._tree.coverage.unrendered += result.unrendered
         for renderer in self._renderers:
             inputs = renderer.finish(inputs)
         return _without_repeated_errors(inputs)
@@ -80,7 +80,7 @@ class Scheduler:
                     builds.append(build)
                 elif stage is Stage.STANDALONE and (later := self._later_stage(build)):
                     self._tasks.append(Task(later, partial(list, [build])))
-                elif build.file not in self._tree.ledger.deployed:
+                elif build.file not in self._tree.coverage.deployed:
                     builds.append(replace(build, assumption=build.assumption or self._why_not_deployed(build)))
         self._run([build for build in builds if build.has_crds])
         self._run([build for build in builds if not build.has_crds])
@@ -95,7 +95,7 @@ class Scheduler:
             for build in task.prepare():
                 builds.append(build)  # noqa: PERF402 (the builds before an exception count)
         except NotChecked as error:
-            self._tree.ledger.mark(owner, error.record)
+            self._tree.coverage.mark(owner, error.record)
         except (NoInput, DocumentError) as error:
             builds.append(failure(owner, str(error)))
         # An assumption that leaves the owner's spec as it is does not concern what the owner deploys.
@@ -135,7 +135,7 @@ class Scheduler:
 
     def _drop_fallbacks(self, results: Sequence[_Result]) -> None:
         """Drop the earlier fallback builds of the files that Flux or Argo CD has now built, and their tasks."""
-        deployed = self._tree.ledger.deployed
+        deployed = self._tree.coverage.deployed
         replaced: set[Path] = set()
         passed_over: set[Path] = set()
         for result in results:
@@ -151,7 +151,7 @@ class Scheduler:
         for result in self._results:
             superseded = deployed if result.has_failed else replaced
             if result.build.is_fallback and result.build.file in superseded:
-                self._tree.ledger.used -= {result.build.file} & passed_over
+                self._tree.coverage.used -= {result.build.file} & passed_over
                 dropped.update(id(document) for _, document in result.inputs)
             else:
                 kept.append(result)
@@ -166,7 +166,7 @@ class Scheduler:
         causes = list(build.unchecked)
         self.depends_on_version |= build.depends_on_version
         if isinstance(outcome, Output):
-            self._tree.ledger.used.update(build.sources)
+            self._tree.coverage.used.update(build.sources)
             result.inputs = list(self._traced(build, outcome.objects))
             causes += outcome.unchecked
             if build.assumption:
@@ -174,7 +174,7 @@ class Scheduler:
                 causes += [build.assumption._replace(message=str(error)) for _, error in errors]
                 result.inputs = [item for item in result.inputs if isinstance(item.document, Document)]
         else:
-            self._tree.ledger.fail(build.sources)
+            self._tree.coverage.fail(build.sources)
             if isinstance(outcome, Unchecked):
                 causes.append(outcome)
             elif build.assumption and (_is_unused(build) or not isinstance(outcome, CertainFailure)):

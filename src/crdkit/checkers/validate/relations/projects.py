@@ -26,7 +26,7 @@ _APPLICATION: Final = GroupKind("argoproj.io", "Application")
 _PROJECT: Final = GroupKind("argoproj.io", "AppProject")
 
 
-class _Demand(NamedTuple):
+class _Requirement(NamedTuple):
     """Something that an object needs its project to permit, and the field that asks for it."""
 
     field: str
@@ -45,29 +45,29 @@ def findings(steps: Sequence[Step], is_namespaced: Callable[[GroupKind], bool | 
         return
     extended = _extended_projects(steps)
     for step in steps:
-        for application, demand in _demands(step, is_namespaced):
+        for application, requirement in _requirements(step, is_namespaced):
             name = string_at(application.value, "spec", "project") or "default"
             candidates = _nearest(application, [project.document for project in projects.get(name, ())])
             specs = [project.value.get("spec") for project in candidates]
-            if "${" in demand.description or b"${" in json.encode(specs):
+            if "${" in requirement.description or b"${" in json.encode(specs):
                 continue
-            if specs and not any(map(demand.is_permitted, specs)):
+            if specs and not any(map(requirement.is_permitted, specs)):
                 severity = Severity.WARNING if extended & {name, "*"} else Severity.ERROR
-                message = f"{demand.description} is not permitted in the project {name}"
-                finding = Finding(step.subject, step.document.line(demand.field), severity, "", message)
+                message = f"{requirement.description} is not permitted in the project {name}"
+                finding = Finding(step.subject, step.document.line(requirement.field), severity, "", message)
                 yield weigh_without_alternatives(finding, [step.document, *candidates])
 
 
-def _nearest(application: Document, namesakes: list[Document]) -> list[Document]:
+def _nearest(application: Document, same_name: list[Document]) -> list[Document]:
     """Return the definitions of an Application's project that are most likely in its cluster."""
-    own = [project for project in namesakes if project.origin.overlay == application.origin.overlay]
+    own = [project for project in same_name if project.origin.overlay == application.origin.overlay]
     beside = [project for project in own if PurePath(project.file).parent == PurePath(application.file).parent]
     if own:
         return beside or own
     # Every cluster has a default project, so that of another overlay says nothing.
     return [
         project
-        for project in namesakes
+        for project in same_name
         if project.origin.overlay.is_plain or string_at(project.value, "metadata", "name") != "default"
     ]
 
@@ -85,39 +85,43 @@ def _extended_projects(steps: Sequence[Step]) -> set[str]:
     return names
 
 
-def _demands(step: Step, is_namespaced: Callable[[GroupKind], bool | None]) -> Iterator[tuple[Document, _Demand]]:
+def _requirements(
+    step: Step, is_namespaced: Callable[[GroupKind], bool | None]
+) -> Iterator[tuple[Document, _Requirement]]:
     document = step.document
     if step.key.group_kind == _APPLICATION:
-        yield from ((document, demand) for demand in _application_demands(document.value))
+        yield from ((document, requirement) for requirement in _application_requirements(document.value))
     if document.owner and document.origin.tool is Tool.ARGO_CD:
         scope = is_namespaced(step.key.group_kind)
-        yield from ((document.owner, demand) for demand in _object_demands(step, document.owner.value, scope))
+        yield from (
+            (document.owner, requirement) for requirement in _object_requirements(step, document.owner.value, scope)
+        )
 
 
-def _application_demands(application: JsonObject) -> Iterator[_Demand]:
+def _application_requirements(application: JsonObject) -> Iterator[_Requirement]:
     listed = {f"spec.sources[{index}]": item for index, item in enumerate(items_at(application, "spec", "sources"))}
     for path, source in (listed or {"spec.source": value_at(application, "spec", "source")}).items():
         if url := string_at(source, "repoURL"):
-            yield _Demand(f"{path}.repoURL", f"the repository {url}", partial(_permits_source, url))
+            yield _Requirement(f"{path}.repoURL", f"the repository {url}", partial(_permits_source, url))
     destination = value_at(application, "spec", "destination")
     if cluster := string_at(destination, "name") or string_at(destination, "server"):
         namespace = string_at(destination, "namespace")
         description = f'the destination {cluster} with the namespace "{namespace}"'
-        yield _Demand("spec.destination", description, partial(_permits_destination, destination, namespace))
+        yield _Requirement("spec.destination", description, partial(_permits_destination, destination, namespace))
 
 
-def _object_demands(step: Step, application: JsonObject, is_namespaced: bool | None) -> Iterator[_Demand]:
+def _object_requirements(step: Step, application: JsonObject, is_namespaced: bool | None) -> Iterator[_Requirement]:
     scopes = (True, False) if is_namespaced is None else (is_namespaced,)
 
     def permits_kind(project: Json) -> bool:
         return any(_permits_kind(step, project, is_namespaced=scope) for scope in scopes)
 
-    yield _Demand("kind", f"the kind {step.key.group_kind}", permits_kind)
+    yield _Requirement("kind", f"the kind {step.key.group_kind}", permits_kind)
     destination = value_at(application, "spec", "destination")
     namespace = string_at(step.document.value, "metadata", "namespace")
     if is_namespaced and namespace not in ("", string_at(destination, "namespace")):
         permits = partial(_permits_destination, destination, namespace)
-        yield _Demand("metadata.namespace", f'the namespace "{namespace}"', permits)
+        yield _Requirement("metadata.namespace", f'the namespace "{namespace}"', permits)
 
 
 def _permits_source(url: str, project: Json) -> bool:

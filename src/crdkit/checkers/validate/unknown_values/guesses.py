@@ -58,12 +58,12 @@ class Target(NamedTuple):
     existing: JsonObject
 
 
-class _Trial(NamedTuple):
-    """The response to one set of guesses. ``blamed`` has the errors that are evidently due to each guess."""
+class _Attempt(NamedTuple):
+    """The response to one set of guesses. ``caused`` has the errors that are evidently due to each guess."""
 
     guesses: dict[_Path, Json]
     result: ValidationResult
-    blamed: dict[_Path, list[ValidationError]]
+    caused: dict[_Path, list[ValidationError]]
 
     @property
     def progress(self) -> _Progress:
@@ -76,19 +76,19 @@ class _Trial(NamedTuple):
 
     @property
     def other_errors(self) -> list[ValidationError]:
-        """The errors that are not blamed on a guess."""
-        blamed = [error for errors in self.blamed.values() for error in errors]
-        return [error for error in self.result.errors if error not in blamed]
+        """The errors that are not caused on a guess."""
+        caused = [error for errors in self.caused.values() for error in errors]
+        return [error for error in self.result.errors if error not in caused]
 
     @property
     def faults(self) -> tuple[object, ...]:
-        """A summary that is equal for two trials if neither can have stopped earlier than the other."""
+        """A summary that is equal for two attempts if neither can have stopped earlier than the other."""
         nulls = [guess is None for guess in self.guesses.values()]
-        return self.progress, set(self.blamed), len(self.other_errors), nulls
+        return self.progress, set(self.caused), len(self.other_errors), nulls
 
     def rank(self, path: _Path) -> tuple[int, ...]:
         """Return a key that is lower for a better guess at ``path``. A null is a last resort."""
-        return self.progress, self.guesses[path] is None, path in self.blamed, len(self.blamed), len(self.other_errors)
+        return self.progress, self.guesses[path] is None, path in self.caused, len(self.caused), len(self.other_errors)
 
 
 class Search:
@@ -113,7 +113,7 @@ class Search:
                 self._unknown[path] = marked.split(_GAP)
                 del self._known[path]
         self._rules: list[Rule] = []
-        self._trials: list[_Trial] = []
+        self._attempts: list[_Attempt] = []
         self.fields = list(map(field_path, self._unknown))
         """The paths of the unknown values."""
 
@@ -162,63 +162,63 @@ class Search:
         strings = [value for value in values if isinstance(value, str)]
         return [string for string in strings if string.startswith(parts[0]) and string.endswith(parts[-1])]
 
-    async def _improved(self, best: _Trial, path: _Path, guesses: list[Json]) -> _Trial:
-        """Try the guesses for one field until the object is accepted with one of them, and return the best trial."""
+    async def _improved(self, best: _Attempt, path: _Path, guesses: list[Json]) -> _Attempt:
+        """Try the guesses for one field until the object is accepted with one of them, and return the best attempt."""
         for guess in guesses:  # The list grows by the values that errors name, such as those of an enum.
             if best.result.accepted and best.guesses[path] is not None:
                 break
-            trial = await self._try(best.guesses | {path: guess})
-            if trial.rank(path) < best.rank(path):
-                best = trial
-            for value in self._fitting(path, _QUOTED_WORD.findall(trial.result.message)):
+            attempt = await self._try(best.guesses | {path: guess})
+            if attempt.rank(path) < best.rank(path):
+                best = attempt
+            for value in self._fitting(path, _QUOTED_WORD.findall(attempt.result.message)):
                 if value not in guesses and len(guesses) < 2 * _MAX_SEARCHED:
                     guesses.append(value)
         return best
 
-    async def _without_unguessable(self, best: _Trial) -> _Trial:
+    async def _without_unguessable(self, best: _Attempt) -> _Attempt:
         """Leave out the fields that no guess fits, if that lets the server run more of its checks."""
         if best.result.code == 403 and not self._certain_errors(best):  # A guessed class is missing, for example.
             words = best.result.message.replace('"', " ").split()
             named = [path for path, guess in best.guesses.items() if guess in words]
             best = await self._try(best.guesses | dict.fromkeys(named))
         unfit = []
-        for path, errors in best.blamed.items():
+        for path, errors in best.caused.items():
             if any(_is_about(error, path) for error in errors):
                 unfit.append(path)
         if not unfit:
             return best
-        trial = await self._try(best.guesses | dict.fromkeys(unfit))
-        reaches_policies = not best.other_errors and not any(error.path for error in trial.result.errors)
-        if trial.progress < best.progress or (trial.progress is best.progress and reaches_policies):
-            return trial
+        attempt = await self._try(best.guesses | dict.fromkeys(unfit))
+        reaches_policies = not best.other_errors and not any(error.path for error in attempt.result.errors)
+        if attempt.progress < best.progress or (attempt.progress is best.progress and reaches_policies):
+            return attempt
         return best
 
-    def _certain_errors(self, best: _Trial) -> list[ValidationError]:
-        """Return the errors of a trial that all comparable trials have too, and that no guess is blamed for."""
+    def _certain_errors(self, best: _Attempt) -> list[ValidationError]:
+        """Return the errors of an attempt that all comparable attempts have too, and that no guess is caused for."""
         omitted = [path for path, guess in best.guesses.items() if guess is None and path[-1] not in _CLASS_FIELDS]
         if omitted and best.result.code == 403:  # Admission plugins name no field, and may require an omitted one.
             return []
         errors = [error for error in best.other_errors if _KEY not in str(error)]
         faults = best.faults
-        for trial in self._trials:
-            if trial.faults == faults:
-                identities = {_identity(error) for error in trial.result.errors}
+        for attempt in self._attempts:
+            if attempt.faults == faults:
+                identities = {_identity(error) for error in attempt.result.errors}
                 errors = [error for error in errors if _identity(error) in identities]
         if all(RULES_NOT_CHECKED in error.message for error in errors):
             return []
         return errors
 
-    async def _try(self, guesses: dict[_Path, Json]) -> _Trial:
+    async def _try(self, guesses: dict[_Path, Json]) -> _Attempt:
         result = await self._target.send(self._filled(guesses), final=False)
-        blamed: dict[_Path, list[ValidationError]] = {}
+        caused: dict[_Path, list[ValidationError]] = {}
         for error in result.errors:
             for path, guess in guesses.items():
                 is_present = guess is not None
                 if _is_about(error, path, guess) or may_depend_on(error, path, self._rules, is_present=is_present):
-                    blamed.setdefault(path, []).append(error)
-        trial = _Trial(guesses, result, blamed)
-        self._trials.append(trial)
-        return trial
+                    caused.setdefault(path, []).append(error)
+        attempt = _Attempt(guesses, result, caused)
+        self._attempts.append(attempt)
+        return attempt
 
     def _filled(self, guesses: dict[_Path, Json]) -> JsonObject:
         result: JsonObject = deep_copy(self._manifest)

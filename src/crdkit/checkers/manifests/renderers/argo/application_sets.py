@@ -51,13 +51,13 @@ class ApplicationSets(Deployer):
             try:
                 parameter_sets = parameters(generator)
                 if not parameter_sets and b'"git":' in json.encode(generator):
-                    self.tree.ledger.mark(owner, Unchecked(Reason.NO_MATCH))
+                    self.tree.coverage.mark(owner, Unchecked(Reason.NO_MATCH))
                 applications += _applications(owner, templates, template, parameter_sets)
             except DocumentError as error:
                 yield failure(owner, str(error), "spec.template")
                 return
             except NotChecked as error:
-                self.tree.ledger.mark(owner, error.record)
+                self.tree.coverage.mark(owner, error.record)
                 self._mark_paths(owner, template, error.record)
         valid = []
         counts = Counter(string_at(application, "metadata", "name") for application in applications)
@@ -84,7 +84,7 @@ class ApplicationSets(Deployer):
             pattern = _ACTION.sub("*", string_at(source, "path"))
             if pattern.strip("*/") and isinstance(value_at(source, "helm"), dict):
                 for directory in repositories.directories(self.tree, files.locate(owner.file), pattern):
-                    self.tree.ledger.partly_deployed[directory] = cause
+                    self.tree.coverage.partly_deployed[directory] = cause
 
 
 def _template(spec: JsonObject, generator: Json) -> JsonObject:

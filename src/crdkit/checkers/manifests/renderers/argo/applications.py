@@ -63,7 +63,7 @@ class Applications(Deployer):
             try:
                 build = self._build(source, origin)
             except NotChecked as error:
-                self.tree.ledger.mark(owner, error.record)
+                self.tree.coverage.mark(owner, error.record)
             else:
                 yield replace(build, post_build=partial(_as_synced, source.namespace))
         if namespace := _managed_namespace(owner):
@@ -82,7 +82,7 @@ class Applications(Deployer):
             return self._helm(source, origin, source.release(chart, chart.directory, None))
         root, directory = repository.find(string_at(source.spec, "path"))
         if source.spec.get("plugin") is not None:
-            cause = tree.ledger.partly_deployed[directory] = Unchecked(Reason.NOT_RENDERED, "an Argo CD plugin")
+            cause = tree.coverage.partly_deployed[directory] = Unchecked(Reason.NOT_RENDERED, "an Argo CD plugin")
             raise NotChecked(*cause)
         source.override(directory)
         kustomization = next(filter(files.is_file, (directory / name for name in kustomize.FILE_NAMES)), None)
@@ -114,13 +114,13 @@ class Applications(Deployer):
         is_selected = partial(_is_selected, source.spec.get("directory"), directory)
         below = tree.below(directory)
         if any(is_selected(files.locate(name)) for name in tree.listing.skipped if name.endswith(".jsonnet")):
-            tree.ledger.mark(source.application, Unchecked(Reason.NOT_RENDERED, "Jsonnet"))
+            tree.coverage.mark(source.application, Unchecked(Reason.NOT_RENDERED, "Jsonnet"))
         elif not below:
             raise NotChecked(Reason.PATH_NOT_IN_INPUT, tree.name(directory))
         selected = list(filter(is_selected, below))
         paths = list(filter(self._is_read, selected))
         others = sorted(set(selected).difference(paths))
-        tree.ledger.skip(others, Reason.NOT_A_MANIFEST)
+        tree.coverage.skip(others, Reason.NOT_A_MANIFEST)
         file = origin.ancestors[-1]
         return Build(file=file, sources=paths, passed_over=others, origin=origin, trace=lambda _: self._read(paths))
 
@@ -196,11 +196,11 @@ def _as_synced(namespace: str, inputs: list[Input], _siblings: Inventory) -> lis
     return result
 
 
-def _why_not_applied(document: Document, last_namesake: Document) -> str:
+def _why_not_applied(document: Document, last_definition: Document) -> str:
     hook = string_at(document.value, "metadata", "annotations", "argocd.argoproj.io/hook")
     helm_hook = string_at(document.value, "metadata", "annotations", "helm.sh/hook")
     if hook == "Skip" or (helm_hook and not hook and not any(event in helm_hook for event in _HELM_SYNC_HOOKS)):
         return "Argo CD does not run this hook"
-    if document is not last_namesake and not (hook or helm_hook) and object_key(document.value).name:
+    if document is not last_definition and not (hook or helm_hook) and object_key(document.value).name:
         return "Argo CD applies only the last definition"
     return ""

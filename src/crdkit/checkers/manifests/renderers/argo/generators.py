@@ -101,7 +101,7 @@ class Generators:
     def _file_parameters(self, spec: JsonObject, root: Path, path: str) -> Iterator[JsonObject]:
         file = root / path
         self._tree.scope(self._file).checkout.check(file)
-        self._tree.ledger.used.add(file)
+        self._tree.coverage.used.add(file)
         for content in _parse(self._tree.content(file), self._tree.name(file)):
             yield self._styled(content) | self._path_parameters(spec, *posixpath.split(path))
 

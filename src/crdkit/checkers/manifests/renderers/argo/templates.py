@@ -91,7 +91,7 @@ class Templates:
             package[f"templates/_{number}"] = self._for_helm(text, helpers.add).encode()
         package["templates/_helpers"] = b"".join(sorted(helpers))
         try:
-            (output,) = template.Attempt(package=package).run(self._tree.cache)
+            (output,) = template.Command(package=package).run(self._tree.cache)
         except DocumentError as error:
             raise DocumentError(_explained(str(error), texts), 1) from error
         results: list[list[str]] = json.decode(base64.b64decode(output.value["results"]))

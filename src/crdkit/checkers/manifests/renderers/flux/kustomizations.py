@@ -122,7 +122,7 @@ class Kustomizations(Renderer):
             return
         if source.repository.is_git and source.repository.other_revision:
             # The checkout is still built, since it may become that revision. But it is not what Flux deploys now.
-            tree.ledger.mark(document, source.repository.other_revision)
+            tree.coverage.mark(document, source.repository.other_revision)
         # If a variable in the path has no value, the Kustomization is in one of the directories or may deploy any.
         own = [path for path in directories if _is_in_own_path(tree, document, path)]
         if set(directories).isdisjoint(document.origin.ancestors):
@@ -164,7 +164,7 @@ class Kustomizations(Renderer):
         self._requested.add(request)
         is_ignored = sources.ignore_rule(tree, _source_root(document, directory), ignore)
         ignored = list(filter(is_ignored, tree.below(directory)))
-        tree.ledger.skip(ignored, Reason.SOURCE_IGNORED)
+        tree.coverage.skip(ignored, Reason.SOURCE_IGNORED)
         inputs = self._sources(directory, spec, is_ignored)
         options = ("ServerSideApply=true", "Force=true") if spec.get("force") is True else ("ServerSideApply=true",)
         ancestors = (*document.origin.ancestors, directory)

@@ -103,7 +103,7 @@ class PostBuild:
         for document in documents.objects(inputs):
             if names := sorted(set(document.unresolved or ()).difference(known)):
                 cause = Unchecked(Reason.VARIABLE, ", ".join(names), "this version of Flux leaves it empty")
-                self._tree.ledger.mark(document, cause)
+                self._tree.coverage.mark(document, cause)
 
     def _invalid_names(self, values: Mapping[str, str]) -> Iterator[Input]:
         for name in values:
@@ -117,7 +117,7 @@ class PostBuild:
             for name in sorted(set(document.unresolved or ()).difference(known)):
                 message = f"Flux has no value for ${{{name}}}; set it, or write $${{{name}}}"
                 if self._incomplete:
-                    self._tree.ledger.mark(document, self._incomplete._replace(message=message))
+                    self._tree.coverage.mark(document, self._incomplete._replace(message=message))
                     continue
                 paths = (path for path, value in causes.scalars(document.value) if f"${{{name}" in str(value))
                 yield _error(document, causes.field_path(next(paths, ())), message)

@@ -18,7 +18,7 @@ from crdkit.checkers.manifests import causes
 from crdkit.checkers.manifests.renderers.helm import guards, template
 from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart, Package, is_template
 from crdkit.checkers.manifests.renderers.helm.schemas import SCHEMA, is_schema
-from crdkit.checkers.manifests.renderers.helm.template import Attempt
+from crdkit.checkers.manifests.renderers.helm.template import Command
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 LOOKUP: Final = re.compile(rb"\blookup(?=\s++[\"$.(])")
@@ -32,96 +32,96 @@ _MAX_PROBED: Final = 8
 
 
 class Alternative(NamedTuple):
-    """Another possible state of what is unknown. Without an ``attempt``, no failure can be shown to be certain."""
+    """Another possible state of what is unknown. Without an ``command``, no failure can be shown to be certain."""
 
     cause: Unchecked
-    attempt: Attempt | None = None
+    command: Command | None = None
     is_usable: bool = True
     """Whether its objects are worth checking."""
     may_break: bool = False
     """Whether the change itself may cause a failure elsewhere, which then proves nothing."""
 
 
-def without_schemas(attempt: Attempt) -> Attempt:
-    """Return an attempt in which no values are validated."""
-    return replace(attempt, package={name: data for name, data in attempt.package.items() if not is_schema(name)})
+def without_schemas(command: Command) -> Command:
+    """Return a command in which no values are validated."""
+    return replace(command, package={name: data for name, data in command.package.items() if not is_schema(name)})
 
 
-def variables_for_schema(attempt: Attempt) -> Iterator[Alternative]:
-    """Yield the attempt without the values that have a variable, so that the schema does not see a stand-in."""
-    if names := _variables(attempt):
-        is_unknown = attempt.stand_ins.is_in
-        values = [_without(values, is_unknown) for values in attempt.values]
-        flags = [flag for flag in attempt.flags if not (flag.startswith("--set") and is_unknown(flag))]
-        yield Alternative(Unchecked(Reason.VARIABLE, ", ".join(names)), replace(attempt, values=values, flags=flags))
+def variables_for_schema(command: Command) -> Iterator[Alternative]:
+    """Yield the command without the values that have a variable, so that the schema does not see a stand-in."""
+    if names := _variables(command):
+        is_unknown = command.stand_ins.is_in
+        values = [_without(values, is_unknown) for values in command.values]
+        flags = [flag for flag in command.flags if not (flag.startswith("--set") and is_unknown(flag))]
+        yield Alternative(Unchecked(Reason.VARIABLE, ", ".join(names)), replace(command, values=values, flags=flags))
 
 
-def variables_for_templates(attempt: Attempt) -> Iterator[Alternative]:
-    """Yield the attempt with other stand-ins, and without the calls of ``fail`` that may test a stand-in."""
-    names = _variables(attempt)
+def variables_for_templates(command: Command) -> Iterator[Alternative]:
+    """Yield the command with other stand-ins, and without the calls of ``fail`` that may test a stand-in."""
+    names = _variables(command)
     if not names:
         return
     cause = Unchecked(Reason.VARIABLE, ", ".join(names))
-    yield Alternative(cause, replace(attempt, stand_ins=attempt.stand_ins.as_host_names()))
-    scalars = [pair for values in attempt.values for pair in causes.scalars(values)]
-    unknown = [(path, value) for path, value in scalars if attempt.stand_ins.is_in(value)]
+    yield Alternative(cause, replace(command, stand_ins=command.stand_ins.as_host_names()))
+    scalars = [pair for values in command.values for pair in causes.scalars(values)]
+    unknown = [(path, value) for path, value in scalars if command.stand_ins.is_in(value)]
     keys = {_last_key(path) for path, _ in unknown}
-    for flag in filter(attempt.stand_ins.is_in, attempt.flags):
+    for flag in filter(command.stand_ins.is_in, command.flags):
         keys.add(flag.partition("=")[2].partition("=")[0].rpartition(".")[2].encode())
-    templates = b"".join(content for name, content in attempt.package.items() if is_template(name))
-    yield Alternative(cause, attempt.with_templates(lambda text: guards.without_guards(text, keys, templates)))
-    texts = list(dict.fromkeys(value for _, value in unknown if attempt.stand_ins.is_whole(value)))
+    templates = b"".join(content for name, content in command.package.items() if is_template(name))
+    yield Alternative(cause, command.with_templates(lambda text: guards.without_guards(text, keys, templates)))
+    texts = list(dict.fromkeys(value for _, value in unknown if command.stand_ins.is_whole(value)))
     for group in (texts, *([text] for text in texts[:_MAX_PROBED] if len(texts) > 1)):
         for scalar in (True, 1):
-            values = [_replaced(values, group, scalar) for values in attempt.values]
-            yield Alternative(cause, replace(attempt, values=values), is_usable=False, may_break=True)
+            values = [_replaced(values, group, scalar) for values in command.values]
+            yield Alternative(cause, replace(command, values=values), is_usable=False, may_break=True)
 
 
-def _variables(attempt: Attempt) -> list[str]:
-    text = json.encode([attempt.name, list(attempt.values), list(attempt.flags)]).decode()
-    return attempt.stand_ins.names_in(text)
+def _variables(command: Command) -> list[str]:
+    text = json.encode([command.name, list(command.values), list(command.flags)]).decode()
+    return command.stand_ins.names_in(text)
 
 
 def _last_key(path: tuple[str | int, ...]) -> bytes:
     return next((key.encode() for key in reversed(path) if isinstance(key, str)), b"")
 
 
-def cluster_state(attempt: Attempt, chart: Chart, apis: Collection[str], *, has_lookup: bool) -> Iterator[Alternative]:
-    """Yield the attempt in a cluster that has some more ``apis``, and in which ``lookup`` finds every object."""
+def cluster_state(command: Command, chart: Chart, apis: Collection[str], *, has_lookup: bool) -> Iterator[Alternative]:
+    """Yield the command in a cluster that has some more ``apis``, and in which ``lookup`` finds every object."""
     cause = Unchecked(Reason.CLUSTER_STATE)
     if apis:
-        attempt = attempt.with_flags(f"--api-versions={','.join(sorted(apis))}")
-        yield Alternative(cause, attempt)
+        command = command.with_flags(f"--api-versions={','.join(sorted(apis))}")
+        yield Alternative(cause, command)
     if has_lookup and LOOKUP.search(chart.templates):
-        yield Alternative(cause, attempt.with_templates(lambda text: LOOKUP.sub(_FOUND, text)))
+        yield Alternative(cause, command.with_templates(lambda text: LOOKUP.sub(_FOUND, text)))
 
 
-def without_demands(attempt: Attempt) -> Attempt:
-    """Return an attempt in which neither the schemas nor ``required`` and ``fail`` demand any values."""
+def without_demands(command: Command) -> Command:
+    """Return a command in which neither the schemas nor ``required`` and ``fail`` demand any values."""
     changed = {}
-    for name, content in attempt.package.items():
+    for name, content in command.package.items():
         if is_schema(name):
             changed[name] = edited(content, partial(_without_keywords, _is_demand))
             values_name = name.removesuffix(SCHEMA) + VALUES
-            changed[values_name] = edited(attempt.package.get(values_name, b""), _without_empty_values)
-    return attempt.with_files(changed).with_templates(
+            changed[values_name] = edited(command.package.get(values_name, b""), _without_empty_values)
+    return command.with_files(changed).with_templates(
         lambda text: _REQUIRED.sub(b"and", guards.FAIL.sub(guards.NO_FAILURE, text))
     )
 
 
-def null_defaults(attempt: Attempt) -> Iterator[Alternative]:
-    """Yield the attempt with a value for each default that is null, which is how many charts ask for one."""
-    defaults = attempt.package.get(VALUES, b"")
+def null_defaults(command: Command) -> Iterator[Alternative]:
+    """Yield the command with a value for each default that is null, which is how many charts ask for one."""
+    defaults = command.package.get(VALUES, b"")
     filled = edited(defaults, lambda values: _replaced(values, [None], "a"))
     if filled != edited(defaults, lambda values: values):
-        changed = without_schemas(attempt).with_files({VALUES: filled})
+        changed = without_schemas(command).with_files({VALUES: filled})
         yield Alternative(Unchecked(Reason.DEMANDS_VALUES), changed, may_break=True)
 
 
-def helm_3(attempt: Attempt, without_nulls: Package) -> Iterator[Alternative]:
-    """Yield the attempt as Helm 3 would see it, if this is Helm 4. ``without_nulls`` is from `dependency_defaults`."""
+def helm_3(command: Command, without_nulls: Package) -> Iterator[Alternative]:
+    """Yield the command as Helm 3 would see it, if this is Helm 4. ``without_nulls`` is from `dependency_defaults`."""
     if without_nulls and template.version_numbers() >= (4, 0):
-        yield Alternative(Unchecked(Reason.HELM_VERSION), attempt.with_files(without_nulls), may_break=True)
+        yield Alternative(Unchecked(Reason.HELM_VERSION), command.with_files(without_nulls), may_break=True)
 
 
 def dependency_defaults(package: Package) -> Package:
@@ -135,19 +135,19 @@ def dependency_defaults(package: Package) -> Package:
     return changed
 
 
-def accepting_any_keys(attempt: Attempt) -> Attempt:
-    """Return an attempt whose schemas do not have ``additionalProperties``."""
+def accepting_any_keys(command: Command) -> Command:
+    """Return a command whose schemas do not have ``additionalProperties``."""
     edit = partial(_without_keywords, lambda name, item: name == "additionalProperties" and item is False)
-    return attempt.with_files({name: edited(data, edit) for name, data in attempt.package.items() if is_schema(name)})
+    return command.with_files({name: edited(data, edit) for name, data in command.package.items() if is_schema(name)})
 
 
-def only_parsed(attempt: Attempt) -> Attempt:
-    """Return an attempt without values, in which Helm loads the chart and parses its templates, but runs none."""
+def only_parsed(command: Command) -> Command:
+    """Return a command without values, in which Helm loads the chart and parses its templates, but runs none."""
     package = {}
-    for name, content in without_schemas(attempt).package.items():
+    for name, content in without_schemas(command).package.items():
         directory, _, file = name.rpartition("/")
         package[f"{directory}/_{file}" if is_template(name) else name] = content
-    return Attempt(package=package, flags=[flag for flag in attempt.flags if flag.startswith("--kube-version=")])
+    return Command(package=package, flags=[flag for flag in command.flags if flag.startswith("--kube-version=")])
 
 
 def _is_demand(keyword: str, value: Json) -> bool:

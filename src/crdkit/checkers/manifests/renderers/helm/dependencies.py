@@ -13,7 +13,7 @@ from crdkit.apimachinery.meta.values import string_at, value_at
 from crdkit.checkers.manifests.renderers.helm.alternatives import edited
 from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart, Package, is_template
 from crdkit.checkers.manifests.renderers.helm.schemas import is_schema
-from crdkit.checkers.manifests.renderers.helm.template import Attempt
+from crdkit.checkers.manifests.renderers.helm.template import Command
 
 _INCLUDED: Final = re.compile(rb"\b(?:include|template) ++\\?\"([\w./:-]++)\\?\"")
 _CALLED_FOR_EFFECT: Final = re.compile(
@@ -43,22 +43,22 @@ class MissingDependencies:
         self.has_untraced_reads = not indirect.isdisjoint({"", *self._keys})
         """Whether the templates read the dependencies' values in ways that `with_stand_ins` does not provide for."""
 
-    def with_stand_ins(self, attempt: Attempt) -> Attempt:
-        """Return an attempt with an empty template for each undefined one, and with the values that are read."""
-        changed = _with_values(attempt.package, lambda path: path[0] in self._keys, fills_leaves=True)
-        for name, content in attempt.package.items():
+    def with_stand_ins(self, command: Command) -> Command:
+        """Return a command with an empty template for each undefined one, and with the values that are read."""
+        changed = _with_values(command.package, lambda path: path[0] in self._keys, fills_leaves=True)
+        for name, content in command.package.items():
             if is_schema(name):
                 changed[name] = edited(content, partial(_accepting, self._keys))
-        texts = self._templates + attempt.package.get(VALUES, b"") + json.encode(list(attempt.values))
+        texts = self._templates + command.package.get(VALUES, b"") + json.encode(list(command.values))
         if undefined := set(_INCLUDED.findall(texts)) - self._defined:
             definitions = (b'{{ define "%b" }}{{ end }}' % name for name in sorted(undefined))
             changed["templates/_dependencies.tpl"] = b"".join(definitions)
-        return attempt.with_files(changed)
+        return command.with_files(changed)
 
-    def with_own_values(self, attempt: Attempt) -> Attempt:
-        """Return an attempt with a mapping on the way to each value that is read, apart from the dependencies'."""
-        return attempt.with_files(
-            _with_values(attempt.package, lambda path: path[0] not in self._keys, fills_leaves=False)
+    def with_own_values(self, command: Command) -> Command:
+        """Return a command with a mapping on the way to each value that is read, apart from the dependencies'."""
+        return command.with_files(
+            _with_values(command.package, lambda path: path[0] not in self._keys, fills_leaves=False)
         )
 
 

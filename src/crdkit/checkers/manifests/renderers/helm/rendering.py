@@ -19,7 +19,7 @@ from crdkit.checkers.manifests.renderers.helm import alternatives, capabilities,
 from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart, Package
 from crdkit.checkers.manifests.renderers.helm.dependencies import MissingDependencies
-from crdkit.checkers.manifests.renderers.helm.template import Attempt
+from crdkit.checkers.manifests.renderers.helm.template import Command
 from crdkit.checkers.manifests.renderers.programs import ProgramError
 from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.manifests.variables import StandIns
@@ -82,27 +82,27 @@ class Rendering:
     def run(self) -> Output:
         """Return the objects. Raises `DocumentError` if the release would fail, or `NotChecked` if it may."""
         release = self._release
-        attempt, objects = self._first_success(self._attempt())
+        command, objects = self._first_success(self._command())
         if self._tree.options.follow_releases:
-            objects = self._with_optional_objects(attempt, objects)
-        for alternative in self._other_values(attempt):
+            objects = self._with_optional_objects(command, objects)
+        for alternative in self._other_values(command):
             objects = self._compared(objects, alternative)
         if release.missing_input:
             self._unchecked.append(release.missing_input)
             objects = _assuming(objects, release.missing_input)
         if release.tool in (Tool.HELM, Tool.HELM_CONTROLLER):
-            storage.check_size(attempt, objects)
+            storage.check_size(command, objects)
         objects = release.post_render(objects)
         if self._tree.options.is_update and release.tool is not Tool.ARGO_CD:
-            objects = self._with_upgrade(attempt, objects)
+            objects = self._with_upgrade(command, objects)
         return Output(objects, self._unchecked)
 
-    def _attempt(self) -> Attempt:
+    def _command(self) -> Command:
         """Return the inputs as they are known. This runs late, to see the CRDs of the earlier builds."""
         release = self._release
         known, self._possible_apis = capabilities.apis(self._tree, self._chart, is_deployed=bool(release.name))
         flags = [f"--api-versions={','.join(known)}", f"--kube-version={self._tree.options.kube}.0"]
-        attempt = Attempt(
+        command = Command(
             package=self._package,
             name=release.name,
             values=[document.value for document in release.values],
@@ -111,34 +111,34 @@ class Rendering:
             stand_ins=StandIns(release.unknown),
         )
         if not release.has_defaults:
-            attempt = attempt.with_files({VALUES: b""})
+            command = command.with_files({VALUES: b""})
         if release.version_metadata:
             version = f"{string_at(self._chart.metadata, 'version').partition('+')[0]}+{release.version_metadata}"
             metadata = alternatives.edited(self._package.get(CHART, b""), lambda old: old | {"version": version})
-            attempt = attempt.with_files({CHART: metadata})
-        return attempt
+            command = command.with_files({CHART: metadata})
+        return command
 
-    def _try(self, attempt: Attempt) -> list[Document] | ProgramError:
+    def _try(self, command: Command) -> list[Document] | ProgramError:
         try:
-            return attempt.run(self._cache)
+            return command.run(self._cache)
         except ProgramError as error:
             return error
 
-    def _first_success(self, attempt: Attempt) -> tuple[Attempt, list[Document]]:
-        """Return an attempt that Helm accepts, with its objects. The schemas and the templates are tried in turn."""
-        result = self._try(attempt)
-        if isinstance(result, ProgramError) and any(map(schemas.is_schema, attempt.package)):
-            attempt, result = self._without_schemas(attempt, result)
+    def _first_success(self, command: Command) -> tuple[Command, list[Document]]:
+        """Return a command that Helm accepts, with its objects. The schemas and the templates are tried in turn."""
+        result = self._try(command)
+        if isinstance(result, ProgramError) and any(map(schemas.is_schema, command.package)):
+            command, result = self._without_schemas(command, result)
         if isinstance(result, list):
-            return attempt, result
-        if not self._is_other_revision and isinstance(self._try(alternatives.only_parsed(attempt)), ProgramError):
+            return command, result
+        if not self._is_other_revision and isinstance(self._try(alternatives.only_parsed(command)), ProgramError):
             raise CertainFailure(str(result), 1)
-        if own_failure := self._own_failure(attempt):
+        if own_failure := self._own_failure(command):
             with_stand_ins, result = own_failure
             candidates = self._template_alternatives(with_stand_ins)
             cause, _, _ = self._explain(result, (other._replace(is_usable=False) for other in candidates))
             raise NotChecked(*cause)
-        candidates = chain(self._template_alternatives(attempt), self._dependency_alternatives(attempt))
+        candidates = chain(self._template_alternatives(command), self._dependency_alternatives(command))
         cause, rescued, objects = self._explain(result, candidates)
         if rescued is None:
             for other in self._unchecked:
@@ -149,36 +149,36 @@ class Rendering:
         return rescued, _assuming(objects, cause)
 
     def _without_schemas(
-        self, attempt: Attempt, failure: ProgramError
-    ) -> tuple[Attempt, list[Document] | ProgramError]:
-        """Return an attempt in which no values are validated, and its result. Raises a violation that is certain."""
-        unvalidated = alternatives.without_schemas(attempt)
+        self, command: Command, failure: ProgramError
+    ) -> tuple[Command, list[Document] | ProgramError]:
+        """Return a command in which no values are validated, and its result. Raises a violation that is certain."""
+        unvalidated = alternatives.without_schemas(command)
         result = self._try(unvalidated)
         if isinstance(result, ProgramError) and str(result) == str(failure):  # The schemas were not the cause.
             return unvalidated, result
-        if self._has_unknown_key(attempt, failure):
+        if self._has_unknown_key(command, failure):
             raise failure
-        cause, _, _ = self._explain(failure, self._schema_alternatives(attempt))
+        cause, _, _ = self._explain(failure, self._schema_alternatives(command))
         self._unchecked.append(cause)
         return unvalidated, _assuming(result, cause) if isinstance(result, list) else result
 
-    def _has_unknown_key(self, attempt: Attempt, failure: ProgramError) -> bool:
+    def _has_unknown_key(self, command: Command, failure: ProgramError) -> bool:
         """Return whether a schema rejects the name of a key, which no value and no other value file can mend."""
         if self._is_other_revision:
             return False
-        result = self._try(alternatives.accepting_any_keys(attempt))
+        result = self._try(alternatives.accepting_any_keys(command))
         remaining = _problems(result) if isinstance(result, ProgramError) else set()
         # An item with further lines is a choice, of which another branch may fit.
         return any("\n" not in problem for problem in _problems(failure) - remaining)
 
-    def _own_failure(self, attempt: Attempt) -> tuple[Attempt, ProgramError] | None:
-        """Return the attempt with stand-ins for missing dependencies and its failure, if that is not due to them.
+    def _own_failure(self, command: Command) -> tuple[Command, ProgramError] | None:
+        """Return the command with stand-ins for missing dependencies and its failure, if that is not due to them.
 
         It is not if it goes away once the chart's other values have every mapping that the templates read from.
         """
         if self._missing is None or self._missing.may_set_any_value:
             return None
-        with_stand_ins = self._missing.with_stand_ins(attempt)
+        with_stand_ins = self._missing.with_stand_ins(command)
         failure = self._try(with_stand_ins)
         if isinstance(failure, list) or not _POSITION.search(failure.stderr):  # Empty templates can break the YAML.
             return None
@@ -186,16 +186,16 @@ class Rendering:
         is_same = isinstance(other, ProgramError) and _is_at_same_place(other, failure)
         return None if is_same else (with_stand_ins, failure)
 
-    def _dependency_alternatives(self, attempt: Attempt) -> Iterator[Alternative]:
+    def _dependency_alternatives(self, command: Command) -> Iterator[Alternative]:
         if missing := self._missing:
-            yield Alternative(missing.cause, missing.with_stand_ins(attempt), is_usable=False)
+            yield Alternative(missing.cause, missing.with_stand_ins(command), is_usable=False)
             if missing.may_set_any_value or missing.has_untraced_reads:
                 yield Alternative(missing.cause)
 
     def _explain(
         self, failure: ProgramError, candidates: Iterable[Alternative]
-    ) -> tuple[Unchecked, Attempt | None, list[Document]]:
-        """Return what a failure may depend on, and an attempt without it and its objects, if there is a usable one.
+    ) -> tuple[Unchecked, Command | None, list[Document]]:
+        """Return what a failure may depend on, and a command without it and its objects, if there is a usable one.
 
         Raises the failure if one of its problems remains under all alternatives.
         """
@@ -204,15 +204,15 @@ class Rendering:
         remaining = _problems(failure)
         cause = None
         for alternative in candidates:
-            result = self._try(alternative.attempt) if alternative.attempt else []
+            result = self._try(alternative.command) if alternative.command else []
             explanation = alternative.cause._replace(message=str(failure))
             if isinstance(result, list):
-                if alternative.attempt and alternative.is_usable:
-                    return explanation, alternative.attempt, result
+                if alternative.command and alternative.is_usable:
+                    return explanation, alternative.command, result
                 remaining = set()
             elif not alternative.may_break or _is_at_same_place(result, failure):
                 remaining &= _problems(result)
-                if not remaining and alternative.attempt and not alternative.may_break:
+                if not remaining and alternative.command and not alternative.may_break:
                     explanation = explanation._replace(message=f"{failure}; without that: {result}")
             if not remaining:
                 cause = cause or explanation
@@ -220,69 +220,69 @@ class Rendering:
             raise failure
         return cause, None, []
 
-    def _schema_alternatives(self, attempt: Attempt) -> Iterator[Alternative]:
+    def _schema_alternatives(self, command: Command) -> Iterator[Alternative]:
         release = self._release
-        yield from alternatives.variables_for_schema(attempt)
-        yield from (other for other in self._dependency_alternatives(attempt) if other.attempt)
-        yield from self._combined_values(attempt)
+        yield from alternatives.variables_for_schema(command)
+        yield from (other for other in self._dependency_alternatives(command) if other.command)
+        yield from self._combined_values(command)
         if release.missing_input and self._is_other_revision:
             yield Alternative(release.missing_input)
         elif release.missing_input or release.may_need_values:
             cause = release.missing_input or Unchecked(Reason.DEMANDS_VALUES)
-            yield Alternative(cause, alternatives.without_demands(attempt))
+            yield Alternative(cause, alternatives.without_demands(command))
 
-    def _template_alternatives(self, attempt: Attempt) -> Iterator[Alternative]:
+    def _template_alternatives(self, command: Command) -> Iterator[Alternative]:
         release = self._release
         has_lookup = release.tool is not Tool.ARGO_CD  # Argo CD renders without a cluster.
-        yield from alternatives.cluster_state(attempt, self._chart, self._possible_apis, has_lookup=has_lookup)
-        yield from alternatives.variables_for_templates(attempt)
-        yield from self._combined_values(attempt)
-        yield from alternatives.helm_3(attempt, self._helm_3_defaults)
+        yield from alternatives.cluster_state(command, self._chart, self._possible_apis, has_lookup=has_lookup)
+        yield from alternatives.variables_for_templates(command)
+        yield from self._combined_values(command)
+        yield from alternatives.helm_3(command, self._helm_3_defaults)
         if release.missing_input or release.may_need_values:
             cause = release.missing_input or Unchecked(Reason.DEMANDS_VALUES)
-            yield Alternative(cause, alternatives.without_demands(attempt))
+            yield Alternative(cause, alternatives.without_demands(command))
         if release.missing_input:
             yield Alternative(release.missing_input)
         if release.may_need_values:
-            yield from alternatives.null_defaults(attempt)
-            yield Alternative(Unchecked(Reason.RELEASE_NAME), attempt.with_flags("--name-template=a"))
+            yield from alternatives.null_defaults(command)
+            yield Alternative(Unchecked(Reason.RELEASE_NAME), command.with_flags("--name-template=a"))
 
-    def _combined_values(self, attempt: Attempt) -> Iterator[Alternative]:
+    def _combined_values(self, command: Command) -> Iterator[Alternative]:
         if others := [document.value for document in self._release.other_values]:
-            combined = replace(attempt, values=[*others, *attempt.values])
+            combined = replace(command, values=[*others, *command.values])
             yield Alternative(Unchecked(Reason.COMBINED_VALUES), combined)
 
-    def _other_values(self, attempt: Attempt) -> Iterator[Alternative]:
+    def _other_values(self, command: Command) -> Iterator[Alternative]:
         """Yield the alternatives that can change the objects of a rendering that has succeeded."""
-        yield from self._combined_values(attempt)
-        yield from alternatives.helm_3(attempt, self._helm_3_defaults)
+        yield from self._combined_values(command)
+        yield from alternatives.helm_3(command, self._helm_3_defaults)
         if self._release.may_need_values and not self._release.values:
-            yield from alternatives.null_defaults(attempt)
-        for alternative in self._dependency_alternatives(attempt):
-            if alternative.attempt and alternative.attempt.package.get(VALUES) != attempt.package.get(VALUES):
+            yield from alternatives.null_defaults(command)
+        for alternative in self._dependency_alternatives(command):
+            if alternative.command and alternative.command.package.get(VALUES) != command.package.get(VALUES):
                 yield alternative
 
     def _compared(self, objects: list[Document], alternative: Alternative) -> list[Document]:
         """Return the objects, each with its form under an alternative if that differs."""
-        others = self._try(alternative.attempt) if alternative.attempt else []
+        others = self._try(alternative.command) if alternative.command else []
         if isinstance(others, ProgramError):
             return objects
         result = []
         for document in objects:
             from_template = [other.value for other in others if other.template == document.template]
-            namesakes = [value for value in from_template if object_key(value) == object_key(document.value)]
+            same_name = [value for value in from_template if object_key(value) == object_key(document.value)]
             if from_template and document.value not in from_template:
-                assumption = Assumption(alternative.cause, (namesakes or from_template)[0])
+                assumption = Assumption(alternative.cause, (same_name or from_template)[0])
                 result.append(replace(document, assumptions=(*document.assumptions, assumption)))
             else:
                 result.append(document)
         return result
 
-    def _with_optional_objects(self, attempt: Attempt, objects: list[Document]) -> list[Document]:
+    def _with_optional_objects(self, command: Command, objects: list[Document]) -> list[Document]:
         """Add the custom resources that the chart renders only if the cluster has their CRDs."""
         if not (self._possible_apis and b".APIVersions" in self._chart.templates):
             return objects
-        others = self._try(attempt.with_flags(f"--api-versions={','.join(self._possible_apis)}"))
+        others = self._try(command.with_flags(f"--api-versions={','.join(self._possible_apis)}"))
         if isinstance(others, ProgramError):
             return objects
         # Helm adds a chart's own CRDs to the cluster, so the second rendering says nothing new about their groups.
@@ -293,12 +293,12 @@ class Rendering:
         kept = [document for document in objects if group_kind(document.value).group not in groups]
         return kept + [replace(document, assumptions=inherited) for document in optional]
 
-    def _with_upgrade(self, attempt: Attempt, installed: list[Document]) -> list[Document]:
+    def _with_upgrade(self, command: Command, installed: list[Document]) -> list[Document]:
         """Return the objects of an upgrade, and as creates those that only an install has."""
         objects = installed
         if _UPGRADE.search(self._chart.templates):
             # Helm has no flag for the revision, which is often in the name of a Job.
-            upgrade = attempt.with_flags("--is-upgrade").with_templates(lambda text: _REVISION.sub(b"999", text))
+            upgrade = command.with_flags("--is-upgrade").with_templates(lambda text: _REVISION.sub(b"999", text))
             result = self._try(upgrade)
             if isinstance(result, ProgramError):
                 self._unchecked.append(Unchecked(Reason.ONLY_AS_INSTALL, message=str(result)))

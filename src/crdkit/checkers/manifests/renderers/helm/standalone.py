@@ -81,7 +81,7 @@ class Helm(Renderer):
         else:
             reason = Reason.NOT_A_MANIFEST
         is_library = chart.metadata.get("type") == "library"
-        tree.ledger.skip([path], Reason.LIBRARY_CHART if is_library else reason)
+        tree.coverage.skip([path], Reason.LIBRARY_CHART if is_library else reason)
         return True
 
     @override
@@ -124,7 +124,7 @@ class Helm(Renderer):
             return
         tested = self._value_files(chart, [_TEST_VALUES])
         yield from (self._prepare(chart, [path]) for path in tested)
-        if not is_named and (chart.file in tree.ledger.deployed or chart in self._dependencies):
+        if not is_named and (chart.file in tree.coverage.deployed or chart in self._dependencies):
             return
         tested_targets = set(map(files.real, tested))
         others = [path for path in self._value_files(chart, _OTHER_VALUES) if files.real(path) not in tested_targets]
@@ -202,7 +202,7 @@ class Helm(Renderer):
             locate=locate,
             assumption=None
             if may_need is None or directory in tree.named
-            else tree.ledger.partly_deployed.get(directory),
+            else tree.coverage.partly_deployed.get(directory),
             has_crds=chart.has_crds,
             depends_on_version=True,
         )
@@ -227,7 +227,7 @@ class Helm(Renderer):
             file = chart.directory / document.template
             if file not in own_files:
                 file = chart.file
-            tree.ledger.used.add(file)
+            tree.coverage.used.add(file)
             placed = at_line(tree.name(file), 1, document)
             placed.is_kept |= document.is_in_crds_directory
             has_no_better_place = file == chart.file or document.value.get("kind") in _RELEASE_KINDS

@@ -12,22 +12,22 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.checkers.manifests.documents import Document, DocumentError
-from crdkit.checkers.manifests.renderers.helm.template import Attempt
+from crdkit.checkers.manifests.renderers.helm.template import Command
 
 _MAX_SECRET_BYTES: Final = 1 << 20
 _MARGIN: Final = 1.02
 """Covers the differences between the estimate and Helm's own encoding."""
 
 
-def check_size(attempt: Attempt, objects: Sequence[Document]) -> None:
+def check_size(command: Command, objects: Sequence[Document]) -> None:
     """Raise `DocumentError` if the record of a release is too large.
 
     The record is JSON with the chart's own files in base64, the values and the manifests. It is compressed with gzip,
     and encoded in base64 again.
     """
-    own_files = [content for name, content in attempt.package.items() if not name.startswith("charts/")]
+    own_files = [content for name, content in command.package.items() if not name.startswith("charts/")]
     manifests = [document.source.data for document in objects if not document.is_in_crds_directory]
-    values = json.encode(list(attempt.values))
+    values = json.encode(list(command.values))
     if 2 * (sum(map(len, own_files)) + sum(map(len, manifests)) + len(values)) < _MAX_SECRET_BYTES:
         return
     content = b"".join([*map(base64.b64encode, own_files), values, *manifests])

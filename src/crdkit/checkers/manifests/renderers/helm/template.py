@@ -37,7 +37,7 @@ def version_numbers() -> tuple[int, int]:
 
 
 @record(kw_only=True)
-class Attempt:
+class Command:
     """All inputs of one run of ``helm template``. ``values`` are in increasing precedence."""
 
     package: Package
@@ -48,16 +48,16 @@ class Attempt:
     """The content for each key of ``--set-file``."""
     stand_ins: StandIns = field(default_factory=StandIns)
 
-    def with_flags(self, *flags: str) -> Attempt:
-        """Return the attempt with more flags."""
+    def with_flags(self, *flags: str) -> Command:
+        """Return the command with more flags."""
         return replace(self, flags=[*self.flags, *flags])
 
-    def with_files(self, changed: Package) -> Attempt:
-        """Return the attempt with some files of the chart added or replaced."""
+    def with_files(self, changed: Package) -> Command:
+        """Return the command with some files of the chart added or replaced."""
         return replace(self, package=self.package | changed)
 
-    def with_templates(self, rewrite: Callable[[bytes], bytes]) -> Attempt:
-        """Return the attempt with the text of each template rewritten."""
+    def with_templates(self, rewrite: Callable[[bytes], bytes]) -> Command:
+        """Return the command with the text of each template rewritten."""
         return self.with_files({name: rewrite(text) for name, text in self.package.items() if is_template(name)})
 
     def run(self, cache: Cache | None) -> list[Document]:

@@ -63,7 +63,7 @@ class Kustomize(Renderer):
                 self._claimed.append(path)
             elif self._is_unused_patch(path):
                 self._claimed.append(path)
-                tree.ledger.skip([path], Reason.UNUSED_PATCH)
+                tree.coverage.skip([path], Reason.UNUSED_PATCH)
             elif self._nearest(path):
                 self._claimed.append(path)
                 self._left_out.append(path)
@@ -147,8 +147,8 @@ class Kustomize(Renderer):
 
     def _is_partial(self, value: JsonObject) -> bool:
         """Return whether an object has the name of a listed resource, but lacks some of the fields of its spec."""
-        namesakes = self._resources.named(string_at(value, "kind"), string_at(value, "metadata", "name"))
-        return any(_spec_fields(other.value) - _spec_fields(value) for other in namesakes)
+        same_name = self._resources.named(string_at(value, "kind"), string_at(value, "metadata", "name"))
+        return any(_spec_fields(other.value) - _spec_fields(value) for other in same_name)
 
 
 def _spec_fields(value: JsonObject) -> set[str]:

@@ -23,7 +23,7 @@ from crdkit.checkers.manifests.tree import Tree
 _ORIGIN: Final = "config.kubernetes.io/origin"
 
 
-class _Reading(NamedTuple):
+class _Candidate(NamedTuple):
     """A written object that a rendered one may be, and the prefix and suffix that its name would have been given."""
 
     original: Document
@@ -96,22 +96,24 @@ def _pairs(rendered: Sequence[Document], written: Sequence[Document]) -> Iterato
     if len(written) == 1:
         yield from ((document, written[0]) for document in rendered)
         return
-    all_readings = [list(_readings(document, written)) for document in rendered]
-    counts = Counter(affixes for readings in all_readings for affixes in {reading.affixes for reading in readings})
-    for document, readings in zip(rendered, all_readings, strict=True):
+    all_candidates = [list(_candidates(document, written)) for document in rendered]
+    counts = Counter(
+        affixes for candidates in all_candidates for affixes in {candidate.affixes for candidate in candidates}
+    )
+    for document, candidates in zip(rendered, all_candidates, strict=True):
         namespace = object_key(document.value).namespace
         scores = [
-            (counts[affixes], object_key(original.value).namespace == namespace) for original, affixes in readings
+            (counts[affixes], object_key(original.value).namespace == namespace) for original, affixes in candidates
         ]
         if scores and scores.count(max(scores)) == 1:
-            yield document, readings[scores.index(max(scores))].original
+            yield document, candidates[scores.index(max(scores))].original
 
 
-def _readings(document: Document, written: Sequence[Document]) -> Iterator[_Reading]:
+def _candidates(document: Document, written: Sequence[Document]) -> Iterator[_Candidate]:
     name = string_at(document.value, "metadata", "name")
     for original in written:
         written_name = string_at(original.value, "metadata", "name")
         start = name.find(written_name)
         while 0 <= start < len(name):
-            yield _Reading(original, (name[:start], name[start + len(written_name) :]))
+            yield _Candidate(original, (name[:start], name[start + len(written_name) :]))
             start = name.find(written_name, start + 1)

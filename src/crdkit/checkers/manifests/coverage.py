@@ -26,7 +26,7 @@ class Unrendered(NamedTuple):
         return cls(document.file, display_name(document.value), cause, document.source.first_line)
 
 
-class Ledger:
+class Coverage:
     """The files that were used or skipped in one run, and the objects whose builds lack something."""
 
     def __init__(self) -> None:
