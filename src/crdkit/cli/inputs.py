@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import atexit
 import gc
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import fields
 from functools import wraps
 from typing import Any, Final
@@ -15,7 +16,6 @@ from click.core import ParameterSource
 from crdkit.checkers.manifests import loading, parallel
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.manifests.tree import CustomApis
 from crdkit.checkers.report.progress import Progress
 from crdkit.cli import config, options
 
@@ -74,8 +74,9 @@ def read_options_without_jobs(command: Callable[..., Any]) -> Callable[..., Any]
     @wraps(command)
     def wrapper(**values: Any) -> Any:
         given = {field.name: values.pop(field.name) for field in fields(ReadOptions) if field.name in values}
-        source = click.get_current_context().get_parameter_source("exclude")
-        given["exclude_named"] = source is ParameterSource.COMMANDLINE
+        source_of = click.get_current_context().get_parameter_source
+        given["exclude_named"] = source_of("exclude") is ParameterSource.COMMANDLINE
+        given["trusts_helm_values"] = source_of("helm_values") is ParameterSource.COMMANDLINE
         if "jobs" in given and given["jobs"] is None:
             given["jobs"] = parallel.available_cores()
         kube = getattr(values.get("flags"), "kube_version", None) or values.get("kube_version")
@@ -85,16 +86,22 @@ def read_options_without_jobs(command: Callable[..., Any]) -> Callable[..., Any]
     return options.section(options.READING, *_OPTIONS)(wrapper)
 
 
-def load(
-    paths: Sequence[str], reading: ReadOptions, progress: Progress, custom_apis: CustomApis = lambda _: ()
-) -> loading.Manifests:
+def load(paths: Sequence[str], reading: ReadOptions, progress: Progress) -> loading.Manifests:
     """Read the manifests that a command is given. Raises `NoInput` if there are no paths or one is unreadable."""
     if not paths:
         raise NoInput("no files given")
+    with rare_collections():
+        return loading.load(paths, reading, progress)
+
+
+@contextmanager
+def rare_collections() -> Iterator[None]:
+    """Make the garbage collector run rarely. Documents live until exit, so scanning them for cycles wastes time."""
     atexit.register(gc.freeze)
-    gc.disable()  # The documents live until exit, so scanning them for cycles is wasted time, also at exit.
+    thresholds = gc.get_threshold()
+    gc.set_threshold(200_000, 100, 100)
     try:
-        return loading.load(paths, reading, progress, custom_apis)
+        yield
     finally:
         gc.freeze()
-        gc.enable()
+        gc.set_threshold(*thresholds)

@@ -14,8 +14,9 @@ import click
 from typing_extensions import override
 
 from crdkit.apimachinery.meta.records import record
-from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.loading import Manifests
+from crdkit.checkers.manifests.renderers.kustomize.standalone import UNUSED_PATCH
 from crdkit.checkers.report import baseline, formats
 from crdkit.checkers.report.findings import Finding, Report, Severity
 from crdkit.checkers.report.progress import Progress
@@ -103,7 +104,7 @@ def warn_about(manifests: Manifests, *, includes_patches: bool = True) -> None:
     for finding in manifests.warnings:
         warn(f"{finding.file}: warning: {finding.message}")
     for file, cause in manifests.skipped.items():
-        if cause.reason is Reason.OUTSIDE or (includes_patches and cause.reason is Reason.UNUSED_PATCH):
+        if cause == files.OUTSIDE or (includes_patches and cause == UNUSED_PATCH):
             warn(f"{file}: warning: skipped: {cause}")
 
 
@@ -140,7 +141,7 @@ class BaselineFiles:
             if not (eligible(finding) and next(accepted)):
                 report.findings.append(finding)
             elif finding.severity is Severity.ERROR and not finding.rule and finding.subject in checked:
-                report.add_partial(finding.subject, Unchecked(Reason.ACCEPTED_ERROR))
+                report.add_partial(finding.subject, Unchecked(Reason.OTHER_FINDING, "an error in the baseline"))
 
 
 def baseline_options(command: Callable[..., Any]) -> Callable[..., Any]:

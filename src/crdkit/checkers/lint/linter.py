@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from typing import Any, Final
+from typing import Any, Final, TypeVar
 
 from crdkit.apiextensions.crd.model import CRD
 from crdkit.apiextensions.crd.warnings import format_warnings
@@ -18,6 +18,7 @@ from crdkit.checkers.validate.crds import ValidCRD, check_crds
 _NODE_RULES: Final = (*cel_rules.RULES, *value_rules.RULES, *node_rules.RULES)
 RULES: Final[tuple[Rule[Any], ...]] = (*crd_rules.RULES, *crd_rules.PEER_RULES, *version_rules.RULES, *_NODE_RULES)
 DEFAULT_RULES: Final = frozenset(rule.id for rule in RULES if rule.severity is not Severity.NOTE)
+_Target = TypeVar("_Target")
 
 
 def lint(

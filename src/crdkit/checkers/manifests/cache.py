@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Iterable
 from functools import cache
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import NoInput
@@ -18,6 +18,13 @@ from crdkit.checkers.manifests.documents import NoInput
 _DAY_SECONDS: Final = 24 * 60 * 60
 _UNUSED_SECONDS: Final = 14 * _DAY_SECONDS
 """How long a rendering is kept after its last use."""
+
+
+class Rendered(NamedTuple):
+    """What a program has printed: its output, or its error output if it ``has_failed``."""
+
+    output: bytes
+    has_failed: bool = False
 
 
 class Cache:
@@ -44,18 +51,25 @@ class Cache:
         _make_directory(self.root / section)
         return self.root / section / digest.hexdigest()
 
-    def rendering(self, key: Iterable[bytes], render: Callable[[], bytes]) -> bytes:
-        """Return the output for a key, calling ``render`` if it is not stored yet. A failure is not stored."""
+    def rendering(self, key: Iterable[bytes], render: Callable[[], Rendered]) -> Rendered:
+        """Return the result for a key, calling ``render`` if it is not stored yet.
+
+        A failure is kept for only a day, in case it was the machine's fault.
+        """
         path = self.path("renderings", *key)
         with contextlib.suppress(OSError):  # A missing or damaged entry is replaced below.
-            checksum, _, output = path.read_bytes().partition(b"\n")
-            if checksum == _checksum(output):
+            checksum, _, content = path.read_bytes().partition(b"\n")
+            stored = Rendered(content[1:], has_failed=content.startswith(b"1"))
+            if checksum == _checksum(content) and not stored.has_failed:
                 path.touch()
-                return output
-        output = render()
-        write(path, _checksum(output) + b"\n" + output)
+                return stored
+            if checksum == _checksum(content) and _age(path) < _DAY_SECONDS:
+                return stored
+        result = render()
+        content = b"%d%b" % (result.has_failed, result.output)
+        write(path, _checksum(content) + b"\n" + content)
         _remove_unused(path.parent)
-        return output
+        return result
 
     def download(self, url: str, fetch: Callable[[str], bytes]) -> bytes:
         """Return the content at a URL, calling ``fetch`` unless it has succeeded within a day.

@@ -1,8 +1,8 @@
-"""Records what has become of each file, and what was not rendered."""
+"""Records what has become of each file, so that every one is either used or skipped with a reason."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import NamedTuple
 
@@ -33,36 +33,41 @@ class Coverage:
         self.used: set[Path] = set()
         self.deployed: set[Path] = set()
         """The files that Flux or Argo CD builds, which therefore need no build of their own."""
-        self.partly_deployed: dict[Path, Unchecked] = {}
-        """The directories that are deployed in a way that could not be followed, and so with unknown settings."""
+        self.unknown_settings: dict[Path, Unchecked] = {}
+        """The directories that are deployed in a way that could not be followed, such as with a plugin."""
         self.unrendered: list[Unrendered] = []
         self._skipped: dict[Path, Unchecked] = {}
 
-    def skip(self, paths: Iterable[Path], reason: Reason, detail: str = "") -> None:
+    def skip(self, paths: Iterable[Path], cause: Unchecked) -> None:
         """Record why files are not checked, unless a build uses them. A file's first reason stands."""
         for path in paths:
-            self._skipped.setdefault(path, Unchecked(reason, detail))
+            self._skipped.setdefault(path, cause)
 
     def fail(self, paths: Iterable[Path]) -> None:
-        """Record that the build of some files has failed, which outweighs other reasons."""
-        self._skipped |= dict.fromkeys(paths, Unchecked(Reason.RENDERING_FAILED))
+        """Record that the build of some files has failed, which takes the place of other reasons."""
+        self._skipped |= dict.fromkeys(paths, Unchecked(Reason.OTHER_FINDING, "rendering failed"))
 
     def mark(self, document: Document, cause: Unchecked) -> None:
         """Record why some of what an object deploys is not checked."""
         self.unrendered.append(Unrendered.of(document, cause))
 
-    def account(self, listing: files.Listing) -> tuple[list[str], dict[str, Unchecked]]:
-        """Return the names of the listed files that were used, and the reason for each of the others."""
+    def account(
+        self, listing: files.Listing, has_objects: Callable[[Path], bool]
+    ) -> tuple[list[str], dict[str, Unchecked]]:
+        """Return the names of the listed files that were used, and the reason for each of the others.
+
+        Whether a skipped file matters depends on its content, and not on the rule that has skipped it.
+        """
+        entries = [(files.locate(name), name, cause) for name, cause in listing.skipped.items()]
+        unbuilt = Unchecked(Reason.NOT_DEPLOYED, "not part of any build")
+        entries += [(path, name, self._skipped.get(path, unbuilt)) for path, name in listing.found.items()]
         used = []
         skipped = {}
-        for name, reason in listing.skipped.items():
-            if reason is not Reason.EXCLUDED and files.locate(name) in self.used:
+        for path, name, cause in entries:
+            if path in self.used and cause.reason is not Reason.EXCLUDED:
                 used.append(name)
+            elif cause.reason in (Reason.NOT_DEPLOYED, Reason.OTHER_FINDING) and not has_objects(path):
+                skipped[name] = Unchecked(Reason.NO_OBJECTS, cause.detail)
             else:
-                skipped[name] = Unchecked(reason)
-        for path, name in listing.found.items():
-            if path in self.used:
-                used.append(name)
-            else:
-                skipped[name] = self._skipped.get(path, Unchecked(Reason.NOT_BUILT))
+                skipped[name] = cause
         return used, skipped

@@ -18,7 +18,7 @@ from crdkit.apimachinery.gocompat.json import JsonError
 from crdkit.apimachinery.gocompat.yaml import YamlError
 from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.checkers.manifests import lines
+from crdkit.checkers.manifests import fields
 from crdkit.checkers.manifests.origin import PLAIN, Assumption, Origin
 
 STDIN: Final = "-"
@@ -94,6 +94,15 @@ class Document:
     """Why the object may have errors that the deployed one lacks."""
     is_kept: bool = False
     """Whether an existing object would stay as it is, as the CRDs in a chart's ``crds`` do."""
+    release_digest: bytes = b""
+    """Identifies the chart and the values that the object was rendered with."""
+    is_in_base: bool = False
+    """Whether the object is from the git revision that the input is compared with."""
+
+    @property
+    def is_approximate(self) -> bool:
+        """Whether the object was rendered with blanks in place of what a missing chart would supply."""
+        return any(assumption.leaves_blanks for assumption in self.assumptions)
 
     @property
     def is_in_crds_directory(self) -> bool:
@@ -104,7 +113,7 @@ class Document:
     def line(self, path: str = "") -> int:
         """Return the 1-based line of a field, or of its nearest existing ancestor."""
         full_path = f"{self.list_path}.{path}" if self.list_path and path else self.list_path or path
-        return self.source.first_line + lines.find(self.source.node, full_path)
+        return self.source.first_line + fields.line_of(self.source.node, full_path)
 
 
 ScanResult = Document | DocumentError
@@ -205,7 +214,7 @@ def _json_documents(data: bytes, file: str) -> Iterator[Document]:
 
 def _json_duplicate(message: str, source: Source) -> DuplicateKey:
     """Add a line number to an error such as ``duplicate field "spec.a"``, by finding the field in ``source``."""
-    return DuplicateKey(message, source.first_line + lines.find(source.node, message.split('"')[1]))
+    return DuplicateKey(message, source.first_line + fields.line_of(source.node, message.split('"')[1]))
 
 
 def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
@@ -270,7 +279,7 @@ def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateK
     """Yield the Kubernetes object in a parsed document, or each item if it is a List. Raises `DocumentError`."""
     if type(value) is not dict:
         msg = f"not an object, but {'a list' if type(value) is list else 'a single value'}"  # It may be a secret.
-        raise DocumentError(msg, source.first_line + lines.find(source.node, ""))
+        raise DocumentError(msg, source.first_line + fields.line_of(source.node, ""))
     items = value.get("items")
     if value.get("kind") == "List" and value.get("items", ()) is None:
         return
@@ -282,7 +291,7 @@ def _objects(file: str, value: Json, source: Source, duplicates: list[DuplicateK
     for index, item in enumerate(items):
         if type(item) is not dict:
             msg = f"items[{index}] is not an object"
-            raise DocumentError(msg, source.first_line + lines.find(source.node, f"items[{index}]"))
+            raise DocumentError(msg, source.first_line + fields.line_of(source.node, f"items[{index}]"))
         if item_kind and not item.get("kind"):
             item = {"apiVersion": value.get("apiVersion"), "kind": item_kind, **item}  # noqa: PLW2901 (items may omit their type)
         yield Document(file, item, source, f"items[{index}]", tuple(duplicates) if index == 0 else ())

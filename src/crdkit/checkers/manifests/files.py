@@ -10,9 +10,10 @@ from typing import Final, NamedTuple
 
 from crdkit.checkers.manifests.documents import STDIN, NoInput
 from crdkit.checkers.manifests.exclusions import Exclusions
-from crdkit.checkers.report.unchecked import Reason
+from crdkit.checkers.report.unchecked import NOT_YAML, Reason, Unchecked
 
-_SUFFIXES: Final = (".yaml", ".yml", ".json")
+SUFFIXES: Final = (".yaml", ".yml", ".json")
+OUTSIDE: Final = Unchecked(Reason.NOT_IN_INPUT, "link that leads out of the checkout")
 _NO_EXCLUSIONS: Final = Exclusions()
 
 
@@ -65,7 +66,9 @@ class Listing:
     def __init__(self, paths: Iterable[str], exclusions: Exclusions = _NO_EXCLUSIONS) -> None:
         self.found: dict[Path, str] = {}
         """The name of each file as the user would write it, by `locate`."""
-        self.skipped: dict[str, Reason] = {}
+        self.skipped: dict[str, Unchecked] = {}
+        self.hidden: dict[Path, Scope] = {}
+        """The skipped files and directories whose names start with a dot."""
         self.scopes: dict[Path, Scope] = {}
         self._exclusions = exclusions
         self._visited: set[Path] = set()
@@ -76,7 +79,7 @@ class Listing:
             try:
                 scope.checkout.check(link)
             except NoInput:
-                self.skipped[link] = Reason.OUTSIDE
+                self.skipped[link] = OUTSIDE
             else:
                 self._add_directory(link, scope)
 
@@ -94,7 +97,7 @@ class Listing:
             scope = self._scope(path, path)
             scope.checkout.check(path)
             if scope.is_excluded(locate(absolute(path))):
-                self.skipped[path] = Reason.EXCLUDED
+                self.skipped[path] = Unchecked(Reason.EXCLUDED)
             elif Path(path).is_dir():
                 self._add_directory(path, scope)
             else:
@@ -117,20 +120,21 @@ class Listing:
             if not entry.name.startswith("."):
                 self._add_entry(entry, scope)
             elif entry.name not in (".git", ".crdkit.yaml"):
-                self.skipped[str(entry)] = Reason.HIDDEN
+                self.skipped[str(entry)] = Unchecked(Reason.NOT_DEPLOYED, "hidden")
+                self.hidden[locate(entry)] = scope
 
     def _add_entry(self, entry: Path, scope: Scope) -> None:
         name = str(entry)
         if self._exclusions.patterns and scope.is_excluded(locate(entry)):
-            self.skipped[name] = Reason.EXCLUDED
+            self.skipped[name] = Unchecked(Reason.EXCLUDED)
         elif entry.is_dir() and entry.is_symlink():
             self._links.append((name, scope))
         elif entry.is_dir():
             self._add_directory(name, scope)
-        elif not (name.lower().endswith(_SUFFIXES) or entry.name == "Kustomization"):
-            self.skipped[name] = Reason.NOT_YAML
+        elif not (name.lower().endswith(SUFFIXES) or entry.name == "Kustomization"):
+            self.skipped[name] = Unchecked(Reason.NOT_DEPLOYED, NOT_YAML.detail)
         elif not entry.is_file():
-            self.skipped[name] = Reason.NOT_REGULAR
+            self.skipped[name] = Unchecked(Reason.NO_OBJECTS, "not a regular file")
         else:
             scope.checkout.check(name)
             self._add_file(name, scope)

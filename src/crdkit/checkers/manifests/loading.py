@@ -6,6 +6,7 @@ import os
 import tempfile
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import field, replace
+from functools import partial
 from pathlib import Path
 
 from crdkit.apimachinery.meta.records import record
@@ -15,8 +16,7 @@ from crdkit.checkers.manifests.coverage import Unrendered
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import ObjectKey, object_key
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.manifests.renderers import RENDERERS, other_tools
-from crdkit.checkers.manifests.renderers.plain import Plain
+from crdkit.checkers.manifests.renderers import RENDERERS, other_tools, plain
 from crdkit.checkers.manifests.renderers.scheduler import Scheduler
 from crdkit.checkers.manifests.tree import CustomApis, Tree
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
@@ -38,6 +38,8 @@ class Manifests:
     unrendered: list[Unrendered] = field(default_factory=list)
     notes: list[tuple[str, str]] = field(default_factory=list)
     """Messages about a git revision as a whole, each with its location."""
+    revisions: list[str] = field(default_factory=list)
+    """The prefix, such as ``main:``, that the names of the files of each git revision have."""
     depends_on_version: bool = False
     """Whether another Kubernetes version could give other objects."""
 
@@ -53,10 +55,14 @@ class Manifests:
                 entries.append((file, line, f"not checked: {name}: {cause.with_remedy()}"))
         return [Finding(Subject(file, -1), line, Severity.WARNING, "", text) for file, line, text in entries]
 
+    @property
+    def files(self) -> dict[str, Unchecked | None]:
+        """Every file, with the reason why it was skipped, or None if it was used."""
+        return self.skipped | dict.fromkeys(self.used)
+
     def add_to(self, report: Report) -> None:
         """Add the files and the warnings to a report."""
-        report.files |= self.skipped
-        report.files |= dict.fromkeys(self.used)
+        report.files |= self.files
         report.findings += self.warnings
 
     def distinct(self) -> list[Input]:
@@ -101,20 +107,21 @@ def load(
             local.append(location)
     parts += [_load_revision(paths, options, load_files) for paths in revisions.values()]
     parts.append(load_files(local, Path()))
-    return _combined(parts)
+    return replace(_combined(parts), revisions=[f"{revision}:" for revision in revisions])
 
 
 def _render(tree: Tree) -> Manifests:
     """Offer the files of a tree to the renderers, and run their builds."""
-    classes = RENDERERS if tree.options.render else [Plain]
+    classes = RENDERERS if tree.options.render else [plain.Plain]
     scheduler = Scheduler(tree, [renderer(tree) for renderer in classes])
     inputs = scheduler.run()
     if tree.options.variables:
         inputs = variables.substitute_all(inputs, tree.options.variables)
-    used, skipped = tree.coverage.account(tree.listing)
+    used, skipped = tree.coverage.account(tree.listing, partial(plain.has_objects, tree))
     unrendered = tree.coverage.unrendered + other_tools.unrendered(inputs, were_followed=tree.options.render)
     skipped |= scheduler.excluded
-    return Manifests(inputs, used, skipped, list(dict.fromkeys(unrendered)), [], scheduler.depends_on_version)
+    unrendered = list(dict.fromkeys(unrendered))
+    return Manifests(inputs, used, skipped, unrendered, depends_on_version=scheduler.depends_on_version)
 
 
 def _combined(parts: Iterable[Manifests]) -> Manifests:

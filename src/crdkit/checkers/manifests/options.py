@@ -42,6 +42,8 @@ class ReadOptions:
     kustomize_option: tuple[str, ...] = ()
     helm_option: tuple[str, ...] = ()
     helm_values: tuple[str, ...] = ()
+    trusts_helm_values: bool = False
+    """Whether ``helm_values`` is from the command line, and so may name files outside the checkout."""
     substitute: tuple[str, ...] = ()
     """Variables as ``NAME=VALUE``."""
     jobs: int = 1

@@ -7,10 +7,11 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.report.unchecked import Unchecked
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 RELEASE_NAME: Final = "release-name"
 """The name that ``helm template`` gives to a release by default."""
+UNKNOWN_RELEASE_NAME: Final = Unchecked(Reason.NEEDS_VALUES, "the release name is unknown")
 
 
 class Overlay(NamedTuple):
@@ -72,8 +73,10 @@ PLAIN: Final = Origin()
 class Assumption(NamedTuple):
     """Something that crdkit has made up or does not know, and on which an error in an object may therefore depend.
 
-    ``alternative`` is the object under another assumption. The errors that it has too are certain.
+    ``alternative`` is the object under another assumption. The errors that it has too are certain. With
+    ``leaves_blanks``, parts of the object are empty, so most of its errors are not worth a warning.
     """
 
     cause: Unchecked
     alternative: JsonObject | None = None
+    leaves_blanks: bool = False

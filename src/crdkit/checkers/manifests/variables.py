@@ -13,7 +13,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import string_at
-from crdkit.checkers.manifests import causes
+from crdkit.checkers.manifests import fields
 from crdkit.checkers.manifests.documents import Document, Input
 from crdkit.checkers.manifests.origin import Substitution
 
@@ -102,15 +102,15 @@ def faults(document: Document, values: Mapping[str, str]) -> Iterator[tuple[str,
     """Yield the field and a message for each string of an object on which the substitution of Flux would fail."""
     if not may_have_variables(document):
         return
-    for path, text in causes.scalars(document.value):
+    for path, text in fields.scalars(document.value):
         if not (isinstance(text, str) and "${" in text):
             continue
         if malformed := _MALFORMED.search(text.replace("$$", "")):
-            yield causes.field_path(path), f"Flux cannot parse the variable in {malformed[0]}; write $${{ to keep it"
+            yield fields.field_path(path), f"Flux cannot parse the variable in {malformed[0]}; write $${{ to keep it"
         elif not _is_quoted(text, document):
             result = _expand(text, values, set())
             if "${" not in result and not _is_well_formed(result, is_item=isinstance(path[-1], int)):
-                yield causes.field_path(path), f"{text} is not valid YAML after substitution; put quotes in the value"
+                yield fields.field_path(path), f"{text} is not valid YAML after substitution; put quotes in the value"
 
 
 def _is_well_formed(text: str, *, is_item: bool) -> bool:

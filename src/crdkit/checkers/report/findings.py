@@ -136,6 +136,17 @@ class Report:
         """The number of skipped objects by reason, such as ``no CRD for Issuer.cert-manager.io``."""
         return Counter(cause.heading for cause in self.skip_reasons.values())
 
+    def unchecked_errors(self) -> list[Finding]:
+        """Return an error for each file or object that was skipped or checked only in part, unless that is expected."""
+        entries = list(self.skip_reasons.items())
+        entries += [(subject, cause) for subject, causes in self.partial.items() for cause in causes]
+        entries += [(Subject(file, -1), cause) for file, cause in self.files.items() if cause]
+        return [
+            Finding(subject, subject.line, Severity.ERROR, "", f"not checked: {cause}")
+            for subject, cause in entries
+            if not cause.is_expected
+        ]
+
     def fails_at(self, severity: Severity) -> bool:
         """Return whether any finding has the given severity or a higher one."""
         rank = list(Severity).index

@@ -17,7 +17,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.report import sarif
 from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
-from crdkit.checkers.report.unchecked import Reason, Unchecked
+from crdkit.checkers.report.unchecked import NOT_YAML, Unchecked
 
 _MAX_TALLY_LENGTH: Final = 110
 _MAX_ALIKE: Final = 3
@@ -121,7 +121,7 @@ def unchecked(report: Report) -> list[JsonObject]:
 def unchecked_text(report: Report) -> str:
     """Return a line for each entry of `unchecked`, apart from files that cannot be manifests if there are many."""
     entries = _entries(report)
-    others = [entry for entry in entries if entry.cause.reason is not Reason.NOT_YAML]
+    others = [entry for entry in entries if entry.cause != NOT_YAML]
     if len(others) + _MAX_ALIKE < len(entries):
         entries = others
     lines = (

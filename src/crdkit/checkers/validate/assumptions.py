@@ -1,51 +1,93 @@
-"""Turns the errors that may depend on something which crdkit has made up, or does not know, into warnings."""
+"""Finds the errors that may depend on something which crdkit has made up, or does not know. They become warnings.
+
+An object carries its assumptions from rendering. If one has an alternative, an error is certain if the object has it
+in that form too. Without an alternative, `_is_certain` decides.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import replace
-from typing import Final, NamedTuple
+from typing import Final
 
 from crdkit.apimachinery.gocompat import json
+from crdkit.apimachinery.meta.errors import ErrorKind
 from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.origin import RELEASE_NAME, Assumption, Tool
+from crdkit.checkers.manifests.origin import RELEASE_NAME, UNKNOWN_RELEASE_NAME, Assumption, Tool
 from crdkit.checkers.manifests.renderers import other_tools
 from crdkit.checkers.report.findings import Finding, Severity
 from crdkit.checkers.report.unchecked import Reason, Unchecked
+from crdkit.checkers.validate import results
+from crdkit.checkers.validate.plan import Step
 
-_ABOUT_VALUES: Final = (Reason.VALUES_NOT_IN_INPUT, Reason.DEMANDS_VALUES)
-"""More values can fill a field in, but they do not correct its name."""
-
-
-class Weighed(NamedTuple):
-    """The findings of an object, and the assumptions for which some of its errors have become warnings."""
-
-    findings: list[Finding]
-    causes: list[Unchecked]
+_MAY_CHANGE_ANYTHING: Final = (Reason.OTHER_REPOSITORY, Reason.UNSUPPORTED)
+"""The reasons for which even the templates may differ. With the others, only some values are missing."""
 
 
-async def weigh(
-    document: Document, findings: list[Finding], check: Callable[[Assumption], Awaitable[list[Finding]]]
-) -> Weighed:
-    """Put warnings in place of the errors of an object that may depend on an assumption.
+async def uncertain_errors(
+    document: Document,
+    errors: Sequence[ValidationError],
+    errors_of_alternative: Callable[[Assumption], Awaitable[list[ValidationError]]],
+    caused_by_change: Collection[ValidationError],
+) -> dict[ValidationError, Unchecked]:
+    """Return those of an object's errors that may depend on an assumption, each with the first such assumption.
 
-    ``check`` returns the findings of an assumption's alternative.
+    ``caused_by_change`` has the errors that only an update has, if both revisions rest on the same assumptions.
     """
-    if not any(finding.severity is Severity.ERROR for finding in findings):
-        return Weighed(findings, [])
-    causes = []
-    for assumption in _assumptions(document):
-        cause = assumption.cause
+    uncertain: dict[ValidationError, Unchecked] = {}
+    for assumption in _assumptions(document) if errors else ():
         if assumption.alternative is None:
-            weighed = [finding if _is_certain(finding, cause) else _as_warning(finding, cause) for finding in findings]
+            certain = [error for error in errors if _is_certain(document, error, assumption.cause, caused_by_change)]
         else:
-            shared = {_identity(other) for other in await check(assumption) if other.severity is Severity.ERROR}
-            weighed = [finding if _identity(finding) in shared else _as_warning(finding, cause) for finding in findings]
-        if weighed != findings:
-            causes.append(cause)
-        findings = weighed
-    return Weighed(findings, causes)
+            shared = {(other.location, other.reason) for other in await errors_of_alternative(assumption)}
+            certain = [error for error in errors if (error.location, error.reason) in shared]
+        for error in errors:
+            if error not in certain and not error.says_rules_were_skipped:
+                uncertain.setdefault(error, assumption.cause)
+    return uncertain
+
+
+def _assumptions(document: Document) -> list[Assumption]:
+    assumptions = [assumption for assumption in document.assumptions if not assumption.leaves_blanks]
+    if other_tools.is_base_of_bundle(document.value):
+        assumptions.append(Assumption(Unchecked(Reason.NOT_DEPLOYED, "the Operator SDK completes it")))
+    if document.origin.tool in (Tool.CHART, Tool.HELM):
+        renamed = with_shortest_release_name(document.value)
+        if renamed != document.value:
+            assumptions.append(Assumption(UNKNOWN_RELEASE_NAME, renamed))
+    return assumptions
+
+
+def _is_certain(
+    document: Document, error: ValidationError, cause: Unchecked, caused_by_change: Collection[ValidationError]
+) -> bool:
+    """Return whether an error stands although its object rests on an assumption for which there is no alternative."""
+    if cause.reason is Reason.NOT_DEPLOYED:
+        return False
+    if results.helm_value(document, error):
+        return True
+    # More values can fill a field in, but they neither correct its name nor change between two revisions.
+    is_beyond_values = error.reason == results.UNKNOWN_FIELD or error in caused_by_change
+    return is_beyond_values and cause.reason not in _MAY_CHANGE_ANYTHING
+
+
+def without_errors_of_blanks(document: Document, result: ValidationResult) -> ValidationResult:
+    """Return the response to an approximate object, with only the errors that no blank and no stand-in can cause.
+
+    These are unknown fields, and numbers, types and enumerations that are wrong. A stand-in is empty or 1.
+    """
+    errors = []
+    for error in result.errors:
+        value = results.invalid_value(document, error)
+        is_wrong_sort = not error.path or error.reason in (
+            ErrorKind.NOT_SUPPORTED.reason,
+            ErrorKind.TYPE_INVALID.reason,
+        )
+        if value and value not in (1, "1") and (is_wrong_sort or not isinstance(value, str)):
+            errors.append(error)
+    return replace(result, errors=errors, warnings=[])
 
 
 def with_shortest_release_name(manifest: JsonObject) -> JsonObject:
@@ -54,42 +96,10 @@ def with_shortest_release_name(manifest: JsonObject) -> JsonObject:
     return renamed
 
 
-def weigh_without_alternatives(finding: Finding, documents: Iterable[Document]) -> Finding:
-    """Return a finding about several objects, as a warning if the spec of one of them rests on an assumption."""
-    for document in documents:
-        for cause, alternative in document.assumptions:
+def relation_finding(step: Step, path: str, message: str, others: Sequence[Document] = ()) -> Finding:
+    """Return an error about how an object relates to ``others``, or a warning if a spec rests on an assumption."""
+    for document in (step.document, *others):
+        for cause, alternative, _ in document.assumptions:
             if alternative is None or alternative.get("spec") != document.value.get("spec"):
-                return _as_warning(finding, cause)
-    return finding
-
-
-def _assumptions(document: Document) -> list[Assumption]:
-    assumptions = list(document.assumptions)
-    if other_tools.is_base_of_bundle(document.value):
-        assumptions.append(Assumption(Unchecked(Reason.NOT_DEPLOYED, "the Operator SDK completes it")))
-    if document.origin.tool in (Tool.CHART, Tool.HELM):
-        renamed = with_shortest_release_name(document.value)
-        if renamed != document.value:
-            assumptions.append(Assumption(Unchecked(Reason.RELEASE_NAME), renamed))
-    return assumptions
-
-
-def _is_certain(finding: Finding, cause: Unchecked) -> bool:
-    """Return whether an error stands although its object rests on an assumption for which there is no alternative."""
-    if cause.reason is Reason.NOT_DEPLOYED:
-        return False
-    is_caused_by_known_value = bool(finding.place)
-    is_unknown_field = finding.message == f'unknown field "{finding.field}"'
-    return is_caused_by_known_value or (is_unknown_field and cause.reason in _ABOUT_VALUES)
-
-
-def _identity(finding: Finding) -> tuple[str, str]:
-    """Return the field and the sort of an error, without the value that it quotes."""
-    return finding.field, finding.message.partition(":")[0]
-
-
-def _as_warning(finding: Finding, cause: Unchecked) -> Finding:
-    if finding.severity is not Severity.ERROR:
-        return finding
-    note = "; ".join(filter(None, (str(cause), cause.reason.remedy)))
-    return replace(finding, severity=Severity.WARNING, message=f"{finding.message} ({note})")
+                return step.finding(path, message + results.note(cause))
+    return step.finding(path, message, Severity.ERROR)

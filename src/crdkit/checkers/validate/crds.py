@@ -44,7 +44,7 @@ def check_crds(
             continue
         subject = Subject(file, number, display_name(document.value))
         if not is_crd(document.value):
-            report.skip(subject, Unchecked(Reason.NOT_A_CRD))
+            report.skip(subject, Unchecked(Reason.NOT_APPLICABLE, "not a CRD"))
             continue
         if document.value["apiVersion"] == CUSTOM_RESOURCE_DEFINITION.api_version:
             result = validate_crd(document.value, kube)

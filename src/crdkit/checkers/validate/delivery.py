@@ -12,7 +12,6 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method
 from crdkit.checkers.dry_run.result import ValidationError
-from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import kubectl_apply
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import builtin_groups, group_kind
@@ -34,10 +33,9 @@ _NO_NAMESPACE: Final = {
 
 
 class Delivery(NamedTuple):
-    """How one object is sent. ``validation`` is what unknown fields amount to, unless the user has said otherwise."""
+    """How one object is sent."""
 
     deployer: Deployer
-    validation: FieldValidation = FieldValidation.STRICT
     tool: Tool = Tool.UNKNOWN
     """The tool whose method applies."""
     normalizes: bool = False
@@ -73,10 +71,7 @@ def of(document: Document, chosen: Deployer) -> Delivery:
     normalizes = (
         tool is Tool.KUSTOMIZE_CONTROLLER and group in builtin_groups() and kind not in _SENT_AS_WRITTEN_BY_FLUX
     )
-    # Only server-side apply rejects unknown fields, since none of these tools asks for strict field validation.
-    # A chart on its own may also be installed by another version of Helm than this one.
-    is_strict = (deployer.method is Method.SERVER_SIDE and not normalizes) or tool is Tool.HELM
-    return Delivery(deployer, FieldValidation.STRICT if is_strict else FieldValidation.WARN, tool, normalizes)
+    return Delivery(deployer, tool, normalizes)
 
 
 def _method(document: Document) -> Method:

@@ -17,8 +17,8 @@ from crdkit.apimachinery.meta.values import string_at, value_at
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.files import relative_path
-from crdkit.checkers.manifests.identity import GroupKind, ObjectKey
-from crdkit.checkers.manifests.origin import NO_OVERLAY, Overlay
+from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, display_name
+from crdkit.checkers.manifests.origin import NO_OVERLAY, Overlay, Tool
 from crdkit.checkers.validate import updates, workloads
 from crdkit.checkers.validate.plan import Role, Stage, Step, grouped
 
@@ -136,8 +136,7 @@ def _previous(step: Step, same_name: Sequence[Step]) -> Document | None:
         new = [other for other in new if other.overlay == step.overlay]
     else:
         candidates = [other for other in old if _is_reachable(step, other, new)]
-    found = updates.predecessor(step, candidates, new)
-    return found.document if found else None
+    return updates.predecessor(step, candidates, new)
 
 
 def _is_reachable(step: Step, old: Step, new: Sequence[Step]) -> bool:
@@ -151,7 +150,9 @@ def _is_reachable(step: Step, old: Step, new: Sequence[Step]) -> bool:
 
 
 def _release_name(step: Step) -> str:
-    return step.document.origin.label.partition(" in ")[0]
+    """Return the name of the HelmRelease or the Application that deploys an object, or else ""."""
+    owner = step.document.owner
+    return display_name(owner.value) if owner and step.document.origin.tool is not Tool.KUSTOMIZE_CONTROLLER else ""
 
 
 def _overlays_by_cluster(checked: dict[Overlay, list[Step]], existing: Collection[Overlay]) -> list[list[Overlay]]:

@@ -91,8 +91,9 @@ class Step(NamedTuple):
     """The existing object that this one updates, unless it is context."""
 
     def finding(self, path: str, message: str, severity: Severity = Severity.WARNING) -> Finding:
-        """Return a finding about the object, at the line of a field."""
-        return Finding(self.subject, self.document.line(path), severity, "", message)
+        """Return a finding about the object, at the line of a field. One about the base revision cannot fail a run."""
+        line = self.document.line(path)
+        return Finding(self.subject, line, severity, "", message, can_fail=not self.document.is_in_base)
 
     @property
     def overlay(self) -> Overlay:
@@ -190,7 +191,8 @@ class Plan:
             name += f" (rendered from {document.origin.label})"
         key = object_key(document.value, namespaced=self._namespaced.get(kind, True))
         subject = Subject(file, number, name, document.source.first_line)
-        self.steps.append(Step(_STAGES.get(kind, Stage.DRY_RUN), role, key, subject, document))
+        stage = Stage.DRY_RUN if document.is_approximate else _STAGES.get(kind, Stage.DRY_RUN)
+        self.steps.append(Step(stage, role, key, subject, document))
 
 
 def in_order(steps: Iterable[Step]) -> list[Step]:

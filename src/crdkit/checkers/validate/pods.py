@@ -18,7 +18,7 @@ from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.identity import GroupKind, group_kind
 from crdkit.checkers.validate import workloads
 from crdkit.checkers.validate.plan import Stage, Step
-from crdkit.checkers.validate.unknown_values import rule_reads
+from crdkit.checkers.validate.unknown_values import guesses
 
 _LIMIT_RANGE: Final = GroupKind("", "LimitRange")
 _TOKEN_VOLUME: Final = "kube-api-access-xxxxx"  # noqa: S105 (the name of a volume)
@@ -33,12 +33,11 @@ _SET_BY_OTHER_OBJECTS: Final = {
 class PodCheck:
     """Creates the first pod of workloads in a cluster, as a dry run.
 
-    ``steps`` is all that is applied to the cluster. ``policies`` has its ValidatingAdmissionPolicies, and may grow.
+    ``steps`` is all that is applied to the cluster.
     """
 
-    def __init__(self, cluster: TargetCluster, steps: Sequence[Step], policies: Sequence[JsonObject]) -> None:
+    def __init__(self, cluster: TargetCluster, steps: Sequence[Step]) -> None:
         self._cluster = cluster
-        self._policies = policies
         self._context = [step for step in steps if step.is_context]
 
     async def check(self, manifest: JsonObject, result: ValidationResult) -> ValidationResult:
@@ -65,16 +64,6 @@ class PodCheck:
             return replace(result, code=response.code, object=None, errors=errors, message=response.message)
         warnings = [str(_on_workload(workload, error, summary)) for error in response.errors]
         return replace(result, warnings=[*result.warnings, *warnings])
-
-    def rules(self, manifest: JsonObject) -> Iterator[rule_reads.Rule]:
-        """Yield the validations of the policies, with the paths at which a workload has what they read in its pod."""
-        kind = group_kind(manifest)
-        if kind not in workloads.CONTROLLERS:
-            return
-        template = workloads.template_path(kind.kind)
-        for rule in self._policy_rules():
-            yield rule._replace(location=template)
-            yield rule._replace(field_path=".".join(template))  # The name and namespace come from the workload itself.
 
     async def _create(self, workload: JsonObject, pod: JsonObject) -> ValidationResult:
         """Send a pod as the workload's controller, with a stand-in for each class that only the real cluster has."""
@@ -107,27 +96,20 @@ class PodCheck:
 
     def _depends_on_cluster(self, error: ValidationError, pod: JsonObject) -> bool:
         """Return whether an error comes from a policy that needs something which the input does not determine."""
-        rules = [rule for rule in self._policy_rules() if rule.marker in error.message]
-        if not rules:
+        if not error.check.policy:
             return False
-        causes = rule_reads.possible_causes(error, rules)
-        if not causes:  # No validation ran, because the policy's parameters are missing, for example.
+        if not error.check.has_run:  # The policy's parameters are missing, for example.
             return True
         if any(step.stage in (Stage.PARAM, Stage.POLICY) and _has_variables(step) for step in self._context):
             return True
-        for reference, fields in _SET_BY_OTHER_OBJECTS.items():
-            paths = [("spec", field) for field in fields if reference in pod["spec"]]
-            if any(rule.reads(path, is_present=False) for rule in causes for path in paths):
-                return True
-        return False
+        filled_in = [
+            name for reference, names in _SET_BY_OTHER_OBJECTS.items() if reference in pod["spec"] for name in names
+        ]
+        return any(guesses.is_read(error, ("spec", name), is_present=False) for name in filled_in)
 
     def _has_unknown_limits(self, namespace: str) -> bool:
         limit_ranges = [step for step in self._context if step.key.group_kind == _LIMIT_RANGE]
         return any(step.key.namespace == namespace and _has_variables(step) for step in limit_ranges)
-
-    def _policy_rules(self) -> Iterator[rule_reads.Rule]:
-        for policy in self._policies:
-            yield from rule_reads.policy_rules(policy)
 
 
 def _has_variables(step: Step) -> bool:
@@ -164,10 +146,11 @@ def _on_workload(workload: JsonObject, error: ValidationError, summary: str) -> 
     """Turn an error of a pod into one of its workload, at the field that it comes from."""
     template = ".".join(workloads.template_path(workload["kind"]))
     if not error.path:
-        return ValidationError(template, f"{summary}: {error.message}", error.reason)
+        check = replace(error.check, path=template)
+        return replace(error, path=template, message=f"{summary}: {error.message}", check=check)
     if source := _source_outside_template(workload, error.path):
-        return ValidationError(source, f"{summary}: {error}", error.reason)
-    return ValidationError(f"{template}.{error.path}", f"{summary}: {error.message}", error.reason)
+        return replace(error, path=source, message=f"{summary}: {error}")
+    return replace(error, path=f"{template}.{error.path}", message=f"{summary}: {error.message}")
 
 
 def _source_outside_template(workload: JsonObject, path: str) -> str:

@@ -1,21 +1,23 @@
-"""Turns the server's response to a manifest into findings with line numbers."""
+"""Turns the server's response to a manifest into findings with line numbers. Their severity is decided here."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import replace
+from collections.abc import Iterator, Mapping
 from typing import Final
 
-from crdkit.apimachinery.meta.quantity import QuantityError, parse_quantity
+from crdkit.apimachinery.meta.errors import ErrorKind
+from crdkit.apimachinery.meta.types import Json
+from crdkit.apimachinery.scheme.decode_errors import UnknownField, unknown_field
 from crdkit.checkers.dry_run.crd import is_crd
-from crdkit.checkers.dry_run.result import ValidationResult
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests import causes, lines
+from crdkit.checkers.manifests import fields, helm_values
 from crdkit.checkers.manifests.documents import Document, DocumentError
 from crdkit.checkers.report.findings import Finding, Severity, Subject
+from crdkit.checkers.report.unchecked import Unchecked
 
-RULES_NOT_CHECKED: Final = "some validation rules were not checked"
-_INVALID: Final = "Invalid value: "
+UNKNOWN_FIELD: Final = "UnknownField"
+"""The reason of the errors that `unknown_field_errors` returns."""
 _MAX_VALUE_LENGTH: Final = 160
 _SHARED_FIELD_PATHS: Final = {
     "spec.validation": "spec.versions[0].schema",
@@ -31,70 +33,87 @@ def parse_finding(subject: Subject, error: DocumentError) -> Finding:
     return Finding(subject, error.line, Severity.ERROR, "", str(error))
 
 
+def unknown_field_errors(result: ValidationResult) -> list[ValidationError]:
+    """Return an error for each unknown field, with its name as the value."""
+    return [
+        ValidationError(path, str(unknown_field(path)), UNKNOWN_FIELD, path.rpartition(".")[2])
+        for path in result.unknown_fields
+    ]
+
+
 def result_findings(
-    document: Document, subject: Subject, result: ValidationResult, validation: FieldValidation = FieldValidation.STRICT
+    document: Document,
+    subject: Subject,
+    result: ValidationResult,
+    validation: FieldValidation = FieldValidation.STRICT,
+    uncertain: Mapping[ValidationError, Unchecked] | None = None,
 ) -> Iterator[Finding]:
     """Turn the result of validating a manifest into errors and warnings with line numbers.
 
     ``validation`` decides whether unknown fields become errors, warnings or nothing. ``result`` itself must have
-    been produced with fieldValidation=Warn, because Strict would stop at unknown fields and hide other errors.
+    been produced with fieldValidation=Warn, because Strict would stop at unknown fields and hide other errors. The
+    ``uncertain`` errors become warnings, each with the reason why a cluster may not have it.
     """
-    for finding in _findings(document, subject, result, validation):
-        field = lines.error_path(finding.field, finding.message)
-        message = finding.message
-        if document.values and "quantities must match" in message:  # The server names no field.
-            field, message = next(_bad_quantities(document), (field, message))
-        is_rejection = finding.severity is Severity.ERROR or finding.field in result.unknown_fields
-        if is_rejection and (cause := causes.find(document.values, field, message)):
-            yield replace(finding, place=cause[0], line=cause[1])
-        else:
-            yield finding
-
-
-def _bad_quantities(document: Document) -> Iterator[tuple[str, str]]:
-    for path, value in causes.scalars(document.value):
-        try:
-            if not {"requests", "limits", "sizeLimit"}.isdisjoint(path[-2:]):
-                parse_quantity(str(value))
-        except QuantityError:
-            yield causes.field_path(path), f'{_INVALID}"{value}"'
-
-
-def _findings(
-    document: Document, subject: Subject, result: ValidationResult, validation: FieldValidation
-) -> Iterator[Finding]:
-    yield from _errors(document, subject, result)
-    unknown = {f'unknown field "{path}"': path for path in result.unknown_fields}
+    errors = list(result.errors)
+    if validation is not FieldValidation.IGNORE:
+        errors += unknown_field_errors(result)
+    last_line = 0
+    for error in errors:
+        if error.says_rules_were_skipped and last_line and error.path == "<nil>":
+            yield Finding(subject, last_line, Severity.NOTE, "", error.detail)
+            continue
+        line = document.line(_manifest_path(document, error.location))
+        last_line = max(last_line, line)
+        severity = Severity.ERROR
+        message = _shortened(error)
+        if cause := (uncertain or {}).get(error):
+            severity = Severity.WARNING
+            message += note(cause)
+        elif error.reason == UNKNOWN_FIELD and validation is FieldValidation.WARN:
+            severity = Severity.WARNING
+        place, line = helm_value(document, error) or ("", line)
+        yield Finding(subject, line, severity, error.path, message, place=place)
     if validation is not FieldValidation.IGNORE:
         # kubectl keeps the last value of a repeated key, so the server never sees the duplicate.
         for duplicate in document.duplicates:
             yield Finding(subject, duplicate.line, Severity.WARNING, "", duplicate.message)
-        severity = Severity.ERROR if validation is FieldValidation.STRICT else Severity.WARNING
-        for message, path in unknown.items():
-            yield Finding(subject, document.line(path), severity, path, message)
-    for message in result.warnings:
-        if message not in unknown:
-            yield Finding(subject, document.line(message.partition(": ")[0]), Severity.WARNING, "", message)
+    for warning in result.warnings:
+        if not isinstance(warning, UnknownField):  # A warning is only text, which by convention starts with a field.
+            yield Finding(subject, document.line(warning.partition(": ")[0]), Severity.WARNING, "", warning)
 
 
-def _errors(document: Document, subject: Subject, result: ValidationResult) -> Iterator[Finding]:
-    last_line = 0
-    for error in result.errors:
-        _, note, reason = error.message.partition(RULES_NOT_CHECKED)
-        if note and last_line and error.path == "<nil>":
-            yield Finding(subject, last_line, Severity.NOTE, "", note + reason)
-            continue
-        line = document.line(_manifest_path(document, lines.error_path(error.path, error.message)))
-        last_line = max(last_line, line)
-        yield Finding(subject, line, Severity.ERROR, error.path, _shortened(error.message))
+def note(cause: Unchecked) -> str:
+    """Return what is added to the message of an error that is reported as a warning."""
+    return f" ({cause}; {cause.reason.remedy})"
 
 
-def _shortened(message: str) -> str:
-    """Return an error without a long object or the unchanged lines of a diff, which may have generated values."""
+def helm_value(document: Document, error: ValidationError) -> tuple[str, int] | None:
+    """Return the file and line of the Helm value that has caused an error, if there is one."""
+    if not document.values:
+        return None
+    return helm_values.find(document.values, error.location, invalid_value(document, error))
+
+
+def invalid_value(document: Document, error: ValidationError) -> Json:
+    """Return the scalar or the key that an error is about. A missing value is "", and any other is None."""
+    if error.reason == ErrorKind.REQUIRED.reason:
+        return ""
+    if error.reason != UNKNOWN_FIELD:
+        location = fields.dotted(error.location)
+        for path, value in fields.scalars(document.value):
+            if fields.dotted(fields.field_path(path)) == location and error.value != path[-1]:
+                return value
+    is_scalar = isinstance(error.value, str | int | float) and error.value != ""
+    return error.value if is_scalar and error.reason != ErrorKind.TYPE_INVALID.reason else None
+
+
+def _shortened(error: ValidationError) -> str:
+    """Return a message without a long object or the unchanged lines of a diff, which may have generated values."""
+    message = error.message
+    is_long = len(message) - len(error.detail) > _MAX_VALUE_LENGTH
+    if is_long and error.reason == ErrorKind.INVALID.reason and not isinstance(error.value, str | None):
+        message = f"{ErrorKind.INVALID.label}: {{...}}: {error.detail}"
     first, *rest = message.split("\n")
-    end = max(first.rfind("}: "), first.rfind("]: "))
-    if first.startswith(_INVALID) and not first.startswith(f'{_INVALID}"') and end > _MAX_VALUE_LENGTH:
-        first = f"{_INVALID}{{...}}{first[end + 1 :]}"
     return "\n".join([first, *([line for line in rest if line.startswith(("+", "-"))] or rest)])
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Final
@@ -24,24 +24,20 @@ from crdkit.checkers.dry_run.cluster import (
     without_metadata,
 )
 from crdkit.checkers.dry_run.crd import is_crd
-from crdkit.checkers.dry_run.result import ValidationResult
+from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests import kubectl_apply
+from crdkit.checkers.manifests import kubectl_apply, variables
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind, served_versions
-from crdkit.checkers.manifests.origin import Assumption, Tool
+from crdkit.checkers.manifests.origin import UNKNOWN_RELEASE_NAME, Assumption, Tool
 from crdkit.checkers.report.findings import Finding, Report, Severity
 from crdkit.checkers.report.unchecked import Reason, Unchecked
-from crdkit.checkers.validate import assumptions, delivery, gate_hints, pods, unknown_kinds, updates
+from crdkit.checkers.validate import assumptions, delivery, gate_hints, pods, results, unknown_kinds, updates
 from crdkit.checkers.validate.crd_sources import crd_cache, json_schemas
 from crdkit.checkers.validate.plan import Plan, Role, Step
-from crdkit.checkers.validate.results import result_findings
-from crdkit.checkers.validate.unknown_values import guesses, placeholders, rule_reads
+from crdkit.checkers.validate.unknown_values import guesses, placeholders
 
 _CATALOG_DIFFERS: Final = "If your cluster's CRDs differ from the catalog's, give them with an earlier --crds."
-_FIELDS_DROPPED: Final = (
-    "Unknown fields that their tool drops are warnings; --field-validation strict makes them errors."
-)
 _USE_SERVER_SIDE: Final = "Argo CD can apply a large object with the sync option ServerSideApply=true."
 _VALIDATING_POLICY: Final = GroupKind("admissionregistration.k8s.io", "ValidatingAdmissionPolicy")
 _STORAGE_CLASS: Final = GroupKind("storage.k8s.io", "StorageClass")
@@ -54,13 +50,12 @@ _NOT_TYPED: Final = 500
 class Settings:
     """The options of ``crdkit validate``.
 
-    ``validation`` says how to treat unknown fields, by default as the tool that deploys an object does. ``deployer``
-    is for the objects whose tool is not known. ``ignore_kinds`` has names such as ``Issuer`` or
-    ``Issuer.cert-manager.io``. ``jobs`` is the number of processes to use.
+    ``validation`` says how to treat unknown fields. ``deployer`` is for the objects whose tool is not known.
+    ``ignore_kinds`` has names such as ``Issuer`` or ``Issuer.cert-manager.io``. ``jobs`` is the number of processes.
     """
 
     kube: KubeVersion = DEFAULT
-    validation: FieldValidation | None = None
+    validation: FieldValidation = FieldValidation.STRICT
     deployer: Deployer = DEFAULT_DEPLOYER
     ignore_kinds: tuple[str, ...] = ()
     jobs: int = 1
@@ -97,8 +92,7 @@ class Runner:
         }
         self._unusable_crds: dict[GroupKind, str] = {}
         self._policies: list[tuple[Step, JsonObject]] = []
-        self._stored_policies: list[JsonObject] = []
-        self._pods = pods.PodCheck(cluster, steps, self._stored_policies)
+        self._pods = pods.PodCheck(cluster, steps)
         self._gate_hints = gate_hints.GateHints(settings.kube)
 
     async def run(self, advance: Callable[[], None]) -> None:
@@ -117,7 +111,7 @@ class Runner:
     async def _run_step(self, step: Step) -> None:
         is_ignored = self._settings.ignores(step.key.group_kind)
         if is_ignored and step.role is Role.CHECKED:
-            self._report.skip(step.subject, Unchecked(Reason.IGNORED_KIND, str(step.key.group_kind)))
+            self._report.skip(step.subject, Unchecked(Reason.EXCLUDED, f"--ignore-kind {step.key.group_kind}"))
         if is_ignored and not step.is_context:  # An ignored CRD, Namespace or policy still affects others.
             return
         if step.role in (Role.CHECKED, Role.CONTEXT):
@@ -148,36 +142,64 @@ class Runner:
             return
         if old:
             step = step._replace(document=updates.with_ignored_fields(step.document, old.value))
-        if step.previous and (problem := await self._store_old(step, step.previous)):
-            report.findings.append(_not_an_update(step, problem))
+        if step.previous:
+            old = await self._with_guesses(step, step.previous)
+            step = step._replace(previous=old)
+            if problem := await self._store_old(step, old):
+                report.findings.append(_not_an_update(step, problem))
         store = self._settings.store or (step.is_context and self._inputs[step.key].subject == step.subject)
         outcome = await self._outcome(step, old, report, store=store)
         await self._forget_old(step)
-        findings = self._findings(step, outcome.result)
-        if not self._settings.store:
-            findings, causes = await assumptions.weigh(step.document, findings, partial(self._try, step, old))
-            for cause in causes:
-                report.add_partial(step.subject, cause)
-        report.findings += findings
+        result = outcome.result
+        if step.document.is_approximate:
+            result = assumptions.without_errors_of_blanks(step.document, result)
+        uncertain = {} if self._settings.store else await self._uncertain_errors(step, old, result)
+        report.findings += results.result_findings(
+            step.document, step.subject, result, self._settings.validation, uncertain
+        )
+        for cause in uncertain.values():
+            report.add_partial(step.subject, cause)
         self._record(step, outcome, report)
-        if report is self._report and not self._settings.store:
-            self._gate_hints.add(step, outcome.result)
+        if report is self._report and not (self._settings.store or step.document.is_approximate):
+            self._gate_hints.add(step, result)
 
-    def _findings(self, step: Step, result: ValidationResult) -> list[Finding]:
-        validation = self._settings.validation or self._delivery(step).validation
-        return list(result_findings(step.document, step.subject, result, validation))
+    def _errors(self, result: ValidationResult) -> list[ValidationError]:
+        is_strict = self._settings.validation is FieldValidation.STRICT
+        return [*result.errors, *(results.unknown_field_errors(result) if is_strict else [])]
 
-    async def _try(self, step: Step, old: Document | None, assumption: Assumption) -> list[Finding]:
-        """Return the findings of an object's alternative form, as an update if the object is one."""
+    async def _uncertain_errors(
+        self, step: Step, old: Document | None, result: ValidationResult
+    ) -> dict[ValidationError, Unchecked]:
+        """Return the errors of an object that may depend on an assumption."""
+        errors = self._errors(result)
+        caused_by_change = []
+        causes = [assumption.cause for assumption in step.document.assumptions]
+        if errors and causes and step.previous and causes == [other.cause for other in step.previous.assumptions]:
+            as_create = await self._outcome(step, None, Report(), store=False)
+            caused_by_change = [error for error in result.errors if error not in as_create.result.errors]
+        errors_of_alternative = partial(self._errors_of_alternative, step, old)
+        return await assumptions.uncertain_errors(step.document, errors, errors_of_alternative, caused_by_change)
+
+    async def _errors_of_alternative(
+        self, step: Step, old: Document | None, assumption: Assumption
+    ) -> list[ValidationError]:
+        """Return the errors of an object's alternative form, as an update if the object is one."""
         step = step._replace(document=replace(step.document, value=assumption.alternative or {}))
-        if step.previous and assumption.cause.reason is Reason.RELEASE_NAME:
+        if step.previous and assumption.cause == UNKNOWN_RELEASE_NAME:
             old = replace(step.previous, value=assumptions.with_shortest_release_name(step.previous.value))
             step = step._replace(previous=old)
         if step.previous:
             await self._store_old(step, step.previous)
         outcome = await self._outcome(step, old, Report(), store=False)
         await self._forget_old(step)
-        return self._findings(step, outcome.result)
+        return self._errors(outcome.result)
+
+    async def _with_guesses(self, step: Step, old: Document) -> Document:
+        """Return an earlier manifest with a guess for each variable without a value, so that it can be stored."""
+        if not (old.unresolved or variables.may_have_variables(old)):
+            return old
+        outcome = await self._outcome(step._replace(document=old), None, Report(), store=False)
+        return replace(old, value=outcome.guessed or old.value)
 
     async def _forget_old(self, step: Step) -> None:
         if step.previous and (resource := self._cluster.find(step.previous.value)):
@@ -193,7 +215,7 @@ class Runner:
             result = await self._deliver(step, manifest, report, store=store and final)
             return await self._pods.check(manifest, result)
 
-        target = guesses.Target(send, partial(self._rules, step), old.value if old else {})
+        target = guesses.Target(send, old.value if old else {})
         return await placeholders.check(step.document, target)
 
     async def _deliver(self, step: Step, manifest: JsonObject, report: Report, *, store: bool) -> ValidationResult:
@@ -219,7 +241,7 @@ class Runner:
         result = await self._apply(step, step.document.value, Deployer(Method.CREATE), report, store=False)
         if result.code == 409:
             result = replace(result, errors=[])
-        report.findings += self._findings(step, result)
+        report.findings += results.result_findings(step.document, step.subject, result, self._settings.validation)
         self._record(step, placeholders.Outcome(result), report)
         if old.value.get("spec") != step.document.value.get("spec") and not old.is_stored:
             message = "Helm does not upgrade the CRDs in crds/, so the existing one stays"
@@ -239,22 +261,12 @@ class Runner:
         is_client_side_in_argo = way.tool is Tool.ARGO_CD and way.deployer.method is Method.CLIENT_SIDE
         if result.errors and is_client_side_in_argo and _is_too_large_to_apply(step):
             report.add_hint(_USE_SERVER_SIDE)
-        if result.unknown_fields and self._settings.validation is None and way.validation is FieldValidation.WARN:
-            report.add_hint(_FIELDS_DROPPED)
         if (result.errors or result.unknown_fields) and step.key.group_kind in self._catalog:
             report.add_hint(_CATALOG_DIFFERS)
         for cause in filter(None, (outcome.unchecked, self._partial_reason(step))):
             report.add_partial(step.subject, cause)
         if result.object is not None and self._settings.keep_objects:
             report.objects[step.subject] = result.object
-
-    def _rules(self, step: Step) -> Iterator[rule_reads.Rule]:
-        """Yield the CEL rules that may apply to an object."""
-        if resource := self._cluster.find(step.document.value):
-            yield from rule_reads.schema_rules(self._cluster.schema(resource))
-        for policy in self._stored_policies:
-            yield from rule_reads.policy_rules(policy)
-        yield from self._pods.rules(step.document.value)
 
     def _may_be_applied_client_side(self, step: Step) -> bool:
         """Return whether neither the user nor the repository has said how an object is deployed."""
@@ -265,27 +277,27 @@ class Runner:
 
     def _partial_reason(self, step: Step) -> Unchecked | None:
         if json_schemas.is_converted(self._catalog.get(step.key.group_kind, {})):
-            return Unchecked(Reason.JSON_SCHEMA)
+            return Unchecked(Reason.INEXACT_CRD, "only a JSON Schema is known")
         if crd := self._crds_with_variants.get(step.key.group_kind):
-            return Unchecked(Reason.SEVERAL_CRDS, crd.file)
+            return Unchecked(Reason.INEXACT_CRD, f"other overlays differ from {crd.file}")
         resource = self._cluster.find(step.document.value)
         if resource and not validates_spec(resource):
-            return Unchecked(Reason.ONLY_TYPES, resource.info.kind)
+            return Unchecked(Reason.UNSUPPORTED, f"only the types and metadata of {resource.info.kind} are validated")
         return None
 
     def _skip_reason(self, step: Step, report: Report) -> Unchecked | None:
         manifest = step.document.value
         kind = step.key.group_kind
         if _is_test_file(manifest):
-            return Unchecked(Reason.OTHER_TOOL, "crdkit test")
+            return Unchecked(Reason.NO_OBJECTS, "input of crdkit test")
         if placeholders.is_encrypted(manifest) and (self._settings.store or kind.kind.startswith("ENC[")):
-            return Unchecked(Reason.ENCRYPTED)
+            return Unchecked(Reason.NEEDS_CLUSTER, "encrypted with SOPS")
         if self._settings.store and step.is_webhook_configuration and not self._settings.webhooks:
-            return Unchecked(Reason.WEBHOOK_NOT_RUNNING)
+            return Unchecked(Reason.NOT_APPLICABLE, "its webhook server is not running")
         if problem := self._unusable_crds.get(kind):
-            return Unchecked(Reason.UNUSABLE_CRD, f"{kind} {problem}")
+            return Unchecked(Reason.OTHER_FINDING, f"the CRD for {kind} {problem}")
         if unknown_kinds.is_newer(manifest, served_versions(self._catalog.get(kind, {}))):
-            cause = Unchecked(Reason.OLD_CATALOG, str(kind))
+            cause = Unchecked(Reason.INEXACT_CRD, f"the catalog has only older versions of {kind}")
             report.findings.append(step.finding("apiVersion", str(cause)))
             return cause
         is_served = self._cluster.find(manifest)  # A running server may have CRDs that are not in the input.
@@ -306,8 +318,6 @@ class Runner:
             )
         else:
             result = unknown_kinds.not_served(manifest, self._plan.kinds, self._settings.kube)
-        if store and result.object is not None and step.key.group_kind == _VALIDATING_POLICY:
-            self._stored_policies.append(result.object)
         if store and is_crd(manifest):
             kind = defined_kind(manifest)
             self._unusable_crds.pop(kind, None)
@@ -331,8 +341,12 @@ class Runner:
                 await self._cluster.restore_stored_versions(manifest)
             elif step.role is Role.CATALOG:
                 self._report.findings.append(step.finding("", f"the catalog's CRD is unusable: {problem}"))
+            elif update is None and step.document.is_in_base:
+                self._report.findings.append(step.finding("", f"not compared: {problem}"))
             elif update is None:
-                self._report.findings += result_findings(step.document, step.subject, result, FieldValidation.IGNORE)
+                self._report.findings += results.result_findings(
+                    step.document, step.subject, result, FieldValidation.IGNORE
+                )
             elif update.role is Role.CHECKED:
                 self._report.findings.append(_not_an_update(update, problem))
 

@@ -135,22 +135,37 @@ def _with_old_value(new: Json, old: Json, path: Sequence[str]) -> Json:
     return new if rest else {name: item for name, item in new.items() if name != key}
 
 
-def predecessor(step: Step, candidates: Sequence[Step], definitions: Iterable[Step]) -> Step | None:
-    """Return the existing object that a manifest updates, unless one of its ``definitions`` has a better claim to it.
+def predecessor(step: Step, candidates: Sequence[Step], definitions: Iterable[Step]) -> Document | None:
+    """Return the existing object that a manifest updates, unless another of its ``definitions`` is more like that.
 
     All have the same name. Examples and environments often share one, so each is compared with its own earlier self.
     """
     best = max(reversed(candidates), key=lambda old: _likeness(step, old), default=None)
-    if best is None or is_created(step.document):
+    new = step.document
+    if best is None or is_created(new) or _is_gone(best.document):
         return None
-    if _is_guessed(best.document) and not _is_guessed(step.document):
+    old = best.document
+    if old.is_approximate or new.is_approximate or (_lacks_values(old) and not _lacks_values(new)):
         return None
-    definitions = (definition for definition in definitions if not definition.document.is_kept)
-    return None if any(_likeness(definition, best) > _likeness(step, best) for definition in definitions) else best
+    if any(_likeness(other, best) > _likeness(step, best) for other in definitions if not other.document.is_kept):
+        return None
+    # A release that has not changed is not upgraded, so the random values of its chart stay as they are.
+    is_same_release = bool(new.release_digest) and new.release_digest == old.release_digest
+    return new if is_same_release and _owner_spec(new) == _owner_spec(old) else old
 
 
-def _is_guessed(document: Document) -> bool:
-    return any(alternative is None for _, alternative in document.assumptions)
+def _is_gone(old: Document) -> bool:
+    """Return whether an earlier manifest is of a Job that the cluster deletes when it has finished."""
+    has_ttl = old.value.get("kind") == "Job" and value_at(old.value, "spec", "ttlSecondsAfterFinished") is not None
+    return has_ttl and not string_at(old.value, "metadata", "uid")
+
+
+def _lacks_values(document: Document) -> bool:
+    return any(assumption.alternative is None for assumption in document.assumptions)
+
+
+def _owner_spec(document: Document) -> Json:
+    return document.owner.value.get("spec") if document.owner else None
 
 
 def _likeness(new: Step, old: Step) -> tuple[int, bool, bool]:

@@ -2,36 +2,17 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import Any
 
 import click
 
-from crdkit.apimachinery.meta.records import record
-from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests import documents, git, loading, sources
-from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.report.findings import Report, Severity
-from crdkit.checkers.validate import coverage, live, validator, versions
-from crdkit.checkers.validate.crd_sources.library import CRDLibrary
+from crdkit.checkers.manifests.documents import NoInput
+from crdkit.checkers.report.findings import Severity
+from crdkit.checkers.validate import pipeline
 from crdkit.checkers.validate.runner import Settings
 from crdkit.cli import inputs, options, reporting
-
-
-@record(kw_only=True)
-class _Options:
-    paths: tuple[str, ...]
-    reading: ReadOptions
-    crds: tuple[str, ...]
-    against: tuple[str, ...]
-    ignore_kind: tuple[str, ...]
-    method: str
-    field_manager: str
-    force_conflicts: bool
-    field_validation: str | None
-    kube_versions: tuple[KubeVersion, ...]
 
 
 @click.command(
@@ -80,7 +61,9 @@ class _Options:
 @click.option(
     "--field-validation",
     type=click.Choice([mode.lower() for mode in FieldValidation]),
-    help="How to handle unknown fields.  [default: strict, or what Flux or Argo CD does for its objects]",
+    default=FieldValidation.STRICT.lower(),
+    show_default=True,
+    help="How to handle unknown fields.",
 )
 @options.fail_on("error", "warning", default="error", unchecked="if anything is skipped or checked only in part")
 @options.kube_versions
@@ -100,12 +83,19 @@ def validate(
 
     Exits with 0 if no errors are found, 1 if an object is invalid, and 2 if nothing could be checked.
     """
-    with reporting.progress() as progress:
-        report, manifests = _run(_Options(**values), progress)
-    unchecked = coverage.as_errors(report) if fail_on.unchecked else []
-    report.findings += unchecked
+    if not values["paths"]:
+        raise NoInput("no files given")
+    settings = Settings(
+        validation=FieldValidation[values.pop("field_validation").upper()],
+        deployer=Deployer(Method(values.pop("method")), values.pop("field_manager"), values.pop("force_conflicts")),
+        ignore_kinds=values.pop("ignore_kind"),
+        jobs=values["reading"].jobs,
+        keep_objects=False,
+    )
+    given = pipeline.Options(settings=settings, fail_on_unchecked=fail_on.unchecked, **values)
+    with reporting.progress() as progress, inputs.rare_collections():
+        report = pipeline.validate_paths(given, progress)
     baseline.apply(report)
-    report.hints += coverage.exclusion_hint(set(report.findings).difference(unchecked), manifests.inputs)
     hint = "the input contains no objects"
     if report.skipped:
         hint = "everything was skipped; pass missing CRDs with --crds PATH, --crds URL or --crds cluster:"
@@ -113,36 +103,3 @@ def validate(
     failed = report.fails_at(severity)
     is_brief = severity is Severity.ERROR and not verbose
     reporting.finish(report, output, failed=failed, verbose=verbose, is_brief=is_brief, hint=hint)
-
-
-def _run(given: _Options, progress: reporting.ProgressBar) -> tuple[Report, loading.Manifests]:
-    clusters = [source for source in given.against if source.startswith(sources.CLUSTER)]
-    others = [source for source in given.against if source not in clusters]
-    earlier = [path for source in others for path in git.with_paths(source, given.paths, is_base=True)]
-    revisions = tuple(f"{path.partition(':')[0]}:" for path in earlier if git.is_revision_path(path))
-    library = CRDLibrary([*given.crds, *clusters], given.reading)
-    settings = Settings(
-        validation=FieldValidation[given.field_validation.upper()] if given.field_validation else None,
-        deployer=Deployer(Method(given.method), given.field_manager, given.force_conflicts),
-        ignore_kinds=given.ignore_kind,
-        jobs=given.reading.jobs,
-        keep_objects=False,
-    )
-    reports: dict[KubeVersion, Report] = {}
-    manifests = loading.Manifests()
-    old = loading.Manifests()
-    for kube in sorted(set(given.kube_versions)):
-        can_read_again = documents.STDIN not in (*given.paths, *earlier)
-        if not reports or (can_read_again and (manifests.depends_on_version or old.depends_on_version)):
-            reading = replace(given.reading, kube=kube, follow_releases=True, is_update=bool(given.against))
-            manifests = inputs.load(given.paths, reading, progress, library.apis)
-            old = loading.load(earlier, replace(reading, is_update=False, is_base=True), progress, library.apis)
-            old.inputs += [item for source in clusters for item in live.read_existing(source, manifests.inputs)]
-        reports[kube] = validator.validate(
-            manifests.inputs, replace(settings, kube=kube), against=old.inputs, library=library, progress=progress
-        )
-        reports[kube].findings += coverage.base_warnings(old, manifests)
-        manifests.add_to(reports[kube])
-        coverage.add_unrendered(reports[kube], manifests.unrendered, allow_remote=given.reading.allow_remote)
-        coverage.excuse(reports[kube], revisions)
-    return versions.combine(reports), manifests

@@ -140,18 +140,19 @@ def deploys_others(tree: Tree, build: Build) -> bool:
     return any(document.value.get("kind") in _DEPLOYING_KINDS and "spec" in document.value for document in written)
 
 
-def failed_build(file: Path, sources: Sequence[Path], message: str, line: int = 1) -> Build:
+def failed_build(file: Path, sources: Sequence[Path], message: str) -> Build:
     """Return a build that only reports an error."""
 
     def run() -> Output:
-        raise DocumentError(message, line)
+        raise DocumentError(message, 1)
 
     return Build(file=file, sources=sources, run=run)
 
 
 def failure(owner: Document, message: str, field: str = "metadata.name") -> Build:
     """Return a build that reports why an object cannot deploy others, at the line of one of its fields."""
-    return failed_build(files.locate(owner.file), (), f"{display_name(owner.value)}: {message}", owner.line(field))
+    error = DocumentError(f"{display_name(owner.value)}: {message}", owner.line(field))
+    return replace(failed_build(files.locate(owner.file), (), message), locate=lambda _: Input(owner.file, error))
 
 
 def at_line(file: str, line: int, document: Document) -> Document:

@@ -62,7 +62,7 @@ class Deployer(Renderer):
         if repeats > 1:
             self._nested += 1
         if repeats > _MAX_REPEATS or (repeats > 1 and self._nested > _MAX_NESTED):
-            raise NotChecked(Reason.NESTED)
+            raise NotChecked(Reason.UNSUPPORTED, "too deeply nested")
         if owner.unresolved is None:
             owner = variables.substitute(owner, self.tree.options.variables)
         return self.prepare(owner, origin)
@@ -74,7 +74,7 @@ class Deployer(Renderer):
             return False
         if document.value["spec"] != other.value["spec"]:
             return False
-        is_unused = any(cause.reason is Reason.NOT_DEPLOYED for cause, _ in document.assumptions)
+        is_unused = any(cause.reason is Reason.NOT_DEPLOYED for cause, _, _ in document.assumptions)
         return is_unused or self.is_same_place(document, other)
 
     def _origin(self, owner: Document) -> Origin:

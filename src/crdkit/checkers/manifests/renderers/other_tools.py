@@ -10,12 +10,13 @@ from typing import Final, NamedTuple
 
 from typing_extensions import override
 
-from crdkit.apimachinery.meta.types import Json, JsonObject
-from crdkit.apimachinery.meta.values import string_at, value_at
-from crdkit.checkers.manifests import causes, documents, files
+from crdkit.apimachinery.meta.types import JsonObject
+from crdkit.apimachinery.meta.values import value_at
+from crdkit.checkers.manifests import documents, fields, files
 from crdkit.checkers.manifests.coverage import Unrendered
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.identity import group_kind
+from crdkit.checkers.manifests.renderers import plain
 from crdkit.checkers.manifests.renderers.base import Build, Renderer
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
@@ -71,12 +72,9 @@ _TEST_TOOLS: Final = {
 }
 """The test tools, by the API group of their definitions."""
 _TEST_DATA: Final = ("/testdata/", "/fixtures/", "/test/data/", "/tests/data/")
-_HELMFILE_CAUSE: Final = Unchecked(Reason.NOT_RENDERED, "helmfile")
-_CHAINSAW_KEY: Final = re.compile(rb"\)[\"']?:|\(\$")
-"""Rules out most documents before `_has_chainsaw_expression` walks them."""
+_HELMFILE_CAUSE: Final = Unchecked(Reason.UNSUPPORTED, "helmfile")
 _TEMPLATE: Final = re.compile(rb"\{\{|\{%")
 _HELMFILE: Final = re.compile(rb"^(?:releases|helmfiles): *+$", re.MULTILINE)
-_YTT: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
 _FILE_NAME: Final = re.compile(r"(?<![\w./*-])[\w./*-]++(?<=ml)")
 _EXPRESSION: Final = re.compile(rb"\{\{[^{}\n]*+\}\}")
 
@@ -94,7 +92,7 @@ class OtherTools(Renderer):
         for path, content in contents.items():
             for tool, inputs in (*self._template_inputs(path, content, templates), *self._test_inputs(path, paths)):
                 unnamed = set(inputs) - tree.named
-                tree.coverage.skip(unnamed, Reason.OTHER_TOOL, tool)
+                tree.coverage.skip(unnamed, Unchecked(Reason.NOT_DEPLOYED, f"input of {tool}"))
                 claimed |= unnamed
         for name in tree.listing.skipped:
             if "helmfile" in name and name.endswith(".gotmpl") and "values" not in Path(name).name:
@@ -119,9 +117,7 @@ class OtherTools(Renderer):
         if _HELMFILE.search(content) and (b"chart:" in content or "helmfile" in str(path) + content.decode("latin-1")):
             self.tree.coverage.unrendered.append(Unrendered(self.tree.name(path), "helmfile", _HELMFILE_CAUSE))
             names = _FILE_NAME.findall(_EXPRESSION.sub(b"*", content).decode(errors="replace"))
-            yield _Inputs("helmfile", [path, *_matching(path, names, templates)])
-        elif _YTT.search(content):
-            yield _Inputs("ytt", [path])
+            yield _Inputs("helmfile", [*self._unless_mixed(path), *_matching(path, names, templates)])
         elif _TEMPLATE.search(content) and any(map(_is_ansible_templates, path.parents)):
             yield _Inputs("Ansible", [path])
 
@@ -133,9 +129,14 @@ class OtherTools(Renderer):
                 inputs = _matching(path, _declared_names(document.value, tool), paths)
                 if kind in tool.step_kinds:
                     inputs += [other for other in paths if other.parent == path.parent and other.match(tool.steps)]
-                yield _Inputs(tool.name, [path, *inputs])
-            elif _CHAINSAW_KEY.search(document.source.data) and _has_chainsaw_expression(document.value):
-                yield _Inputs("Chainsaw", [path])
+                yield _Inputs(tool.name, [*self._unless_mixed(path), *inputs])
+
+    def _unless_mixed(self, definition: Path) -> list[Path]:
+        """Return the file of a tool's definition, unless it also has an object that could be applied."""
+        for document in self.tree.objects(definition):
+            if plain.is_manifest(document.value) and group_kind(document.value).group not in _TEST_TOOLS:
+                return []
+        return [definition]
 
 
 def _is_ansible_templates(directory: Path) -> bool:
@@ -144,7 +145,7 @@ def _is_ansible_templates(directory: Path) -> bool:
 
 def _declared_names(test: JsonObject, tool: _TestTool) -> Iterator[str]:
     """Yield the patterns of the files that a test definition names as its own."""
-    for path, value in causes.scalars(test):
+    for path, value in fields.scalars(test):
         if set(path).isdisjoint(tool.fields):
             continue
         name = str(value)
@@ -154,13 +155,6 @@ def _declared_names(test: JsonObject, tool: _TestTool) -> Iterator[str]:
             yield name
         if is_assertion and test.get("kind") == "StepTemplate":  # Its paths are relative to the tests that use it.
             yield "/*/" + name.rpartition("../")[2].removeprefix("./")
-
-
-def _has_chainsaw_expression(value: Json) -> bool:
-    """Return whether an object has a field such as ``(replicas > 1)``, or is named ``($name)``."""
-    keys = (str(key) for path, _ in causes.scalars(value) for key in path)
-    names = (string_at(value, "metadata", field) for field in ("name", "namespace"))
-    return any(text.lstrip("~.").startswith("(") and text.endswith(")") for text in (*keys, *names))
 
 
 def _matching(file: Path, patterns: Iterable[str], paths: Sequence[Path]) -> list[Path]:
@@ -188,5 +182,5 @@ def unrendered(inputs: Iterable[Input], *, were_followed: bool = False) -> list[
     for document in documents.objects(inputs):
         group, kind = group_kind(document.value)
         if any(kind in table.get(group, ()) for table in tables) and not is_base_of_bundle(document.value):
-            found.append(Unrendered.of(document, Unchecked(Reason.NOT_RENDERED, kind)))
+            found.append(Unrendered.of(document, Unchecked(Reason.UNSUPPORTED, kind)))
     return found

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Collection, Iterable, Sequence
-from functools import cache
+from functools import cache, partial
+from itertools import takewhile
 from pathlib import Path
 from typing import Final
 
@@ -14,14 +16,21 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.apimachinery.scheme.kinds import all_kinds
-from crdkit.checkers.manifests import documents
+from crdkit.checkers.manifests import documents, fields, files
+from crdkit.checkers.manifests.documents import Document, ScanResult
 from crdkit.checkers.manifests.identity import builtin_groups, group_kind
 from crdkit.checkers.manifests.origin import PLAIN, Origin
+from crdkit.checkers.manifests.renderers import repositories
 from crdkit.checkers.manifests.renderers.base import Build, Renderer, Stage, Task
 from crdkit.checkers.manifests.tree import Tree
-from crdkit.checkers.report.unchecked import Reason
+from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["']?[ \t]*+:""", re.MULTILINE)
+_CHAINSAW_KEY: Final = re.compile(rb"\)[\"']?:|\(\$")
+"""Rules out most documents before they are searched for Chainsaw's expressions."""
+_YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
+_MAX_OTHER_BYTES: Final = 1 << 20
+"""The size up to which a file with another extension is searched for objects."""
 _CONFIGURATION_GROUPS: Final = ("config.k8s.io", "config.kubernetes.io")
 
 
@@ -43,21 +52,71 @@ class Plain(Renderer):
 
 
 def prepare(tree: Tree, path: Path, origin: Origin = PLAIN) -> Build:
-    """Return the fallback build that reads a file as it is."""
-    return Build(file=path, sources=[path], origin=origin, trace=lambda _: tree.read(path), is_fallback=True)
+    """Return the fallback build that reads a file as it is, without the documents that only another tool can read."""
+    inputs = []
+    unchecked = {}
+    for item in tree.read(path):
+        tool = _template_tool(tree, path, item.document) if path not in tree.named else ""
+        if tool:
+            unchecked[tool] = Unchecked(Reason.NOT_DEPLOYED, f"input of {tool}")
+        else:
+            inputs.append(item)
+    causes = list(unchecked.values())
+    return Build(file=path, sources=[path], origin=origin, trace=lambda _: inputs, is_fallback=True, unchecked=causes)
+
+
+def _template_tool(tree: Tree, path: Path, document: ScanResult) -> str:
+    """Return ``Chainsaw`` or ``ytt`` if a document has that tool's expressions, and so cannot be applied as it is."""
+    if str(path) == documents.STDIN:
+        return ""
+    if isinstance(document, Document) and _has_chainsaw_expression(document):
+        return "Chainsaw"
+    line = document.source.first_line if isinstance(document, Document) else document.line
+    return "ytt" if any(line in span for span in tree.once((_ytt_spans, path), partial(_ytt_spans, tree, path))) else ""
+
+
+def _has_chainsaw_expression(document: Document) -> bool:
+    """Return whether an object has a name or a key in parentheses, where no schema could allow that.
+
+    A schema can in the spec of a custom resource, as with the anchors of a Kyverno policy.
+    """
+    if not _CHAINSAW_KEY.search(document.source.data):
+        return False
+    value = document.value
+    if group_kind(value).group not in builtin_groups():
+        value = value | {"spec": None}
+    keys = (str(key) for path, _ in fields.scalars(value) for key in path)
+    names = (string_at(value, "metadata", field) for field in ("name", "namespace"))
+    return any(text.lstrip("~.").startswith("(") and text.endswith(")") for text in (*keys, *names))
+
+
+def _ytt_spans(tree: Tree, path: Path) -> list[range]:
+    """Return the lines of each document that ytt would change. The comments before a separator are about the next."""
+    content = tree.content(path)
+    if not _YTT_FILE.search(content):
+        return []
+    spans = []
+    comments = b""
+    for text, line in documents.split(content):
+        lines = text.splitlines()
+        trailing = list(takewhile(lambda text: text[:1] in (b"", b"#"), reversed(lines)))
+        if b"#@" in comments + b"".join(lines[: len(lines) - len(trailing)]):
+            spans.append(range(line, line + len(lines)))
+        comments = b"".join(trailing)
+    return spans
 
 
 def is_readable(tree: Tree, path: Path) -> bool:
     """Return whether a file has manifests. If not, record why it is skipped."""
     if not tree.read(path):
-        reason = Reason.EMPTY
+        cause = Unchecked(Reason.NO_OBJECTS, "empty")
     elif has_manifests(tree, path):
         return True
     elif any(_lacks_only_type(document.value) for document in tree.objects(path)):
-        reason = Reason.NO_TYPE
+        cause = Unchecked(Reason.UNSUPPORTED, message="a document with a name and a spec has no apiVersion and no kind")
     else:
-        reason = Reason.NOT_A_MANIFEST
-    tree.coverage.skip([path], reason)
+        cause = Unchecked(Reason.NO_OBJECTS, "not a manifest")
+    tree.coverage.skip([path], cause)
     return False
 
 
@@ -65,13 +124,31 @@ def has_manifests(tree: Tree, path: Path) -> bool:
     """Return whether a file is meant for a cluster, in which case every document in it must be an object."""
     if path in tree.named or str(path) == documents.STDIN:
         return True
-    if any(_is_manifest(document.value) for document in tree.objects(path)):
-        return True
+    if not _TYPE_FIELD.search(tree.content(path)):
+        return False
     has_bad_syntax = any(isinstance(document, documents.DocumentSyntaxError) for _, document in tree.read(path))
-    return has_bad_syntax and _TYPE_FIELD.search(tree.content(path)) is not None
+    return has_bad_syntax or any(is_manifest(document.value) for document in tree.objects(path))
 
 
-def _is_manifest(value: JsonObject) -> bool:
+def has_objects(tree: Tree, path: Path) -> bool:
+    """Return whether a file or a hidden directory that no build has used has a Kubernetes object."""
+    if path in tree.listing.found:
+        return has_manifests(tree, path)
+    if not tree.options.follow_releases:  # Only validation promises to account for everything.
+        return False
+    if path in tree.listing.hidden:
+        unused = set(repositories.hidden_files(tree).get(path, ())) - tree.coverage.used
+        return any(has_manifests(tree, file) for file in sorted(unused))
+    if path.is_symlink() or not files.is_file(path) or not 0 < path.stat().st_size < _MAX_OTHER_BYTES:
+        return False
+    if not (os.access(path, os.R_OK) and b"\napiVersion:" in b"\n" + tree.content(path)):
+        return False
+    # A file such as a.yaml.j2 is a template for objects. In others, such as a README, they are only examples.
+    is_well_formed = len(tree.objects(path)) == len(tree.read(path))
+    return (is_well_formed or ".yaml." in path.name or ".yml." in path.name) and has_manifests(tree, path)
+
+
+def is_manifest(value: JsonObject) -> bool:
     """Return whether a document is a Kubernetes object, however faulty, rather than the configuration of a tool."""
     if string_at(value, "metadata", "annotations", "config.kubernetes.io/local-config") == "true":
         return False

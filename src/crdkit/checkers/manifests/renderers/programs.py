@@ -17,10 +17,12 @@ from typing import Final
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.records import record
 from crdkit.checkers.manifests import documents
-from crdkit.checkers.manifests.cache import Cache
+from crdkit.checkers.manifests.cache import Cache, Rendered
 from crdkit.checkers.manifests.documents import Document, DocumentError
 
 _TIMEOUT_SECONDS: Final = 300
+_WORKSPACE: Final = "$WORKSPACE"
+"""Stands for the temporary directory in a cached message."""
 _CLOSED_PROXY: Final = "127.0.0.1:0"
 _DEBUG_ADVICE: Final = "Use --debug flag to render out invalid YAML"
 """What Helm adds to its errors. crdkit has no such flag."""
@@ -53,7 +55,7 @@ _TEMPORARY_NAME: Final = re.compile(r"(\$TMPDIR[/\\][A-Za-z_.-]*+)[0-9]++")
 
 
 class ProgramError(DocumentError):
-    """A program has failed. The message ends with its error output, of which ``stderr`` keeps the lines."""
+    """A program has failed. ``stderr`` has the lines of its message if it has rejected its input, and not crashed."""
 
     def __init__(self, message: str, line: int, stderr: str = "") -> None:
         super().__init__(message, line)
@@ -97,6 +99,12 @@ class Workspace:
             if not os.path.lexists(path):
                 path.symlink_to(target)
 
+    def renamed(self, message: str) -> str:
+        """Return a message with the `names` in place of the paths in the workspace."""
+        for place, name in self.names.items():
+            message = message.replace(f"{_WORKSPACE}{os.sep}{place}", name)
+        return message.replace(f"{_WORKSPACE}{os.sep}", "")
+
     def key(self) -> Iterator[bytes]:
         """Yield the parts of a cache key for the content."""
         yield repr([sorted(self.links.items()), sorted(self.scripts.items())]).encode()
@@ -116,27 +124,31 @@ def render(
     arguments = command(Path("workspace"))
     program_version = version(arguments[0])
     if cache is None or allow_remote or workspace.copies or not program_version:
-        return compute()
-    settings = sorted(item for item in os.environ.items() if item[0].startswith(_SETTINGS))
-    invocation = repr([program_version, settings, list(arguments)]).encode()
-    return cache.rendering([invocation, *workspace.key()], compute)
+        result = compute()
+    else:
+        settings = sorted(item for item in os.environ.items() if item[0].startswith(_SETTINGS))
+        invocation = repr([program_version, settings, list(arguments)]).encode()
+        result = cache.rendering([invocation, *workspace.key()], compute)
+    if result.has_failed:
+        raise _failure(arguments, workspace.renamed(result.output.decode()))
+    return result.output
 
 
-def _run_in(command: Callable[[Path], Sequence[str]], workspace: Workspace, *, allow_remote: bool) -> bytes:
+def _run_in(command: Callable[[Path], Sequence[str]], workspace: Workspace, *, allow_remote: bool) -> Rendered:
+    """Return what a program prints. Raises `ProgramError` if it has crashed or could not run, which is not cached."""
     with tempfile.TemporaryDirectory(prefix="crdkit-", ignore_cleanup_errors=True) as temporary:
-        directory = Path(os.path.realpath(temporary))
-
-        def rename(text: str) -> str:
-            for place, name in workspace.names.items():
-                text = text.replace(str(directory / place), name)
-            return text.replace(f"{directory}{os.sep}", "")
-
+        directory = os.path.realpath(temporary)
         try:
-            workspace.write(directory)
-            return run(command(directory), allow_remote=allow_remote)
+            workspace.write(Path(directory))
+            return Rendered(run(command(Path(directory)), allow_remote=allow_remote))
         except (OSError, ValueError) as error:
-            stderr = error.stderr if isinstance(error, ProgramError) else ""
-            raise ProgramError(rename(str(error)), 1, rename(stderr)) from error
+            if isinstance(error, ProgramError) and error.stderr:
+                return Rendered(error.stderr.replace(directory, _WORKSPACE).encode(), has_failed=True)
+            raise ProgramError(workspace.renamed(str(error).replace(directory, _WORKSPACE)), 1) from error
+
+
+def _failure(command: Sequence[str], stderr: str) -> ProgramError:
+    return ProgramError(f"'{' '.join(command[:2])}' failed: {' '.join(stderr.split())}", 1, stderr)
 
 
 def version(program: str) -> str:
@@ -182,7 +194,8 @@ def run(command: Sequence[str], *, allow_remote: bool, **variables: str) -> byte
         raise ProgramError(f"'{name}' failed: {error}", 1) from error
     if process.returncode:
         stderr = _repeatable_message(process.stderr.decode(errors="replace"), directory)
-        raise ProgramError(f"'{name}' failed: {' '.join(stderr.split())}", 1, stderr)
+        failure = _failure(command, stderr)
+        raise failure if process.returncode == 1 else ProgramError(str(failure), 1)
     if len(process.stdout) > documents.MAX_BYTES:
         raise ProgramError(f"the output of '{name}' is larger than {documents.MAX_BYTES} bytes", 1)
     return process.stdout

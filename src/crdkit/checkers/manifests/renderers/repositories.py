@@ -7,6 +7,7 @@ import glob
 import os
 import re
 from collections.abc import Sequence
+from itertools import chain
 from pathlib import Path
 from typing import Final
 
@@ -48,7 +49,7 @@ class Repository:
         """Set if its files may differ from those of the checkout."""
         branches = (*_USUAL_BRANCHES, *_git(tree, checkout.root, "branch", "--all", _OWN_BRANCHES))
         if revision.removeprefix("refs/heads/") not in branches:
-            self.other_revision = Unchecked(Reason.OTHER_REVISION, revision)
+            self.other_revision = Unchecked(Reason.OTHER_REPOSITORY, revision)
 
     def root(self) -> Path:
         """Return the root of the repository in the checkout. Raises `NotChecked` if it is another repository."""
@@ -72,15 +73,15 @@ class Repository:
                 self._tree.scope(self._file).checkout.check(root / path)
                 return root, files.real(root / path)
         if "${" in path:
-            raise NotChecked(Reason.VARIABLE, path)
+            raise NotChecked(Reason.NEEDS_VARIABLE, path)
         if self.other_revision or not self.is_git:
-            raise NotChecked(Reason.PATH_NOT_IN_CHECKOUT, path)
+            raise NotChecked(Reason.OTHER_REPOSITORY, path)
         for root in candidates:
             if similar := _similar(root, Path(path)):
                 raise NoInput(f"the path {path} does not exist; did you mean {similar}?")
         if self.is_own:
             raise NoInput(f"the path {path} does not exist")
-        raise NotChecked(Reason.PATH_NOT_FOUND, path)
+        raise NotChecked(Reason.NOT_IN_INPUT, path, "no such path, and no git remote shows whose repository it is")
 
 
 def _git(tree: Tree, root: Path, *arguments: str) -> Sequence[str]:
@@ -96,13 +97,58 @@ def _git(tree: Tree, root: Path, *arguments: str) -> Sequence[str]:
     return tree.once((_git, root, arguments), run)
 
 
-def tracked_files(root: Path) -> list[str]:
-    """Return the paths of the files in a git repository that are not ignored, or nothing if it is not one."""
-    command = ["git", "-C", str(root), "-c", "core.fsmonitor=false", "ls-files", "-z", "-co", "--exclude-standard"]
-    try:
-        return list(filter(None, os.fsdecode(programs.run(command, allow_remote=False)).split("\0")))
-    except DocumentError:
-        return []
+def files_in(tree: Tree, root: Path) -> list[str]:
+    """Return the relative paths of the files below a directory. In a git repository, ignored files are left out."""
+    tracked = _tracked_files(tree, root) if (root / ".git").exists() else []
+    if tracked:
+        return sorted(path for path in tracked if files.is_file(root / path))
+    found = []
+    for parent, names, file_names in os.walk(root):
+        names[:] = [name for name in names if name != ".git"]
+        found += [Path(parent, name).relative_to(root).as_posix() for name in file_names]
+    return sorted(found)
+
+
+def _tracked_files(tree: Tree, root: Path) -> list[str]:
+    def run() -> list[str]:
+        options = ["-c", "core.fsmonitor=false", "ls-files", "-z", "-co", "--exclude-standard"]
+        try:
+            output = programs.run(["git", "-C", str(root), *options], allow_remote=False)
+        except DocumentError:  # There is no git, or no repository.
+            return []
+        return list(filter(None, os.fsdecode(output).split("\0")))
+
+    return tree.once((_tracked_files, root), run)
+
+
+def hidden_files(tree: Tree) -> dict[Path, list[Path]]:
+    """Return the YAML and JSON files at or below each hidden path of the input, which Flux and Argo CD read too."""
+
+    def find() -> dict[Path, list[Path]]:
+        candidates: set[Path] = set()
+        for checkout in {scope.checkout for scope in tree.listing.hidden.values()}:
+            root = files.real(checkout.root)
+            tracked = _tracked_files(tree, root) if checkout.is_repository else []
+            candidates.update(root / name for name in tracked if "/." in f"/{name}")
+            for entry, scope in tree.listing.hidden.items():
+                if scope.checkout == checkout and not tracked and not entry.is_symlink():
+                    candidates.update([entry], (entry / name for name in files_in(tree, entry)))
+        found: dict[Path, list[Path]] = {}
+        for path in sorted(candidates):
+            if path.name.endswith(files.SUFFIXES) and files.is_file(path):
+                for entry in tree.listing.hidden.keys() & {path, *path.parents}:
+                    scope = tree.listing.hidden[entry]
+                    if scope.checkout.contains(path) and not scope.is_excluded(path):
+                        found.setdefault(entry, []).append(path)
+        return found
+
+    return tree.once(hidden_files, find)
+
+
+def all_below(tree: Tree, directory: Path) -> list[Path]:
+    """Return the YAML and JSON files of the input below a directory, including the hidden ones."""
+    hidden = [path for paths in hidden_files(tree).values() for path in paths if path.is_relative_to(directory)]
+    return list(dict.fromkeys([*tree.below(directory), *hidden]))
 
 
 def _name(url: str) -> list[str]:
@@ -121,7 +167,8 @@ def directories(tree: Tree, file: Path, pattern: str) -> list[Path]:
     pattern = os.path.normpath(pattern.lstrip("/") or ".")
     if pattern.startswith("..") or "\0" in pattern:
         return []
-    known = tree.once(directories, lambda: {parent for path in tree.listing.found for parent in path.parents})
+    paths = chain(tree.listing.found, *hidden_files(tree).values())
+    known = tree.once(directories, lambda: {parent for path in paths for parent in path.parents})
     for root in roots(tree, file):
         names = glob.glob(pattern, root_dir=root)  # noqa: PTH207 (tolerates any pattern)
         if found := known.intersection(files.real(root / name) for name in names):

@@ -12,7 +12,6 @@ from crdkit.apimachinery.meta.values import value_at
 from crdkit.checkers.manifests import documents, files, parallel
 from crdkit.checkers.manifests.coverage import Unrendered
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
-from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.manifests.origin import PLAIN, Assumption
 from crdkit.checkers.manifests.renderers.base import (
     Build,
@@ -33,9 +32,14 @@ class _Result:
     """What one build has contributed."""
 
     build: Build
+    outcome: Output | DocumentError | Unchecked
     inputs: list[Input] = field(default_factory=list)
     unrendered: list[Unrendered] = field(default_factory=list)
-    has_failed: bool = False
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether the build has given no objects."""
+        return not isinstance(self.outcome, Output)
 
 
 class Scheduler:
@@ -63,12 +67,21 @@ class Scheduler:
         while self._tasks:
             self._run_stage(min(task.stage for task in self._tasks))
         inputs = []
-        for result in self._results:
+        for result in map(self._with_unknown_settings, self._results):
             inputs += result.inputs
             self._tree.coverage.unrendered += result.unrendered
         for renderer in self._renderers:
             inputs = renderer.finish(inputs)
         return _without_repeated_errors(inputs)
+
+    def _with_unknown_settings(self, result: _Result) -> _Result:
+        """Put a fallback build under an assumption if its directory is deployed in a way that was not followed."""
+        build = result.build
+        if build.is_fallback and not build.assumption and build.file not in self._tree.named:
+            for directory, cause in self._tree.coverage.unknown_settings.items():
+                if build.file.is_relative_to(directory):
+                    return self._result(replace(build, assumption=cause), result.outcome)
+        return result
 
     def _run_stage(self, stage: Stage) -> None:
         due = [task for task in self._tasks if task.stage is stage]
@@ -100,7 +113,7 @@ class Scheduler:
             builds.append(failure(owner, str(error)))
         # An assumption that leaves the owner's spec as it is does not concern what the owner deploys.
         spec = owner.value.get("spec")
-        inherited = next((cause for cause, other in owner.assumptions if value_at(other, "spec") != spec), None)
+        inherited = next((cause for cause, other, _ in owner.assumptions if value_at(other, "spec") != spec), None)
         return [replace(build, owner=owner, assumption=inherited or build.assumption) for build in builds]
 
     def _why_not_deployed(self, build: Build) -> Unchecked | None:
@@ -129,6 +142,7 @@ class Scheduler:
         self._drop_fallbacks(results)
         self._results += results
         objects = [document for result in results for document in documents.objects(result.inputs)]
+        objects = [document for document in objects if not document.is_approximate]
         tree.built.add(objects)
         for renderer in self._renderers:
             self._tasks += [task for document in objects for task in renderer.follow(document)]
@@ -162,7 +176,7 @@ class Scheduler:
 
     def _result(self, build: Build, outcome: Output | DocumentError | Unchecked) -> _Result:
         """Record the outcome of a build. Under an assumption, a failure is not an error."""
-        result = _Result(build, has_failed=not isinstance(outcome, Output))
+        result = _Result(build, outcome)
         causes = list(build.unchecked)
         self.depends_on_version |= build.depends_on_version
         if isinstance(outcome, Output):
@@ -178,7 +192,7 @@ class Scheduler:
             if isinstance(outcome, Unchecked):
                 causes.append(outcome)
             elif build.assumption and (_is_unused(build) or not isinstance(outcome, CertainFailure)):
-                causes.append(build.assumption._replace(message=_without_owner(build, str(outcome))))
+                causes.append(build.assumption._replace(message=str(outcome)))
             elif build.locate:
                 result.inputs.append(build.locate(outcome))
             else:
@@ -218,10 +232,6 @@ def _attempt(run: Callable[[], Output]) -> Output | DocumentError | Unchecked:
 
 def _is_unused(build: Build) -> bool:
     return build.assumption is not None and build.assumption.reason is Reason.NOT_DEPLOYED
-
-
-def _without_owner(build: Build, message: str) -> str:
-    return message.removeprefix(f"{display_name(build.owner.value)}: ") if build.owner else message
 
 
 def _without_repeated_errors(inputs: list[Input]) -> list[Input]:

@@ -9,9 +9,9 @@ from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.manifests import exclusions
 from crdkit.checkers.manifests.identity import defined_kind
 from crdkit.checkers.manifests.origin import NO_OVERLAY, Tool
-from crdkit.checkers.report.findings import Finding, Severity
+from crdkit.checkers.report.findings import Finding
 from crdkit.checkers.validate import updates
-from crdkit.checkers.validate.assumptions import weigh_without_alternatives
+from crdkit.checkers.validate.assumptions import relation_finding
 from crdkit.checkers.validate.plan import Role, Step, grouped
 
 
@@ -24,8 +24,8 @@ def repeated(steps: Sequence[Step], *, is_one_cluster: bool) -> Iterator[Finding
     seen: dict[object, Step] = {}
     for step in steps:
         document = step.document
-        if not step.is_context and (step.role is Role.EXISTING or document.is_kept):
-            continue  # These are never applied together.
+        if document.is_in_base or (not step.is_context and (step.role is Role.EXISTING or document.is_kept)):
+            continue  # These cannot be changed, or are never applied together.
         overlay = NO_OVERLAY if is_one_cluster else step.overlay
         unit = "" if step.is_context else document.origin.label or _applied_with(document.file)
         scope = step.key, step.role, overlay, unit
@@ -63,4 +63,4 @@ def installed_too_early(steps: Sequence[Step], checked: Sequence[Step]) -> Itera
             continue
         if all(crd.role is Role.CHECKED and crd.document.template == own[0].template for crd in crds):
             message = f"Helm cannot install it together with its CRD from {own[0].template}; move that to crds/"
-            yield weigh_without_alternatives(step.finding("kind", message, Severity.ERROR), [document])
+            yield relation_finding(step, "kind", message)

@@ -18,8 +18,8 @@ from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.manifests.renderers.argo.applications import OWN_CLUSTER
-from crdkit.checkers.report.findings import Finding, Severity
-from crdkit.checkers.validate.assumptions import weigh_without_alternatives
+from crdkit.checkers.report.findings import Finding
+from crdkit.checkers.validate.assumptions import relation_finding
 from crdkit.checkers.validate.plan import Step, grouped
 
 _APPLICATION: Final = GroupKind("argoproj.io", "Application")
@@ -52,10 +52,11 @@ def findings(steps: Sequence[Step], is_namespaced: Callable[[GroupKind], bool | 
             if "${" in requirement.description or b"${" in json.encode(specs):
                 continue
             if specs and not any(map(requirement.is_permitted, specs)):
-                severity = Severity.WARNING if extended & {name, "*"} else Severity.ERROR
                 message = f"{requirement.description} is not permitted in the project {name}"
-                finding = Finding(step.subject, step.document.line(requirement.field), severity, "", message)
-                yield weigh_without_alternatives(finding, [step.document, *candidates])
+                if extended & {name, "*"}:
+                    yield step.finding(requirement.field, message)
+                else:
+                    yield relation_finding(step, requirement.field, message, candidates)
 
 
 def _nearest(application: Document, same_name: list[Document]) -> list[Document]:

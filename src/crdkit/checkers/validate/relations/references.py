@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from difflib import SequenceMatcher
+from itertools import chain
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
+from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.findings import Finding, Severity
 from crdkit.checkers.report.unchecked import Reason
-from crdkit.checkers.validate.assumptions import weigh_without_alternatives
+from crdkit.checkers.validate.assumptions import relation_finding
 from crdkit.checkers.validate.plan import Step, grouped
 
 _FLUX: Final = ".toolkit.fluxcd.io"
 _ARGO: Final = "argoproj.io"
+_MIN_SIMILARITY: Final = 0.85
 _SOURCE_FIELDS: Final = {
     "Kustomization": ("spec.sourceRef",),
     "HelmRelease": ("spec.chart.spec.sourceRef", "spec.chartRef"),
@@ -36,22 +42,36 @@ class _Target(NamedTuple):
         is_same_namespace = self.namespace == other.namespace or not (self.namespace and other.namespace)
         return is_same_namespace and self.name == other.name
 
+    def is_misspelling_of(self, other: _Target) -> bool:
+        """Return whether two targets differ in only one part, and only slightly."""
+        differences = [
+            (own, theirs) for own, theirs in zip(self, other, strict=True) if own != theirs and own and theirs
+        ]
+        return len(differences) == 1 and SequenceMatcher(None, *differences[0]).ratio() >= _MIN_SIMILARITY
+
 
 def findings(steps: Sequence[Step]) -> Iterator[Finding]:
     """Yield a warning for each reference that leads to none of ``steps``, and an error for each cycle.
 
-    There is no warning unless the input has other objects of the kind, since it may leave them all to the cluster.
+    The input may leave all objects of a kind to the cluster. A reference to one then gets a warning only if its
+    spelling differs slightly from that of more frequent ones.
     """
     defined = grouped(dict.fromkeys(target for step in steps for target in _defines(step)), lambda target: target.kind)
     referrers = [step for step in steps if _is_gitops(step) and not _is_unused(step)]
+    uses = Counter(target for step in referrers for _, target in _references(step))
     for step in referrers:
         for field, target in _references(step):
             of_kind = defined.get(target.kind, [])
             if "${" in str(target) or any(map(target.matches, of_kind)):
                 continue
-            if of_kind and of_kind != [_identity(step)] and not any("${" in str(other) for other in of_kind):
-                message = f"{target} is not in the input"
-                yield Finding(step.subject, step.document.line(field), Severity.WARNING, field, message)
+            message = f"{target} is not in the input"
+            more_frequent = (other for other, count in uses.items() if count > uses[target])
+            all_defined = (other for targets in defined.values() for other in targets if other != _identity(step))
+            if intended := next(filter(target.is_misspelling_of, chain(all_defined, more_frequent)), None):
+                message += f"; did you mean {intended}?"
+            elif not of_kind or of_kind == [_identity(step)] or any("${" in str(other) for other in of_kind):
+                continue
+            yield Finding(step.subject, step.document.line(field), Severity.WARNING, field, message)
     for members in grouped(referrers, lambda step: step.overlay).values():
         yield from _cycles(members)
 
@@ -62,7 +82,7 @@ def _is_gitops(step: Step) -> bool:
 
 
 def _is_unused(step: Step) -> bool:
-    return any(cause.reason is Reason.NOT_DEPLOYED for cause, _ in step.document.assumptions)
+    return any(cause.reason is Reason.NOT_DEPLOYED for cause, _, _ in step.document.assumptions)
 
 
 def _identity(step: Step) -> _Target:
@@ -117,27 +137,56 @@ def _target(kind: str, reference: Json, referrer: _Target) -> _Target:
     return _Target(kind, string_at(reference, "namespace") or referrer.namespace, string_at(reference, "name"))
 
 
+class _Event(NamedTuple):
+    """The moment at which Flux has applied what an object deploys, or at which the object is ready."""
+
+    target: _Target
+    is_ready: bool
+
+
 def _cycles(steps: Sequence[Step]) -> Iterator[Finding]:
     """Yield an error for each entry of ``dependsOn`` that leads back to its object, which then waits forever."""
-    edges: dict[_Target, set[_Target]] = {}
-    for step in steps:
-        targets = {target for _, target in _dependencies(step)}
+    by_identity = grouped(steps, _identity)
+    prerequisites: dict[_Event, set[_Event]] = defaultdict(set)
+    for definitions in by_identity.values():
         # Several definitions may be meant for different clusters, so only what all of them say is certain.
-        edges[_identity(step)] = edges.get(_identity(step), targets) & targets
+        for event, earlier in set.intersection(*(set(_order(step)) for step in definitions)):
+            prerequisites[event].add(earlier)
     for step in steps:
-        own = _identity(step)
+        applied = _Event(_identity(step), is_ready=False)
         for field, target in _dependencies(step):
-            if target in edges[own] and own in _reachable(target, edges):
+            ready = _Event(target, is_ready=True)
+            if ready in prerequisites[applied] and applied in _reachable(ready, prerequisites):
                 message = f"{target} waits for this object in turn, so neither is ever deployed"
-                finding = Finding(step.subject, step.document.line(field), Severity.ERROR, field, message)
-                yield weigh_without_alternatives(finding, [step.document])
+                yield replace(relation_finding(step, field, message), field=field)
 
 
-def _reachable(start: _Target, edges: dict[_Target, set[_Target]]) -> set[_Target]:
+def _order(step: Step) -> Iterator[tuple[_Event, _Event]]:
+    """Yield each event that an object makes wait, with the event that it waits for."""
+    applied = _Event(_identity(step), is_ready=False)
+    ready = applied._replace(is_ready=True)
+    yield ready, applied
+    for _, target in _dependencies(step):
+        yield applied, _Event(target, is_ready=True)
+    owner = step.document.owner
+    if owner is None or step.document.origin.tool is not Tool.KUSTOMIZE_CONTROLLER:
+        return
+    parent = _Target("Kustomization", *(string_at(owner.value, "metadata", name) for name in ("namespace", "name")))
+    if parent.matches(applied.target) and applied.target.kind == parent.kind:  # It has been bootstrapped.
+        return
+    yield applied, _Event(parent, is_ready=False)
+    checks = [
+        _target(string_at(entry, "kind"), entry, parent) for entry in items_at(owner.value, "spec", "healthChecks")
+    ]
+    if value_at(owner.value, "spec", "wait") is True or applied.target in checks:
+        yield _Event(parent, is_ready=True), ready
+
+
+def _reachable(start: _Event, prerequisites: dict[_Event, set[_Event]]) -> set[_Event]:
     found = {start}
     pending = [start]
     while pending:
-        added = edges.get(pending.pop(), set()) - found
+        added = prerequisites[pending.pop()] - found
         found |= added
         pending += added
     return found

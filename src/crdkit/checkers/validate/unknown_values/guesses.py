@@ -7,26 +7,24 @@ from __future__ import annotations
 
 import enum
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import replace
-from typing import Final, NamedTuple, Protocol, TypeAlias
+from typing import Final, NamedTuple, Protocol
 
+from crdkit.apimachinery.meta.errors import ErrorKind
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
-from crdkit.checkers.manifests import lines, variables
-from crdkit.checkers.manifests.causes import field_path, scalars
-from crdkit.checkers.validate.results import RULES_NOT_CHECKED
-from crdkit.checkers.validate.unknown_values.rule_reads import Rule, may_depend_on
+from crdkit.checkers.manifests import variables
+from crdkit.checkers.manifests.fields import Steps, dotted, field_path, scalars
 
-_Path: TypeAlias = tuple[str | int, ...]
 _CIPHERTEXT: Final = re.compile(r"ENC\[AES256_GCM,[^\]]*+\]")
-_QUOTED_WORD: Final = re.compile(r'"([\w./-]++)"')
 _TEXTS: Final = ("a", "0", "1", "1000", "1s", "10.0.0.1", "e30=", "{}")
 _DATA_TEXTS: Final = ("e30=", "10.0.0.1", "1s", "1000", "1", "0", "a")
 """The guesses for ``data``, which in a Secret must be base64."""
 _SCALARS: Final = (1, 0, 1000, True, False)
 _CLASS_FIELDS: Final = ("priorityClassName", "runtimeClassName")
+"""The fields that are left out, since any guess would name a class that does not exist."""
 _KEY: Final = "unknown-key"
 _GAP: Final = "\udc00"  # No decoded string has a lone surrogate.
 _MAX_SEARCHED: Final = 40
@@ -51,26 +49,25 @@ class Send(Protocol):
 
 
 class Target(NamedTuple):
-    """The server for one object, the CEL rules that may apply to the object, and the object that it updates."""
+    """The server for one object, and the object that it updates."""
 
     send: Send
-    rules: Callable[[], Iterable[Rule]]
     existing: JsonObject
 
 
 class _Attempt(NamedTuple):
     """The response to one set of guesses. ``caused`` has the errors that are evidently due to each guess."""
 
-    guesses: dict[_Path, Json]
+    guesses: dict[Steps, Json]
     result: ValidationResult
-    caused: dict[_Path, list[ValidationError]]
+    caused: dict[Steps, list[ValidationError]]
 
     @property
     def progress(self) -> _Progress:
         """How far the server got."""
         if self.result.code in (400, 500):
             return _Progress.NOT_DECODED
-        if any(RULES_NOT_CHECKED in error.message for error in self.result.errors):
+        if any(error.says_rules_were_skipped for error in self.result.errors):
             return _Progress.RULES_DID_NOT_RUN
         return _Progress.ALL_CHECKS_RAN
 
@@ -86,7 +83,7 @@ class _Attempt(NamedTuple):
         nulls = [guess is None for guess in self.guesses.values()]
         return self.progress, set(self.caused), len(self.other_errors), nulls
 
-    def rank(self, path: _Path) -> tuple[int, ...]:
+    def rank(self, path: Steps) -> tuple[int, ...]:
         """Return a key that is lower for a better guess at ``path``. A null is a last resort."""
         return self.progress, self.guesses[path] is None, path in self.caused, len(self.caused), len(self.other_errors)
 
@@ -101,7 +98,7 @@ class Search:
         self._target = target
         self._manifest: JsonObject = self._with_guessed_keys(manifest)
         self._known = dict(scalars(self._manifest))
-        self._unknown: dict[_Path, list[str]] = {}
+        self._unknown: dict[Steps, list[str]] = {}
         """The known text around the unknown parts of each value."""
         for path, value in list(self._known.items()):
             if not isinstance(value, str) or path in (("apiVersion",), ("kind",)):
@@ -112,14 +109,14 @@ class Search:
             if _GAP in marked:
                 self._unknown[path] = marked.split(_GAP)
                 del self._known[path]
-        self._rules: list[Rule] = []
         self._attempts: list[_Attempt] = []
         self.fields = list(map(field_path, self._unknown))
         """The paths of the unknown values."""
+        self.guessed = self._manifest
+        """After `run`, the manifest with the best guesses."""
 
     async def run(self) -> ValidationResult:
         """Return the response to the best guesses, with only the errors that do not depend on them."""
-        self._rules = list(self._target.rules())
         existing = dict(scalars(self._target.existing))
         candidates = {path: self._candidates(path, existing) for path in self._unknown}
         best = await self._try({path: guesses[0] for path, guesses in candidates.items()})
@@ -131,13 +128,18 @@ class Search:
         for path in list(candidates)[:_MAX_SEARCHED] * 2:  # Twice, because the best guess can depend on later fields.
             best = await self._improved(best, path, candidates[path])
         best = await self._without_unguessable(best)
-        await self._target.send(self._filled(best.guesses), final=True)
-        # Other warnings may be about a guess.
-        warnings = [warning for warning in best.result.warnings if "deprecated" in warning]
+        self.guessed = self._filled(best.guesses)
+        await self._target.send(self.guessed, final=True)
+        warnings = best.result.warnings
+        if warnings:  # Those that the manifest does not get as it is written may be about a guess.
+            as_written = await self._target.send(self._manifest, final=False)
+            warnings = [warning for warning in warnings if warning in as_written.warnings]
         return replace(best.result, errors=self._certain_errors(best), warnings=warnings)
 
-    def _candidates(self, path: _Path, existing: dict[_Path, Json]) -> list[Json]:
+    def _candidates(self, path: Steps, existing: dict[Steps, Json]) -> list[Json]:
         """Return the values to try in a field: its present one, typical ones, and those of fields that it may match."""
+        if path[-1] in _CLASS_FIELDS and path not in existing:
+            return [None]
         candidates: list[Json] = []
         if path in existing:
             candidates += self._fitting(path, [existing[path]])
@@ -154,7 +156,7 @@ class Search:
                 related.append(value)
         return candidates + self._fitting(path, [*_SCALARS, unique_number, *related[:_MAX_SEARCHED]])
 
-    def _fitting(self, path: _Path, values: Iterable[Json]) -> list[Json]:
+    def _fitting(self, path: Steps, values: Iterable[Json]) -> list[Json]:
         """Return the values that have the known start and end of an unknown one."""
         parts = self._unknown[path]
         if not any(parts):
@@ -162,7 +164,7 @@ class Search:
         strings = [value for value in values if isinstance(value, str)]
         return [string for string in strings if string.startswith(parts[0]) and string.endswith(parts[-1])]
 
-    async def _improved(self, best: _Attempt, path: _Path, guesses: list[Json]) -> _Attempt:
+    async def _improved(self, best: _Attempt, path: Steps, guesses: list[Json]) -> _Attempt:
         """Try the guesses for one field until the object is accepted with one of them, and return the best attempt."""
         for guess in guesses:  # The list grows by the values that errors name, such as those of an enum.
             if best.result.accepted and best.guesses[path] is not None:
@@ -170,17 +172,14 @@ class Search:
             attempt = await self._try(best.guesses | {path: guess})
             if attempt.rank(path) < best.rank(path):
                 best = attempt
-            for value in self._fitting(path, _QUOTED_WORD.findall(attempt.result.message)):
+            named = [value for error in attempt.result.errors for value in _named_values(error)]
+            for value in self._fitting(path, named):
                 if value not in guesses and len(guesses) < 2 * _MAX_SEARCHED:
                     guesses.append(value)
         return best
 
     async def _without_unguessable(self, best: _Attempt) -> _Attempt:
         """Leave out the fields that no guess fits, if that lets the server run more of its checks."""
-        if best.result.code == 403 and not self._certain_errors(best):  # A guessed class is missing, for example.
-            words = best.result.message.replace('"', " ").split()
-            named = [path for path, guess in best.guesses.items() if guess in words]
-            best = await self._try(best.guesses | dict.fromkeys(named))
         unfit = []
         for path, errors in best.caused.items():
             if any(_is_about(error, path) for error in errors):
@@ -198,29 +197,29 @@ class Search:
         omitted = [path for path, guess in best.guesses.items() if guess is None and path[-1] not in _CLASS_FIELDS]
         if omitted and best.result.code == 403:  # Admission plugins name no field, and may require an omitted one.
             return []
-        errors = [error for error in best.other_errors if _KEY not in str(error)]
+        errors = [error for error in best.other_errors if _KEY not in f"{error.path} {error.value}"]
         faults = best.faults
         for attempt in self._attempts:
             if attempt.faults == faults:
                 identities = {_identity(error) for error in attempt.result.errors}
                 errors = [error for error in errors if _identity(error) in identities]
-        if all(RULES_NOT_CHECKED in error.message for error in errors):
+        if all(error.says_rules_were_skipped for error in errors):
             return []
         return errors
 
-    async def _try(self, guesses: dict[_Path, Json]) -> _Attempt:
+    async def _try(self, guesses: dict[Steps, Json]) -> _Attempt:
         result = await self._target.send(self._filled(guesses), final=False)
-        caused: dict[_Path, list[ValidationError]] = {}
+        caused: dict[Steps, list[ValidationError]] = {}
         for error in result.errors:
             for path, guess in guesses.items():
                 is_present = guess is not None
-                if _is_about(error, path, guess) or may_depend_on(error, path, self._rules, is_present=is_present):
+                if _is_about(error, path, guess) or is_read(error, path, is_present=is_present):
                     caused.setdefault(path, []).append(error)
         attempt = _Attempt(guesses, result, caused)
         self._attempts.append(attempt)
         return attempt
 
-    def _filled(self, guesses: dict[_Path, Json]) -> JsonObject:
+    def _filled(self, guesses: dict[Steps, Json]) -> JsonObject:
         result: JsonObject = deep_copy(self._manifest)
         for path, value in guesses.items():
             parent: Json = result
@@ -240,31 +239,47 @@ class Search:
         return value
 
 
+def _named_values(error: ValidationError) -> list[str]:
+    """Return the values that an error suggests: those of an enumeration, or a name that another field refers to."""
+    return [*error.check.supported, *([error.value] if isinstance(error.value, str) else [])]
+
+
 def _is_text(guess: Json) -> bool:
     """Return whether a guess has several words. A variable in such a text cannot give it another type."""
     return isinstance(guess, str) and " " in guess
 
 
-def _is_about(error: ValidationError, path: _Path, guess: Json = None) -> bool:
-    """Return whether an error is in a field, or in an enclosing map and names the field's ``guess``."""
-    if guess != str(path[-1]) and error.message.startswith(f'Invalid value: "{path[-1]}": '):
+def _is_about(error: ValidationError, path: Steps, guess: Json = None) -> bool:
+    """Return whether an error is in a field, or in an enclosing map and has the field's ``guess`` as its value."""
+    if error.value == path[-1] and isinstance(error.value, str) and guess != error.value:
         return False  # The fault is in the key.
-    if _is_text(guess) and error.reason == "FieldValueTypeInvalid":
+    if _is_text(guess) and error.reason == ErrorKind.TYPE_INVALID.reason:
         return False
-    own = ".".join(map(str, path)).replace("stringData.", "data.", 1) + "."
-    reported = re.sub(r"\]?\.|\]?\[", ".", lines.error_path(error.path, error.message)).removesuffix("]") + "."
+    own = dotted(field_path(path)).replace("stringData.", "data.", 1)
+    reported = dotted(error.location)
     if reported == own:
         return True
     if guess is None and reported.startswith(own):  # Below a scalar, this would be a longer key that starts alike.
         return True
-    return own.startswith(reported) and f'Invalid value: "{guess}"' in error.message
+    return own.startswith(reported) and error.value == str(guess)
 
 
-def _identity(error: ValidationError) -> tuple[str, str]:
-    """Return the path and the message of an error, without a list or object that it prints, which may have a guess."""
-    value = error.message.partition(" value: ")[2]
-    is_composite = not value.startswith('"') and any(bracket in value.partition(":")[0] for bracket in "{[")
-    if not is_composite:
-        return error.path, error.message
-    end = max(error.message.rfind("}: "), error.message.rfind("]: "))
-    return error.path, error.message[end + 1 :]
+def is_read(error: ValidationError, path: Steps, *, is_present: bool) -> bool:
+    """Return whether the CEL rule or the policy that has caused an error may read the value at a path."""
+    check = error.check
+    if not check.expressions:
+        return False
+    from crdkit.checkers.validate.unknown_values import cel_reads  # noqa: PLC0415 (start-up time)
+
+    reads = cel_reads.find(check.expressions, check.variables)
+    roots = {dotted(check.path)}
+    if check.policy and path[0] == "metadata":  # A pod gets its name and its namespace from its workload.
+        roots.add("")
+    starts = [length for length in range(len(path) + 1) if dotted(field_path(path[:length])) in roots]
+    return any(reads.includes(path[start:], is_present=is_present) for start in starts)
+
+
+def _identity(error: ValidationError) -> tuple[object, ...]:
+    """Return the parts of an error apart from a list or an object as its value, which may have a guess."""
+    value = error.value if isinstance(error.value, str | int | float) else None
+    return error.path, error.reason, error.detail, value

@@ -18,12 +18,13 @@ from crdkit.checkers.validate.unknown_values import guesses
 class Outcome(NamedTuple):
     """The ``result`` without the errors that unknown values may cause, and why the check is partial, if it is.
 
-    ``warnings`` are ``(field path, message)`` pairs.
+    ``warnings`` are ``(field path, message)`` pairs. ``guessed`` is the manifest with guesses, if it has needed any.
     """
 
     result: ValidationResult
     unchecked: Unchecked | None = None
     warnings: Sequence[tuple[str, str]] = ()
+    guessed: JsonObject | None = None
 
 
 def is_encrypted(manifest: JsonObject) -> bool:
@@ -53,18 +54,19 @@ def _substituted(document: Document) -> Document:
 async def _check_encrypted(document: Document, target: guesses.Target) -> Outcome:
     manifest = {name: value for name, value in document.value.items() if name != "sops"}
     search = guesses.Search(manifest, document.unresolved or frozenset(), target, is_encrypted=True)
-    return Outcome(await search.run(), Unchecked(Reason.ENCRYPTED, ", ".join(search.fields) or "keys"))
+    encrypted = ", ".join(search.fields) or "keys"
+    return Outcome(await search.run(), Unchecked(Reason.NEEDS_CLUSTER, f"encrypted with SOPS: {encrypted}"))
 
 
 async def _check_unresolved(document: Document, literal: ValidationResult, target: guesses.Target) -> Outcome:
     """Check an object with variables that have no value, and warn if that drops an error."""
     names = document.unresolved or frozenset()
     search = guesses.Search(document.value, names, target)
-    reason = Unchecked(Reason.VARIABLE, ", ".join(search.fields) or "keys")
+    reason = Unchecked(Reason.NEEDS_VARIABLE, ", ".join(search.fields) or "keys")
     result = literal if literal.accepted else await search.run()
     settings = " ".join(f"--substitute {name}=VALUE" for name in sorted(names))
     warning = next(iter(search.fields), ""), f"not checked: {reason} (use {settings})"
-    return Outcome(result, reason, [warning] if result.errors != literal.errors else [])
+    return Outcome(result, reason, [warning] if result.errors != literal.errors else [], search.guessed)
 
 
 async def _check_with_defaults(document: Document, literal: ValidationResult, target: guesses.Target) -> Outcome:
@@ -74,4 +76,4 @@ async def _check_with_defaults(document: Document, literal: ValidationResult, ta
         return Outcome(result)
     if document.origin.substitution is Substitution.POST_BUILD:
         return Outcome(result, None, [("", "needs variable substitution, but its Flux Kustomization has no postBuild")])
-    return Outcome(result, Unchecked(Reason.SUBSTITUTION_ASSUMED))
+    return Outcome(result, Unchecked(Reason.NEEDS_VARIABLE, "its default is assumed"))

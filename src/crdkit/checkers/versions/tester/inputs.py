@@ -97,11 +97,11 @@ class Results:
             if test.has_routes:
                 targets.append(_Target(test, document, subject))
             else:
-                self._report.skip(subject, Unchecked(Reason.NOTHING_TO_CONVERT))
+                self._report.skip(subject, Unchecked(Reason.NOT_APPLICABLE, "no conversion to test"))
         for document, subject in others:
             tests = [test for test, _, _ in targets if (test.crd.group, test.crd.kind) == group_kind(document.value)]
             if not tests:
-                self._report.skip(subject, Unchecked(Reason.NOTHING_TO_CONVERT))
+                self._report.skip(subject, Unchecked(Reason.NOT_APPLICABLE, "no conversion to test"))
             try:
                 for test in tests:
                     test.add_sample(document.value)

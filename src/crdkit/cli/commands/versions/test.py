@@ -9,7 +9,6 @@ import click
 
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.report.findings import Severity
-from crdkit.checkers.validate import coverage
 from crdkit.checkers.versions.tester.inputs import Results, Settings
 from crdkit.cli import conversion, inputs, options, reporting
 
@@ -67,7 +66,7 @@ def test(
     report = results.report(ignore_field, baseline.accepted)
     manifests.add_to(report)
     if fail_on.unchecked:
-        report.findings += coverage.as_errors(report)
+        report.findings += report.unchecked_errors()
     failed = report.fails_at(Severity(fail_on.severity))
     reporting.finish(
         report,

@@ -8,17 +8,19 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
+from itertools import takewhile
 from typing import Final
 
 from typing_extensions import override
 
-from crdkit.apimachinery.gocompat import json, yaml
+from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.validation import names
 from crdkit.apimachinery.meta.values import deep_copy, items_at, string_at, value_at
 from crdkit.apimachinery.patch import merge_patch
-from crdkit.checkers.manifests import files
+from crdkit.checkers.manifests import fields, files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.manifests.origin import Origin, Tool
@@ -44,21 +46,23 @@ class ApplicationSets(Deployer):
     def prepare(self, owner: Document, origin: Origin) -> Iterable[Build]:
         spec = owner.value["spec"]
         templates = Templates(self.tree, spec)
-        parameters = generators.Generators(self.tree, files.locate(owner.file), templates).parameters
+        all_generators = generators.Generators(self.tree, files.locate(owner.file), templates)
         applications: list[JsonObject] = []
         for generator in items_at(spec, "generators"):
             template = _template(spec, generator)
             try:
-                parameter_sets = parameters(generator)
-                if not parameter_sets and b'"git":' in json.encode(generator):
-                    self.tree.coverage.mark(owner, Unchecked(Reason.NO_MATCH))
-                applications += _applications(owner, templates, template, parameter_sets)
+                applications += _applications(owner, templates, template, all_generators.parameters(generator))
             except DocumentError as error:
                 yield failure(owner, str(error), "spec.template")
                 return
             except NotChecked as error:
                 self.tree.coverage.mark(owner, error.record)
-                self._mark_paths(owner, template, error.record)
+                for source in (value_at(template, "spec", "source"), *items_at(template, "spec", "sources")):
+                    self._find_path(owner, _with_values(source, generator), error.record)
+        for pattern, has_matched in all_generators.matched_patterns.items():
+            if not has_matched:
+                cause = Unchecked(Reason.NOT_IN_INPUT, pattern, "the git generator matches nothing")
+                self.tree.coverage.mark(owner, cause)
         valid = []
         counts = Counter(string_at(application, "metadata", "name") for application in applications)
         for name, count in counts.items():
@@ -78,13 +82,37 @@ class ApplicationSets(Deployer):
         ]
         yield Build(file=origin.ancestors[-1], origin=origin, trace=lambda _: inputs)
 
-    def _mark_paths(self, owner: Document, template: JsonObject, cause: Unchecked) -> None:
-        """Record that the directories which a template may name are deployed with unknown settings."""
-        for source in (value_at(template, "spec", "source"), *items_at(template, "spec", "sources")):
-            pattern = _ACTION.sub("*", string_at(source, "path"))
-            if pattern.strip("*/") and isinstance(value_at(source, "helm"), dict):
-                for directory in repositories.directories(self.tree, files.locate(owner.file), pattern):
-                    self.tree.coverage.partly_deployed[directory] = cause
+    def _find_path(self, owner: Document, source: JsonObject, cause: Unchecked) -> None:
+        """Look for the path of a source whose generator cannot run, with ``*`` in place of each parameter."""
+        file = files.locate(owner.file)
+        pattern = _ACTION.sub("*", string_at(source, "path"))
+        if not pattern.strip("*/"):
+            return
+        if isinstance(source.get("helm"), dict) or source.get("plugin") is not None:
+            for directory in repositories.directories(self.tree, file, pattern):
+                self.tree.coverage.unknown_settings[directory] = cause
+        fixed_part = "/".join(takewhile(lambda part: "*" not in part, pattern.split("/")))
+        url = string_at(source, "repoURL")
+        repository = repositories.Repository(self.tree, file, url, string_at(source, "targetRevision"))
+        try:
+            with suppress(NotChecked):  # It is in another repository, and the generator is already marked.
+                repository.find(fixed_part)
+        except NoInput as error:
+            self.tree.coverage.mark(owner, Unchecked(Reason.NOT_IN_INPUT, message=str(error)))
+
+
+def _with_values(source: Json, generator: Json) -> JsonObject:
+    """Return a source whose path has the ``values`` of a generator filled in, where those are the same throughout."""
+    texts: dict[str, set[str]] = {}
+    for path, value in fields.scalars(generator):
+        name = ".".join(map(str, path)).rpartition(".values.")[2]
+        texts.setdefault(f"values.{name}", set()).add(str(value))
+
+    def replacement(action: re.Match[str]) -> str:
+        candidates = texts.get(action[0].strip("{} ."), ())
+        return min(candidates) if len(candidates) == 1 else action[0]
+
+    return source | {"path": _ACTION.sub(replacement, string_at(source, "path"))} if isinstance(source, dict) else {}
 
 
 def _template(spec: JsonObject, generator: Json) -> JsonObject:

@@ -19,7 +19,7 @@ from crdkit.checkers.manifests import documents, files, globs
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, group_kind, object_key
 from crdkit.checkers.manifests.origin import Assumption, Origin, Substitution, Tool
-from crdkit.checkers.manifests.renderers import installation
+from crdkit.checkers.manifests.renderers import installation, repositories
 from crdkit.checkers.manifests.renderers.argo.sources import Source
 from crdkit.checkers.manifests.renderers.base import Build, Stage
 from crdkit.checkers.manifests.renderers.deployers import Deployer
@@ -56,7 +56,7 @@ class Applications(Deployer):
         listed = {f"spec.sources[{index}]": source for index, source in enumerate(items_at(spec, "sources"))}
         for path, settings in (listed or {"spec.source": spec.get("source")}).items():
             if not isinstance(settings, dict):
-                raise NotChecked(Reason.NOT_RENDERED, "an Application without a source")
+                raise NotChecked(Reason.UNSUPPORTED, "an Application without a source")
             if settings.get("ref") and not (settings.get("path") or settings.get("chart")):
                 continue
             source = Source(self.tree, owner, path, settings)
@@ -82,7 +82,8 @@ class Applications(Deployer):
             return self._helm(source, origin, source.release(chart, chart.directory, None))
         root, directory = repository.find(string_at(source.spec, "path"))
         if source.spec.get("plugin") is not None:
-            cause = tree.coverage.partly_deployed[directory] = Unchecked(Reason.NOT_RENDERED, "an Argo CD plugin")
+            cause = Unchecked(Reason.UNSUPPORTED, "an Argo CD plugin")
+            tree.coverage.unknown_settings[directory] = cause
             raise NotChecked(*cause)
         source.override(directory)
         kustomization = next(filter(files.is_file, (directory / name for name in kustomize.FILE_NAMES)), None)
@@ -103,7 +104,7 @@ class Applications(Deployer):
     def _kustomize(self, source: Source, origin: Origin, file: Path) -> Build:
         tree = self.tree
         if file not in tree.listing.found:
-            raise NotChecked(Reason.PATH_NOT_IN_INPUT, tree.name(file.parent))
+            raise NotChecked(Reason.NOT_IN_INPUT, tree.name(file.parent))
         content = kustomize.read(tree, file)
         changes = source.kustomize_changes(file.parent)
         inputs = kustomize.Sources(tree, file, edits.edited(content, changes) if content and changes else None)
@@ -112,15 +113,15 @@ class Applications(Deployer):
     def _directory(self, source: Source, origin: Origin, directory: Path) -> Build:
         tree = self.tree
         is_selected = partial(_is_selected, source.spec.get("directory"), directory)
-        below = tree.below(directory)
+        below = repositories.all_below(tree, directory)
         if any(is_selected(files.locate(name)) for name in tree.listing.skipped if name.endswith(".jsonnet")):
-            tree.coverage.mark(source.application, Unchecked(Reason.NOT_RENDERED, "Jsonnet"))
+            tree.coverage.mark(source.application, Unchecked(Reason.UNSUPPORTED, "Jsonnet"))
         elif not below:
-            raise NotChecked(Reason.PATH_NOT_IN_INPUT, tree.name(directory))
+            raise NotChecked(Reason.NOT_IN_INPUT, tree.name(directory))
         selected = list(filter(is_selected, below))
         paths = list(filter(self._is_read, selected))
         others = sorted(set(selected).difference(paths))
-        tree.coverage.skip(others, Reason.NOT_A_MANIFEST)
+        tree.coverage.skip(others, Unchecked(Reason.NOT_DEPLOYED, "Argo CD passes over it"))
         file = origin.ancestors[-1]
         return Build(file=file, sources=paths, passed_over=others, origin=origin, trace=lambda _: self._read(paths))
 

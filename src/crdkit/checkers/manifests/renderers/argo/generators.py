@@ -5,7 +5,6 @@ See https://argo-cd.readthedocs.io/en/stable/operator-manual/applicationset/Gene
 
 from __future__ import annotations
 
-import os
 import posixpath
 import re
 from collections.abc import Callable, Iterator, Sequence
@@ -16,7 +15,7 @@ from crdkit.apimachinery.gocompat import fmt, json, yaml
 from crdkit.apimachinery.meta.selectors import structured_selectors
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
-from crdkit.checkers.manifests import causes, documents, files, globs
+from crdkit.checkers.manifests import documents, fields, globs
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.renderers import installation, repositories
 from crdkit.checkers.manifests.renderers.argo.templates import Templates
@@ -42,6 +41,8 @@ class Generators:
         self._tree = tree
         self._file = file
         self._templates = templates
+        self.matched_patterns: dict[str, bool] = {}
+        """Whether each path of a git generator has matched anything."""
 
     def parameters(self, generator: Json) -> list[JsonObject]:
         """Return one set of parameters for each Application.
@@ -56,7 +57,7 @@ class Generators:
         }
         name = type_of(generator)
         if name not in generators:
-            raise NotChecked(Reason.NOT_RENDERED, f"the {name or 'empty'} generator")
+            raise NotChecked(Reason.UNSUPPORTED, f"the {name or 'empty'} generator")
         found = generators[name](generator[name])
         _check_count(found)
         selector = generator.get("selector") or {}
@@ -70,7 +71,7 @@ class Generators:
         if not all(isinstance(element, dict) for element in elements):
             raise NoInput("each element of a list generator must be a mapping")
         if not self._templates.is_go:
-            for path, value in (pair for element in elements for pair in causes.scalars(element)):
+            for path, value in (pair for element in elements for pair in fields.scalars(element)):
                 if not isinstance(value, str) or len(path) != (2 if path[0] == "values" else 1):
                     raise NoInput(f"without goTemplate, the parameter {path[0]} of a list generator must be a string")
             elements = list(map(_flattened, elements))
@@ -82,21 +83,37 @@ class Generators:
         root = repository.root()
         if repository.other_revision:
             raise NotChecked(*repository.other_revision)
-        paths = self._tree.once((_files_in, root), lambda: _files_in(root))
+        paths = self._tree.once((repositories.files_in, root), lambda: repositories.files_in(self._tree, root))
         if entries := items_at(spec, "directories"):
             directories = sorted({parent.as_posix() for path in paths for parent in Path(path).parents[:-1]})
             visible = [path for path in directories if "/." not in f"/{path}"]
-            selected = _selected(visible, entries, globs.matches_path)
+            selected = self._selected(visible, entries, globs.matches_path)
             found = [self._path_parameters(spec, directory, "") for directory in selected]
         else:
             matches = _matches_glob if installation.has_new_file_globbing(self._tree) else _matches_pathspec
-            selected = _selected(paths, items_at(spec, "files"), matches)
+            selected = self._selected(paths, items_at(spec, "files"), matches)
             found = [parameters for path in selected for parameters in self._file_parameters(spec, root, path)]
         values = strings(spec.get("values"))
         if not values:
             return found
         rendered = self._templates.render(values, found)
         return [parameters | self._styled({"values": texts}) for parameters, texts in zip(found, rendered, strict=True)]
+
+    def _selected(
+        self, paths: Sequence[str], entries: Sequence[Json], matches: Callable[[str, str], bool]
+    ) -> list[str]:
+        """Return the paths that an entry includes, and that none excludes."""
+        included: set[str] = set()
+        excluded: set[str] = set()
+        for entry in entries:
+            pattern = string_at(entry, "path")
+            matching = [path for path in paths if matches(pattern, path)]
+            if value_at(entry, "exclude") is True:
+                excluded.update(matching)
+            else:
+                included.update(matching)
+                self.matched_patterns[pattern] = bool(matching)
+        return sorted(included - excluded)
 
     def _file_parameters(self, spec: JsonObject, root: Path, path: str) -> Iterator[JsonObject]:
         file = root / path
@@ -173,7 +190,7 @@ def overridden(base: JsonObject, override: JsonObject) -> JsonObject:
 
 def _check_count(parameter_sets: Sequence[JsonObject]) -> None:
     if len(parameter_sets) > _MAX_PARAMETER_SETS:
-        raise NotChecked(Reason.NOT_RENDERED, f"a generator of more than {_MAX_PARAMETER_SETS} Applications")
+        raise NotChecked(Reason.UNSUPPORTED, f"a generator of more than {_MAX_PARAMETER_SETS} Applications")
 
 
 def _by_keys(parameter_sets: Sequence[JsonObject], keys: Sequence[str]) -> dict[bytes, JsonObject]:
@@ -188,7 +205,7 @@ def _by_keys(parameter_sets: Sequence[JsonObject], keys: Sequence[str]) -> dict[
 
 def _flattened(parameters: JsonObject) -> dict[str, str]:
     """Return parameters as strings, with names such as ``cluster.name``."""
-    return {".".join(map(str, path)): fmt.format_value(value) for path, value in causes.scalars(parameters)}
+    return {".".join(map(str, path)): fmt.format_value(value) for path, value in fields.scalars(parameters)}
 
 
 def _normalized(name: str) -> str:
@@ -207,25 +224,6 @@ def _parse(content: bytes, name: str) -> list[JsonObject]:
     if not all(isinstance(mapping, dict) for mapping in mappings):
         raise NoInput(f"{name} must have a mapping or a list of them")
     return mappings
-
-
-def _files_in(root: Path) -> list[str]:
-    """Return the paths of the files in a repository, without the untracked ones that git ignores."""
-    if (root / ".git").exists() and (listed := repositories.tracked_files(root)):
-        return sorted(path for path in listed if files.is_file(root / path))
-    found = []
-    for parent, directories, names in os.walk(root):
-        directories[:] = [name for name in directories if name != ".git"]
-        found += [Path(parent, name).relative_to(root).as_posix() for name in names]
-    return sorted(found)
-
-
-def _selected(paths: Sequence[str], entries: Sequence[Json], matches: Callable[[str, str], bool]) -> list[str]:
-    """Return the paths that an entry includes, and that none excludes."""
-    included = [string_at(entry, "path") for entry in entries if value_at(entry, "exclude") is not True]
-    excluded = [string_at(entry, "path") for entry in entries if value_at(entry, "exclude") is True]
-    paths = [path for path in paths if any(matches(pattern, path) for pattern in included)]
-    return [path for path in paths if not any(matches(pattern, path) for pattern in excluded)]
 
 
 def _matches_pathspec(pattern: str, path: str) -> bool:

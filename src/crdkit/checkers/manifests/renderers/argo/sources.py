@@ -60,7 +60,7 @@ class Source:
             file = directory / name
             if self.checkout.contains(file) and files.is_file(file):
                 for document in self._tree.objects(file):
-                    settings = {tool: fields for tool, fields in document.value.items() if isinstance(fields, dict)}
+                    settings = {tool: own for tool, own in document.value.items() if isinstance(own, dict)}
                     self.spec = edits.edited(self.spec, settings)
 
     def expand(self, text: str) -> str:
@@ -102,7 +102,7 @@ class Source:
             try:
                 values += self._value_files(self.expand(str(name)), chart, root)
             except NotChecked as error:
-                missing_input = missing_input or Unchecked(Reason.VALUES_NOT_IN_INPUT, f"{name}: {error.record}")
+                missing_input = missing_input or Unchecked(Reason.NOT_IN_INPUT, f"{name}: {error.record}")
         if isinstance(inline := value_at(helm, "valuesObject"), dict):
             values.append(releases.embedded(self.application, f"{self._path}.helm.valuesObject", inline))
         elif text := string_at(helm, "values"):
@@ -161,14 +161,10 @@ class Source:
             except sources.NotFound:
                 raise
             except NoInput as error:
-                raise NotChecked(Reason.CHART_NOT_FETCHED, message=str(error)) from error
+                raise NotChecked(Reason.DOWNLOAD_FAILED, message=str(error)) from error
             return releases.parse_values(text, name, 1)
         if "://" in name:
-            raise (
-                NotChecked(Reason.REMOTE_CHART)
-                if name.startswith("http")
-                else NotChecked(Reason.NOT_RENDERED, "a plugin")
-            )
+            raise NotChecked(Reason.NEEDS_REMOTE if name.startswith("http") else Reason.UNSUPPORTED)
         path, checkout = self._resolve(name, chart, root)
         paths = _matching(path, checkout) or [path]
         if value_at(self.spec, "helm", "ignoreMissingValueFiles") is True:

@@ -79,7 +79,7 @@ class Templates:
 
     def _run_helm(self, texts: Sequence[str], parameter_sets: Sequence[JsonObject]) -> list[list[str]]:
         if template.version_numbers() < template.OLDEST:
-            raise NotChecked(Reason.NO_HELM)
+            raise NotChecked(Reason.NEEDS_HELM)
         package = {
             "Chart.yaml": _METADATA,
             "input.json": json.encode({"parameters": list(parameter_sets)}),

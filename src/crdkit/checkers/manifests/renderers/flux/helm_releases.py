@@ -78,7 +78,7 @@ class HelmReleases(Deployer):
     def _source(self, referrer: Document, reference: Json) -> Document:
         if source := sources.find(self.tree, referrer, reference):
             return source
-        raise NotChecked(Reason.SOURCE_NOT_IN_INPUT, f"{string_at(reference, 'kind')} {string_at(reference, 'name')}")
+        raise NotChecked(Reason.NOT_IN_INPUT, f"{string_at(reference, 'kind')} {string_at(reference, 'name')}")
 
     def _chart(self, owner: Document) -> Release:
         """Return the release of the chart that a HelmRelease names, directly or through ``chartRef``."""
@@ -101,7 +101,7 @@ class HelmReleases(Deployer):
         tree = self.tree
         name = string_at(spec, "chart")
         if not name:
-            raise NotChecked(Reason.NOT_RENDERED, "a release without a Helm, OCI or git source")
+            raise NotChecked(Reason.UNSUPPORTED, "a release without a Helm, OCI or git source")
         other_revision = None
         metadata = []
         if string_at(spec, "sourceRef", "kind") == "HelmRepository":
@@ -153,6 +153,8 @@ class HelmReleases(Deployer):
         key = string_at(reference, "valuesKey") or "values.yaml"
         source = self._values_source(owner, reference)
         text = sources.data(source.value).get(key) if source else UNKNOWN
+        if text is None and value_at(reference, "optional") is True:
+            return release
         if text is None:
             raise NoInput(f"valuesFrom: {name} has no key {key}")
         is_unknown = text == UNKNOWN or text.startswith("ENC[")
@@ -167,7 +169,7 @@ class HelmReleases(Deployer):
                 parameters.append(releases.embedded(source, f"data.{key}", {path: text}))
             return replace(release, flags=[*release.flags, _parameter_flag(reference, path, text)])
         if source is None or is_unknown:
-            return replace(release, missing_input=release.missing_input or Unchecked(Reason.VALUES_NOT_IN_INPUT, name))
+            return replace(release, missing_input=release.missing_input or Unchecked(Reason.NEEDS_CLUSTER, name))
         return replace(release, values=[*release.values, *self._parse(source, key, text)])
 
     def _parse(self, source: Document, key: str, text: str) -> list[Document]:
@@ -215,7 +217,8 @@ def _parameter_flag(reference: Json, path: str, text: str) -> str:
 def _post_render(tree: Tree, spec: JsonObject, rendered: Sequence[Document]) -> list[Document]:
     """Apply the kustomize post-renderers and the common metadata, which do not reach the CRDs in ``crds``.
 
-    Raises `DocumentError` if one fails. Flux always runs one, to add its labels, and that rejects a repeated object.
+    Raises `DocumentError` if one fails. Flux always runs one, to add its labels, and that rejects a repeated
+    object or key.
     """
     untouched = []
     objects = []
@@ -227,6 +230,9 @@ def _post_render(tree: Tree, spec: JsonObject, rendered: Sequence[Document]) -> 
             untouched.append(document)
         else:
             objects.append(document)
+    for document in objects:
+        for duplicate in document.duplicates:
+            raise DocumentError(f"{document.template}: {duplicate.message}, which Flux's post-renderer rejects", 1)
     named = [item.value for item in objects if not _is_hook(item) and string_at(item.value, "metadata", "name")]
     counts = Counter((string_at(value, "apiVersion"), display_name(value)) for value in named)
     for (_, name), count in counts.items():

@@ -9,7 +9,7 @@ import glob
 import os
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import cached_property, partial
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -111,8 +111,8 @@ class Kustomizations(Renderer):
         spec = document.value["spec"]
         if document.template:
             self._may_deploy_more = True
-            raise NotChecked(Reason.NOT_RENDERED, "Kustomization in a chart")
-        for cause, _ in document.assumptions:
+            raise NotChecked(Reason.UNSUPPORTED, "a Kustomization in a chart")
+        for cause, _, _ in document.assumptions:
             if cause.reason is Reason.NOT_DEPLOYED and tree.is_whole:
                 raise NotChecked(*cause)
         source = sources.source_of(tree, document, spec.get("sourceRef"))
@@ -140,17 +140,17 @@ class Kustomizations(Renderer):
             self._unplaced.append(variables.values(Inventory()))
             self._has_unknown_patches |= b"Kustomization" in json.encode(spec.get("patches"))
         if not self.tree.options.follow_releases:
-            raise NotChecked(Reason.PATH_NOT_IN_INPUT, path or "./")
+            raise NotChecked(Reason.NOT_IN_INPUT, path or "./")
         try:
             root, directory = repository.find(path)
         except NoInput as error:
             yield failure(document, str(error), "spec.path")
             return
         if directory == root and not repository.is_own:
-            raise NotChecked(Reason.PATH_NOT_IN_CHECKOUT, f"the root of {repository.url or 'its source'}")
+            raise NotChecked(Reason.OTHER_REPOSITORY, f"the root of {repository.url or 'its source'}")
         is_excluded = self.tree.scope(files.locate(document.file)).is_excluded
         if self.tree.named.isdisjoint((directory, *directory.parents)) or is_excluded(directory):
-            raise NotChecked(Reason.PATH_NOT_IN_INPUT, path or "./")
+            raise NotChecked(Reason.NOT_IN_INPUT, path or "./")
 
     def _build(self, document: Document, directory: Path, ignore: str, variant: str) -> Iterator[Build]:
         tree = self.tree
@@ -164,7 +164,7 @@ class Kustomizations(Renderer):
         self._requested.add(request)
         is_ignored = sources.ignore_rule(tree, _source_root(document, directory), ignore)
         ignored = list(filter(is_ignored, tree.below(directory)))
-        tree.coverage.skip(ignored, Reason.SOURCE_IGNORED)
+        tree.coverage.skip(ignored, Unchecked(Reason.NOT_DEPLOYED, "ignored by its Flux source"))
         inputs = self._sources(directory, spec, is_ignored)
         options = ("ServerSideApply=true", "Force=true") if spec.get("force") is True else ("ServerSideApply=true",)
         ancestors = (*document.origin.ancestors, directory)
@@ -195,7 +195,7 @@ class Kustomizations(Renderer):
         self._may_deploy_more |= has_children and not any(documents.objects(inputs))
         incomplete = None
         if self._has_unknown_patches or not self.tree.is_whole:
-            incomplete = Unchecked(Reason.PART_OF_REPOSITORY)
+            incomplete = Unchecked(Reason.NOT_IN_INPUT, "another Kustomization, which may patch this one")
             inputs = [_maybe_with_namespace(item, incomplete) for item in inputs]
         elif self.tree.options.follow_releases and not owner.value["spec"].get("decryption"):
             inputs = [*inputs, *_undecrypted(owner, inputs)]
@@ -223,21 +223,14 @@ class Kustomizations(Renderer):
         is_listed = not self.tree.named.isdisjoint((directory, *directory.parents))
         return is_listed or any(directory / name in self.tree.listing.found for name in kustomize.FILE_NAMES)
 
-    @cached_property
-    def _hidden_files(self) -> list[Path]:
-        """The hidden YAML files, which Flux reads like any other."""
-        skipped = self.tree.listing.skipped
-        names = [name for name, reason in skipped.items() if reason is Reason.HIDDEN and name.endswith(_SUFFIXES)]
-        return list(filter(files.is_file, map(files.locate, names)))
-
     def _entries(self, directory: Path, is_ignored: Callable[[Path], bool] = lambda _: False) -> list[Path]:
         """Return the kustomization in a directory, or else the YAML files and topmost kustomizations below it."""
         tree = self.tree
+        all_files = repositories.all_below(tree, directory)
         for file in (directory / name for name in kustomize.FILE_NAMES):
-            if file in tree.listing.found and kustomize.is_kustomization(tree, file) and not is_ignored(file):
+            if file in all_files and kustomize.is_kustomization(tree, file) and not is_ignored(file):
                 return [file]
-        hidden = [path for path in self._hidden_files if directory in path.parents]
-        below = [path for path in (*tree.below(directory), *hidden) if not is_ignored(path)]
+        below = [path for path in all_files if not is_ignored(path)]
         kustomizations = {path for path in below if kustomize.is_kustomization(tree, path)}
         tops = {path.parent for path in kustomizations}
         return [

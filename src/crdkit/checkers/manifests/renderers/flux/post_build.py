@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import items_at, string_at, value_at
-from crdkit.checkers.manifests import causes, documents, variables
+from crdkit.checkers.manifests import documents, fields, variables
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input
 from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.manifests.origin import Overlay, Substitution
@@ -72,7 +72,7 @@ class PostBuild:
         found = [document for document in built or written if sources.cluster_of(tree, document) not in other_clusters]
         if found and not built:  # A build that has yet to run may patch it.
             name = f"{string_at(reference, 'kind')} {string_at(reference, 'name')}"
-            self._incomplete = self._incomplete or Unchecked(Reason.VALUES_NOT_IN_INPUT, name)
+            self._incomplete = self._incomplete or Unchecked(Reason.NOT_IN_INPUT, name)
         return found
 
     def apply(self, inputs: list[Input], siblings: Inventory) -> list[Input]:
@@ -102,7 +102,7 @@ class PostBuild:
     def _warn_about_empty_variables(self, inputs: list[Input], known: Collection[str]) -> None:
         for document in documents.objects(inputs):
             if names := sorted(set(document.unresolved or ()).difference(known)):
-                cause = Unchecked(Reason.VARIABLE, ", ".join(names), "this version of Flux leaves it empty")
+                cause = Unchecked(Reason.NEEDS_VARIABLE, ", ".join(names), "this version of Flux leaves it empty")
                 self._tree.coverage.mark(document, cause)
 
     def _invalid_names(self, values: Mapping[str, str]) -> Iterator[Input]:
@@ -119,8 +119,8 @@ class PostBuild:
                 if self._incomplete:
                     self._tree.coverage.mark(document, self._incomplete._replace(message=message))
                     continue
-                paths = (path for path, value in causes.scalars(document.value) if f"${{{name}" in str(value))
-                yield _error(document, causes.field_path(next(paths, ())), message)
+                paths = (path for path, value in fields.scalars(document.value) if f"${{{name}" in str(value))
+                yield _error(document, fields.field_path(next(paths, ())), message)
 
 
 def _error(document: Document, path: str, message: str) -> Input:

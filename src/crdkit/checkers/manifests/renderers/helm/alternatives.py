@@ -1,8 +1,4 @@
-"""Varies the inputs of a chart that crdkit has made up or does not know.
-
-A failure of Helm is an error only if it stays the same under all these variations. Helm's message is compared with
-its other messages, and never searched for words.
-"""
+"""Varies the inputs of a chart that crdkit has made up or does not know. `failures` says what follows from that."""
 
 from __future__ import annotations
 
@@ -13,9 +9,10 @@ from functools import partial
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json, yaml
-from crdkit.apimachinery.meta.types import Json
-from crdkit.checkers.manifests import causes
-from crdkit.checkers.manifests.renderers.helm import guards, template
+from crdkit.apimachinery.meta.types import Json, JsonObject
+from crdkit.apimachinery.meta.values import value_at
+from crdkit.checkers.manifests import fields
+from crdkit.checkers.manifests.renderers.helm import template
 from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart, Package, is_template
 from crdkit.checkers.manifests.renderers.helm.schemas import SCHEMA, is_schema
 from crdkit.checkers.manifests.renderers.helm.template import Command
@@ -25,6 +22,7 @@ LOOKUP: Final = re.compile(rb"\blookup(?=\s++[\"$.(])")
 _FOUND: Final = b'coalesce (dict "metadata" (dict "name" "a") "data" dict "spec" dict "status" dict "items" list)'
 """Takes the place of ``lookup``, accepts its arguments, and returns an object."""
 _REQUIRED: Final = re.compile(rb"(?<![\w.$\"-])required(?=\s*+[\"`$.(])")
+_FAIL: Final = re.compile(rb"(?<![\w.$\"-])fail(?=\s*+[\"`$.(]|\s*+-?\}\}|\s*+\))")
 _MAY_HAVE_NULL: Final = re.compile(rb": *+(?:null|~)")
 _DEMANDS: Final = ("required", "minItems", "minProperties")
 _MAX_PROBED: Final = 8
@@ -32,10 +30,10 @@ _MAX_PROBED: Final = 8
 
 
 class Alternative(NamedTuple):
-    """Another possible state of what is unknown. Without an ``command``, no failure can be shown to be certain."""
+    """A command with another possible state of something that is unknown. ``cause`` says what that is."""
 
     cause: Unchecked
-    command: Command | None = None
+    command: Command
     is_usable: bool = True
     """Whether its objects are worth checking."""
     may_break: bool = False
@@ -53,24 +51,21 @@ def variables_for_schema(command: Command) -> Iterator[Alternative]:
         is_unknown = command.stand_ins.is_in
         values = [_without(values, is_unknown) for values in command.values]
         flags = [flag for flag in command.flags if not (flag.startswith("--set") and is_unknown(flag))]
-        yield Alternative(Unchecked(Reason.VARIABLE, ", ".join(names)), replace(command, values=values, flags=flags))
+        yield Alternative(
+            Unchecked(Reason.NEEDS_VARIABLE, ", ".join(names)), replace(command, values=values, flags=flags)
+        )
 
 
 def variables_for_templates(command: Command) -> Iterator[Alternative]:
-    """Yield the command with other stand-ins, and without the calls of ``fail`` that may test a stand-in."""
+    """Yield the command with other stand-ins, and without the calls of ``fail``, which may test a stand-in."""
     names = _variables(command)
     if not names:
         return
-    cause = Unchecked(Reason.VARIABLE, ", ".join(names))
+    cause = Unchecked(Reason.NEEDS_VARIABLE, ", ".join(names))
     yield Alternative(cause, replace(command, stand_ins=command.stand_ins.as_host_names()))
-    scalars = [pair for values in command.values for pair in causes.scalars(values)]
-    unknown = [(path, value) for path, value in scalars if command.stand_ins.is_in(value)]
-    keys = {_last_key(path) for path, _ in unknown}
-    for flag in filter(command.stand_ins.is_in, command.flags):
-        keys.add(flag.partition("=")[2].partition("=")[0].rpartition(".")[2].encode())
-    templates = b"".join(content for name, content in command.package.items() if is_template(name))
-    yield Alternative(cause, command.with_templates(lambda text: guards.without_guards(text, keys, templates)))
-    texts = list(dict.fromkeys(value for _, value in unknown if command.stand_ins.is_whole(value)))
+    yield Alternative(cause, command.with_templates(_without_fail))
+    scalars = [value for values in command.values for _, value in fields.scalars(values)]
+    texts = list(dict.fromkeys(filter(command.stand_ins.is_whole, scalars)))
     for group in (texts, *([text] for text in texts[:_MAX_PROBED] if len(texts) > 1)):
         for scalar in (True, 1):
             values = [_replaced(values, group, scalar) for values in command.values]
@@ -82,13 +77,13 @@ def _variables(command: Command) -> list[str]:
     return command.stand_ins.names_in(text)
 
 
-def _last_key(path: tuple[str | int, ...]) -> bytes:
-    return next((key.encode() for key in reversed(path) if isinstance(key, str)), b"")
+def _without_fail(text: bytes) -> bytes:
+    return _FAIL.sub(b'and ""', text)  # This accepts the argument, and prints nothing.
 
 
 def cluster_state(command: Command, chart: Chart, apis: Collection[str], *, has_lookup: bool) -> Iterator[Alternative]:
     """Yield the command in a cluster that has some more ``apis``, and in which ``lookup`` finds every object."""
-    cause = Unchecked(Reason.CLUSTER_STATE)
+    cause = Unchecked(Reason.NEEDS_CLUSTER, "its objects or APIs")
     if apis:
         command = command.with_flags(f"--api-versions={','.join(sorted(apis))}")
         yield Alternative(cause, command)
@@ -104,9 +99,7 @@ def without_demands(command: Command) -> Command:
             changed[name] = edited(content, partial(_without_keywords, _is_demand))
             values_name = name.removesuffix(SCHEMA) + VALUES
             changed[values_name] = edited(command.package.get(values_name, b""), _without_empty_values)
-    return command.with_files(changed).with_templates(
-        lambda text: _REQUIRED.sub(b"and", guards.FAIL.sub(guards.NO_FAILURE, text))
-    )
+    return command.with_files(changed).with_templates(lambda text: _REQUIRED.sub(b"and", _without_fail(text)))
 
 
 def null_defaults(command: Command) -> Iterator[Alternative]:
@@ -115,13 +108,14 @@ def null_defaults(command: Command) -> Iterator[Alternative]:
     filled = edited(defaults, lambda values: _replaced(values, [None], "a"))
     if filled != edited(defaults, lambda values: values):
         changed = without_schemas(command).with_files({VALUES: filled})
-        yield Alternative(Unchecked(Reason.DEMANDS_VALUES), changed, may_break=True)
+        yield Alternative(Unchecked(Reason.NEEDS_VALUES), changed, may_break=True)
 
 
 def helm_3(command: Command, without_nulls: Package) -> Iterator[Alternative]:
     """Yield the command as Helm 3 would see it, if this is Helm 4. ``without_nulls`` is from `dependency_defaults`."""
     if without_nulls and template.version_numbers() >= (4, 0):
-        yield Alternative(Unchecked(Reason.HELM_VERSION), command.with_files(without_nulls), may_break=True)
+        cause = Unchecked(Reason.NEEDS_CLUSTER, "Argo CD may have Helm 3, which drops the nulls of dependencies")
+        yield Alternative(cause, command.with_files(without_nulls), may_break=True)
 
 
 def dependency_defaults(package: Package) -> Package:
@@ -164,6 +158,18 @@ def _without_keywords(is_removed: Callable[[str, Json], bool], schema: Json) -> 
 
 def _without_empty_values(values: Json) -> Json:
     return _without(values, lambda value: value is None or value == "")
+
+
+def unset_in(defaults: Json, values: JsonObject) -> JsonObject:
+    """Return those of some values for which a chart's defaults have nothing, or only an empty placeholder."""
+    result = {}
+    for name, value in values.items():
+        default = value_at(defaults, name)
+        if default in (None, "", [], {}):
+            result[name] = value
+        elif isinstance(default, dict) and isinstance(value, dict) and (nested := unset_in(default, value)):
+            result[name] = nested
+    return result
 
 
 def edited(content: bytes, edit: Callable[..., Json]) -> bytes:

@@ -46,6 +46,7 @@ class Chart:
         self.metadata = self._read(CHART)
         self.unavailable: dict[str, Unchecked] = {}
         """Why each of the chart's own dependencies is not in `dependencies`, by its name."""
+        self._substituted: list[Unchecked] = []
 
     def _read(self, name: str) -> JsonObject:
         file = self.directory / name
@@ -71,6 +72,11 @@ class Chart:
         return {name: cause for _, chart in self.parts for name, cause in chart.unavailable.items()}
 
     @property
+    def substituted(self) -> list[Unchecked]:
+        """The libraries in `parts` that are the checkout's own copies, in place of versions that were not fetched."""
+        return [cause for _, chart in self.parts for cause in chart._substituted]  # noqa: SLF001 (the same class)
+
+    @property
     def declared(self) -> list[JsonObject]:
         """The entries of ``dependencies``. Raises `NoInput` if one is malformed."""
         entries = items_at(self._read("requirements.yaml") or self.metadata, "dependencies")
@@ -94,9 +100,22 @@ class Chart:
             try:
                 found.append(self._dependency(entry, locked_versions))
             except NotChecked as error:
-                cause = error.record
-                self.unavailable[name] = Unchecked(Reason.MISSING_DEPENDENCY, cause.detail, cause.message)
+                cause = error.record._replace(detail=f"the dependency {error.record.detail}")
+                if library := self._library_beside(name):
+                    found.append(library)
+                    self._substituted.append(cause._replace(message=f"rendered with ../{name} in its place"))
+                else:
+                    self.unavailable[name] = cause._replace(message=cause.message or "rendered without it")
         return list(dict.fromkeys(found))
+
+    def _library_beside(self, name: str) -> Chart | None:
+        """Return the library chart with a name in the same directory as this one, as in a repository of charts."""
+        directory = self.directory.parent / name
+        if directory / CHART not in self._tree.listing.found or directory == self.directory:
+            return None
+        chart = local(self._tree, directory, self.checkout)
+        is_library = chart.metadata.get("type") == "library" and chart.metadata.get("name") == name
+        return chart if is_library else None
 
     def _dependency(self, entry: JsonObject, locked_versions: dict[str, str]) -> Chart:
         name = string_at(entry, "name")
@@ -215,7 +234,7 @@ def _unpack(name: str, data: bytes) -> Iterator[tuple[str, bytes]]:
 def local(tree: Tree, directory: Path, checkout: files.Checkout) -> Chart:
     """Return the chart in a directory of a checkout. Raises `NotChecked` if there is none, or `NoInput`."""
     if not (checkout.contains(directory) and files.is_file(directory / CHART)):
-        raise NotChecked(Reason.PATH_NOT_IN_CHECKOUT, f"{directory.name}/{CHART}")
+        raise NotChecked(Reason.NOT_IN_INPUT, f"{directory.name}/{CHART}")
     directory = files.real(directory)
     return tree.once((Chart, directory), lambda: Chart(tree, directory, checkout))
 
@@ -227,15 +246,15 @@ def remote(tree: Tree, repository: str, name: str, version: str, *, is_insecure:
     """
     reference = downloads.Reference(repository, name, version, is_insecure)
     if "${" in reference.place + version:
-        raise NotChecked(Reason.VARIABLE, f"{reference.place} {version}")
+        raise NotChecked(Reason.NEEDS_VARIABLE, f"{reference.place} {version}")
     if not repository.startswith(("https://", "http://", "oci://", "@", "alias:")):  # Others would need a plugin.
-        raise NotChecked(Reason.CHART_NOT_FETCHED, f"{reference.place.lstrip('/')} is not in a Helm or OCI repository")
+        raise NotChecked(Reason.UNSUPPORTED, f"{reference.place.lstrip('/')} is not in a Helm or OCI repository")
     if not tree.options.allow_remote:
-        raise NotChecked(Reason.REMOTE_CHART, reference.place)
+        raise NotChecked(Reason.NEEDS_REMOTE, reference.place)
 
     def fetch() -> Path | Exception:
         try:
-            return downloads.fetch(tree.cache, reference)
+            return downloads.fetch(tree.cache, reference, may_be_stale=tree.options.is_base)
         except (DocumentError, NotChecked) as error:
             return error
 

@@ -40,8 +40,8 @@ class MissingDependencies:
             _CALLED_FOR_EFFECT.findall(self._templates)
         )
         indirect = {(match[1] or match[2] or b"").decode() for match in _INDIRECT_VALUE.finditer(self._templates)}
-        self.has_untraced_reads = not indirect.isdisjoint({"", *self._keys})
-        """Whether the templates read the dependencies' values in ways that `with_stand_ins` does not provide for."""
+        self.are_stand_ins_enough = indirect.isdisjoint({"", *self._keys}) and not self.may_set_any_value
+        """Whether `with_stand_ins` provides all that the templates can get from the dependencies."""
 
     def with_stand_ins(self, command: Command) -> Command:
         """Return a command with an empty template for each undefined one, and with the values that are read."""

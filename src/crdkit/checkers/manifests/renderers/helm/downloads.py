@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import hashlib
+import os
 import re
 import shutil
 import tempfile
-import time
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -15,8 +16,6 @@ from crdkit.checkers.manifests.documents import DocumentError
 from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.report.unchecked import NotChecked, Reason
 
-_RANGE_SECONDS: Final = 3600
-"""How long the chart that a version range selects is cached."""
 _EXACT: Final = re.compile(r"v?\d++\.\d++\.\d++(?:[-+][\w.+-]++)?|sha256:\w++")
 _LOOPBACK: Final = re.compile(r"oci://(?:localhost|127\.0\.0\.1|\[::1\])[:/]")
 
@@ -49,35 +48,40 @@ class Reference(NamedTuple):
         return [*flags, f"--version={self.version}", "--", self.place.removeprefix("@").removeprefix("alias:")]
 
 
-def fetch(cache: Cache, reference: Reference) -> Path:
-    """Return the directory of a chart in the cache, after running ``helm pull`` if it is not there.
+def fetch(cache: Cache, reference: Reference, *, may_be_stale: bool) -> Path:
+    """Return the directory of a chart in the cache, after running ``helm pull``.
 
-    Raises `DocumentError` if the repository lacks the chart, and `NotChecked` if it fails for another reason.
+    A version can be pushed again, so an earlier copy is used only for a digest, or if it ``may_be_stale``. Raises
+    `DocumentError` if the repository lacks the chart, and `NotChecked` if it fails for another reason.
     """
-    period = 0 if is_exact(reference.version) else int(time.time() // _RANGE_SECONDS)
     entry = cache.path("charts", json.encode([reference.place, reference.version]))
-    target = entry.with_name(f"{entry.name}-{period}")
-    if target.exists():
-        return target
+    copies = sorted(entry.parent.glob(f"{entry.name}-*"))
+    if copies and (may_be_stale or reference.version.startswith("sha256:")):
+        return copies[0]
     try:
-        _pull(reference, target)
+        directory = _pull(reference, entry)
     except (DocumentError, OSError) as error:
         if _is_absent(reference):
             raise DocumentError(str(error), 1) from error
-        raise NotChecked(Reason.CHART_NOT_FETCHED, reference.place, str(error)) from error
-    for stale in entry.parent.glob(f"{entry.name}-*"):
-        if stale != target:
-            shutil.rmtree(stale, ignore_errors=True)
-    return target
+        raise NotChecked(Reason.DOWNLOAD_FAILED, reference.place, str(error)) from error
+    for stale in set(copies) - {directory}:
+        shutil.rmtree(stale, ignore_errors=True)
+    return directory
 
 
-def _pull(reference: Reference, target: Path) -> None:
-    with tempfile.TemporaryDirectory(dir=target.parent) as temporary:
+def _pull(reference: Reference, entry: Path) -> Path:
+    """Unpack a chart into a directory that is named after its content, which other processes may be reading."""
+    with tempfile.TemporaryDirectory(dir=entry.parent) as temporary:
         flags = ["--untar", f"--untardir={temporary}/chart", f"--destination={temporary}"]
         _helm(temporary, "pull", *flags, *reference.arguments())
+        digest = hashlib.sha256()
+        for file in sorted(filter(Path.is_file, Path(temporary).glob("chart/**/*"))):
+            digest.update(os.fsencode(file.relative_to(temporary)) + hashlib.sha256(file.read_bytes()).digest())
+        directory = entry.with_name(f"{entry.name}-{digest.hexdigest()[:16]}")
         for file in Path(temporary).glob("chart/*/Chart.yaml"):
-            if not target.exists():  # Another process may have been faster.
-                file.parent.rename(target)
+            if not directory.exists():
+                file.parent.rename(directory)
+        return directory
 
 
 def _is_absent(reference: Reference) -> bool:

@@ -11,7 +11,7 @@ from typing import Final
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.manifests import causes, documents, files
+from crdkit.checkers.manifests import documents, files, helm_values
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput, Source
 from crdkit.checkers.manifests.identity import display_name
 from crdkit.checkers.manifests.origin import Origin, Substitution
@@ -35,7 +35,7 @@ def prepare(
     Raises `NotChecked`, or `NoInput` or `DocumentError` if the chart is unusable.
     """
     if template.version_numbers() < template.OLDEST:
-        raise NotChecked(Reason.NO_HELM)
+        raise NotChecked(Reason.NEEDS_HELM)
     chart = release.chart
     shared = [flag for flag in tree.options.helm_option if flag.startswith(_SHARED_FLAGS)]
     flags = [f"--namespace={namespace or 'default'}", *shared, *release.flags]
@@ -128,6 +128,6 @@ def _locate(owner: Document, values: Sequence[Document], error: DocumentError) -
     place = None
     if match := _SCHEMA_PATH.search(str(error)):
         keys = [*match[1].split("/")[1:], *filter(None, [match[2]])]
-        place = causes.at(values, keys) if keys else None
+        place = helm_values.at(values, keys) if keys else None
     file, line = place or (owner.file, owner.line("metadata.name"))
     return Input(file, DocumentError(f"{display_name(owner.value)}: {error}", line))

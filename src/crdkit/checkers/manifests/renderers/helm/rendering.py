@@ -1,21 +1,22 @@
-"""Renders one release of a chart, and decides whether a failure is the release's fault."""
+"""Renders one release of a chart."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from functools import partial
 from itertools import chain
 from typing import Final
 
 from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
-from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.documents import Document, DocumentError
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, object_key
-from crdkit.checkers.manifests.origin import Assumption, Tool
+from crdkit.checkers.manifests.origin import UNKNOWN_RELEASE_NAME, Assumption, Tool
 from crdkit.checkers.manifests.renderers.base import CertainFailure, Output
-from crdkit.checkers.manifests.renderers.helm import alternatives, capabilities, schemas, storage, template
+from crdkit.checkers.manifests.renderers.helm import alternatives, capabilities, failures, schemas, storage, template
 from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart, Package
 from crdkit.checkers.manifests.renderers.helm.dependencies import MissingDependencies
@@ -27,11 +28,6 @@ from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _UPGRADE: Final = re.compile(rb"\.Release\.(?:IsUpgrade|IsInstall|Revision)\b")
 _REVISION: Final = re.compile(rb"(?<![\w$.)])[\w$.]*+(?<=\.Release\.Revision)")
-_LIST_ITEM: Final = re.compile(r"^- .*+(?>\n ++.*+)*+", re.MULTILINE)
-"""An item of the list in which Helm reports the violations of a schema, with the items below it."""
-_GROUP_OF_ITEMS: Final = re.compile(r"- at '[^'\n]*+': validation failed\n")
-_POSITION: Final = re.compile(r"(?<![\w./-])([\w./-]++:[0-9]++):[0-9]++")
-"""The name of a template with a line, and then a column."""
 
 
 @record(kw_only=True)
@@ -50,8 +46,8 @@ class Release:
     """Set if the chart or some of its values may differ from those that are deployed."""
     may_need_values: bool = False
     """Whether nothing says that the values are all that the chart is installed with."""
-    other_values: Sequence[Document] = ()
-    """The value files that ``values`` may be meant to be combined with."""
+    other_values: Sequence[JsonObject] = ()
+    """The values that ``values`` may be meant to be combined with."""
     has_defaults: bool = True
     """Whether the chart's values.yaml applies."""
     version_metadata: str = ""
@@ -60,19 +56,26 @@ class Release:
 
 
 class Rendering:
-    """A release in the emulated cluster. Raises `NoInput` or `DocumentError` if the chart is unusable."""
+    """A release in the emulated cluster. Raises `NoInput` or `DocumentError` if the chart is unusable.
+
+    The objects are those of the chart and the values as they are known. Only if Helm rejects these, they are those of
+    the first alternative that it accepts, and each then has an assumption that says so.
+    """
 
     def __init__(self, tree: Tree, release: Release) -> None:
         self._tree = tree
         self._release = release
         self._chart = release.chart
         self._package, unused_schemas = schemas.prepared(tree, release.chart)
-        self._unchecked = [*release.chart.missing.values(), *unused_schemas]
+        self._unchecked = [*release.chart.missing.values(), *release.chart.substituted, *unused_schemas]
+        self._assumptions: list[Assumption] = []
+        """What all objects rest on."""
+        self._earlier_failures: list[str] = []
         self._cache = tree.cache if tree.options.has_only_safe_flags else None
         self._possible_apis: list[str] = []
         self._missing = MissingDependencies(release.chart) if release.chart.missing else None
-        missing_input = release.missing_input
-        self._is_other_revision = missing_input is not None and missing_input.reason is Reason.OTHER_REVISION
+        self._unknown_input = release.missing_input or next(iter(release.chart.substituted), None)
+        """Set if Helm lacks an input for which nothing can be tried."""
         self._helm_3_defaults: Package = {}
         if release.tool is Tool.ARGO_CD:
             compute = partial(alternatives.dependency_defaults, self._package)
@@ -82,19 +85,23 @@ class Rendering:
     def run(self) -> Output:
         """Return the objects. Raises `DocumentError` if the release would fail, or `NotChecked` if it may."""
         release = self._release
-        command, objects = self._first_success(self._command())
-        if self._tree.options.follow_releases:
-            objects = self._with_optional_objects(command, objects)
-        for alternative in self._other_values(command):
-            objects = self._compared(objects, alternative)
+        command = self._command()
+        digest = command.digest() if self._tree.options.is_update or self._tree.options.is_base else b""
+        result = command.try_run(self._cache)
+        if isinstance(result, ProgramError):
+            command = self._usable_command(command, result)
+            result = command.run(self._cache)
         if release.missing_input:
             self._unchecked.append(release.missing_input)
-            objects = _assuming(objects, release.missing_input)
-        if release.tool in (Tool.HELM, Tool.HELM_CONTROLLER):
-            storage.check_size(command, objects)
-        objects = release.post_render(objects)
-        if self._tree.options.is_update and release.tool is not Tool.ARGO_CD:
-            objects = self._with_upgrade(command, objects)
+        if self._unknown_input:
+            self._assumptions.append(Assumption(self._unknown_input._replace(message="")))
+        if any(assumption.leaves_blanks for assumption in self._assumptions):
+            objects = self._approximate_objects(result)
+        else:
+            objects = self._deployed_objects(command, result)
+        for document in objects:
+            document.assumptions = (*self._assumptions, *document.assumptions)
+            document.release_digest = digest
         return Output(objects, self._unchecked)
 
     def _command(self) -> Command:
@@ -118,153 +125,149 @@ class Rendering:
             command = command.with_files({CHART: metadata})
         return command
 
-    def _try(self, command: Command) -> list[Document] | ProgramError:
-        try:
-            return command.run(self._cache)
-        except ProgramError as error:
-            return error
-
-    def _first_success(self, command: Command) -> tuple[Command, list[Document]]:
-        """Return a command that Helm accepts, with its objects. The schemas and the templates are tried in turn."""
-        result = self._try(command)
-        if isinstance(result, ProgramError) and any(map(schemas.is_schema, command.package)):
-            command, result = self._without_schemas(command, result)
-        if isinstance(result, list):
-            return command, result
-        if not self._is_other_revision and isinstance(self._try(alternatives.only_parsed(command)), ProgramError):
-            raise CertainFailure(str(result), 1)
-        if own_failure := self._own_failure(command):
-            with_stand_ins, result = own_failure
-            candidates = self._template_alternatives(with_stand_ins)
-            cause, _, _ = self._explain(result, (other._replace(is_usable=False) for other in candidates))
-            raise NotChecked(*cause)
-        candidates = chain(self._template_alternatives(command), self._dependency_alternatives(command))
-        cause, rescued, objects = self._explain(result, candidates)
-        if rescued is None:
-            for other in self._unchecked:
-                if other.message:  # The schema's complaint must not be lost.
-                    cause = cause._replace(message=f"{other.message}; {cause.message}")
-            raise NotChecked(*cause)
-        self._unchecked.append(cause)
-        return rescued, _assuming(objects, cause)
-
-    def _without_schemas(
-        self, command: Command, failure: ProgramError
-    ) -> tuple[Command, list[Document] | ProgramError]:
-        """Return a command in which no values are validated, and its result. Raises a violation that is certain."""
-        unvalidated = alternatives.without_schemas(command)
-        result = self._try(unvalidated)
-        if isinstance(result, ProgramError) and str(result) == str(failure):  # The schemas were not the cause.
-            return unvalidated, result
-        if self._has_unknown_key(command, failure):
+    def _usable_command(self, command: Command, failure: ProgramError) -> Command:
+        """Return a command that Helm accepts in place of one that has failed. The schemas come first, as in Helm."""
+        if not failure.stderr:  # Helm has crashed, or has not run.
             raise failure
-        cause, _, _ = self._explain(failure, self._schema_alternatives(command))
-        self._unchecked.append(cause)
-        return unvalidated, _assuming(result, cause) if isinstance(result, list) else result
-
-    def _has_unknown_key(self, command: Command, failure: ProgramError) -> bool:
-        """Return whether a schema rejects the name of a key, which no value and no other value file can mend."""
-        if self._is_other_revision:
-            return False
-        result = self._try(alternatives.accepting_any_keys(command))
-        remaining = _problems(result) if isinstance(result, ProgramError) else set()
-        # An item with further lines is a choice, of which another branch may fit.
-        return any("\n" not in problem for problem in _problems(failure) - remaining)
-
-    def _own_failure(self, command: Command) -> tuple[Command, ProgramError] | None:
-        """Return the command with stand-ins for missing dependencies and its failure, if that is not due to them.
-
-        It is not if it goes away once the chart's other values have every mapping that the templates read from.
-        """
-        if self._missing is None or self._missing.may_set_any_value:
-            return None
-        with_stand_ins = self._missing.with_stand_ins(command)
-        failure = self._try(with_stand_ins)
-        if isinstance(failure, list) or not _POSITION.search(failure.stderr):  # Empty templates can break the YAML.
-            return None
-        other = self._try(self._missing.with_own_values(with_stand_ins))
-        is_same = isinstance(other, ProgramError) and _is_at_same_place(other, failure)
-        return None if is_same else (with_stand_ins, failure)
-
-    def _dependency_alternatives(self, command: Command) -> Iterator[Alternative]:
-        if missing := self._missing:
-            yield Alternative(missing.cause, missing.with_stand_ins(command), is_usable=False)
-            if missing.may_set_any_value or missing.has_untraced_reads:
-                yield Alternative(missing.cause)
-
-    def _explain(
-        self, failure: ProgramError, candidates: Iterable[Alternative]
-    ) -> tuple[Unchecked, Command | None, list[Document]]:
-        """Return what a failure may depend on, and a command without it and its objects, if there is a usable one.
-
-        Raises the failure if one of its problems remains under all alternatives.
-        """
-        if not failure.stderr:  # Helm has not run, or has not reported it.
-            raise failure
-        remaining = _problems(failure)
-        cause = None
-        for alternative in candidates:
-            result = self._try(alternative.command) if alternative.command else []
-            explanation = alternative.cause._replace(message=str(failure))
+        if any(map(schemas.is_schema, command.package)):
+            unvalidated = alternatives.without_schemas(command)
+            result = unvalidated.try_run(self._cache)
+            if failures.problems(result) != failures.problems(failure):
+                self._assume(self._cause_of_violation(command, failure))
             if isinstance(result, list):
-                if alternative.command and alternative.is_usable:
-                    return explanation, alternative.command, result
-                remaining = set()
-            elif not alternative.may_break or _is_at_same_place(result, failure):
-                remaining &= _problems(result)
-                if not remaining and alternative.command and not alternative.may_break:
-                    explanation = explanation._replace(message=f"{failure}; without that: {result}")
-            if not remaining:
-                cause = cause or explanation
-        if cause is None:
+                return unvalidated
+            command = unvalidated
+            failure = result
+        if not self._is_other_revision and failures.problems(alternatives.only_parsed(command).try_run(self._cache)):
+            raise CertainFailure(str(failure), 1)
+        if self._missing:
+            return self._without_dependencies(command, failure, self._missing)
+        return self._first_accepted_alternative(command, failure, self._unknown_input)
+
+    @property
+    def _is_other_revision(self) -> bool:
+        """Whether the chart itself may differ from the one that is deployed."""
+        return self._unknown_input is not None and self._unknown_input.reason is Reason.OTHER_REPOSITORY
+
+    def _cause_of_violation(self, command: Command, failure: ProgramError) -> Unchecked:
+        """Return why the values may satisfy the schema when they are deployed. Raises the failure if they cannot."""
+        if self._unknown_input and self._is_other_revision:
+            return self._unknown_input._replace(message=str(failure))
+        if failures.is_unknown_key(failure, command, self._cache):
             raise failure
-        return cause, None, []
+        candidates = chain(
+            alternatives.variables_for_schema(command),
+            self._with_stand_ins(command),
+            self._with_other_values(command),
+            self._without_demands(command),
+        )
+        explanation = failures.explain(failure, candidates, self._cache)
+        if explanation is None:
+            raise failure
+        return explanation.cause
 
-    def _schema_alternatives(self, command: Command) -> Iterator[Alternative]:
-        release = self._release
-        yield from alternatives.variables_for_schema(command)
-        yield from (other for other in self._dependency_alternatives(command) if other.command)
-        yield from self._combined_values(command)
-        if release.missing_input and self._is_other_revision:
-            yield Alternative(release.missing_input)
-        elif release.missing_input or release.may_need_values:
-            cause = release.missing_input or Unchecked(Reason.DEMANDS_VALUES)
-            yield Alternative(cause, alternatives.without_demands(command))
+    def _without_dependencies(self, command: Command, failure: ProgramError, missing: MissingDependencies) -> Command:
+        """Return a usable command for a chart whose templates fail, and may need the dependencies that it lacks."""
+        with_stand_ins = missing.with_stand_ins(command)
+        result = with_stand_ins.try_run(self._cache)
+        if isinstance(result, list) or failures.is_in_own_values(result, with_stand_ins, missing, self._cache):
+            is_affected = failures.problems(result) != failures.problems(failure)
+            if is_affected:
+                self._assume(missing.cause._replace(message=str(failure)), leaves_blanks=True)
+            if isinstance(result, list):
+                return with_stand_ins
+            return self._first_accepted_alternative(
+                with_stand_ins if is_affected else command, result, self._unknown_input
+            )
+        is_own_fault = missing.are_stand_ins_enough and failures.problems(result) == failures.problems(failure)
+        return self._first_accepted_alternative(
+            command, failure, self._unknown_input if is_own_fault else missing.cause
+        )
 
-    def _template_alternatives(self, command: Command) -> Iterator[Alternative]:
+    def _first_accepted_alternative(
+        self, command: Command, failure: ProgramError, unknown: Unchecked | None
+    ) -> Command:
+        """Return a usable command for a chart whose templates fail. With an ``unknown`` input, that is no error."""
         release = self._release
         has_lookup = release.tool is not Tool.ARGO_CD  # Argo CD renders without a cluster.
-        yield from alternatives.cluster_state(command, self._chart, self._possible_apis, has_lookup=has_lookup)
-        yield from alternatives.variables_for_templates(command)
-        yield from self._combined_values(command)
-        yield from alternatives.helm_3(command, self._helm_3_defaults)
-        if release.missing_input or release.may_need_values:
-            cause = release.missing_input or Unchecked(Reason.DEMANDS_VALUES)
-            yield Alternative(cause, alternatives.without_demands(command))
-        if release.missing_input:
-            yield Alternative(release.missing_input)
+        candidates = [
+            alternatives.cluster_state(command, self._chart, self._possible_apis, has_lookup=has_lookup),
+            alternatives.variables_for_templates(command),
+            self._with_other_values(command),
+            alternatives.helm_3(command, self._helm_3_defaults),
+            self._without_demands(command),
+        ]
         if release.may_need_values:
-            yield from alternatives.null_defaults(command)
-            yield Alternative(Unchecked(Reason.RELEASE_NAME), command.with_flags("--name-template=a"))
+            candidates.append(alternatives.null_defaults(command))
+            candidates.append(iter([Alternative(UNKNOWN_RELEASE_NAME, command.with_flags("--name-template=a"))]))
+        explanation = failures.explain(failure, chain(*candidates), self._cache)
+        if explanation and explanation.command:
+            self._assume(explanation.cause)
+            return explanation.command
+        if explanation:
+            cause = explanation.cause
+        elif unknown:
+            cause = unknown._replace(message=str(failure))
+        else:
+            raise failure
+        raise NotChecked(*cause._replace(message="; ".join([*self._earlier_failures, cause.message])))
 
-    def _combined_values(self, command: Command) -> Iterator[Alternative]:
-        if others := [document.value for document in self._release.other_values]:
-            combined = replace(command, values=[*others, *command.values])
-            yield Alternative(Unchecked(Reason.COMBINED_VALUES), combined)
+    def _assume(self, cause: Unchecked, *, leaves_blanks: bool = False) -> None:
+        """Record that rendering goes on after a failure. The errors of variables are recognized by their fields."""
+        self._unchecked = [other for other in self._unchecked if other[:2] != cause[:2]]
+        self._unchecked.append(cause)
+        self._earlier_failures.append(cause.message)
+        if cause.reason is not Reason.NEEDS_VARIABLE or leaves_blanks:
+            self._assumptions.append(Assumption(cause._replace(message=""), leaves_blanks=leaves_blanks))
 
-    def _other_values(self, command: Command) -> Iterator[Alternative]:
-        """Yield the alternatives that can change the objects of a rendering that has succeeded."""
-        yield from self._combined_values(command)
-        yield from alternatives.helm_3(command, self._helm_3_defaults)
-        if self._release.may_need_values and not self._release.values:
-            yield from alternatives.null_defaults(command)
-        for alternative in self._dependency_alternatives(command):
-            if alternative.command and alternative.command.package.get(VALUES) != command.package.get(VALUES):
-                yield alternative
+    def _with_stand_ins(self, command: Command) -> Iterator[Alternative]:
+        if self._missing:
+            yield Alternative(self._missing.cause, self._missing.with_stand_ins(command))
+
+    def _with_other_values(self, command: Command) -> Iterator[Alternative]:
+        if others := self._release.other_values:
+            cause = Unchecked(Reason.NEEDS_VALUES, "those of its other value files")
+            yield Alternative(cause, replace(command, values=[*others, *command.values]))
+
+    def _without_demands(self, command: Command) -> Iterator[Alternative]:
+        release = self._release
+        if release.missing_input or release.may_need_values:
+            cause = release.missing_input or Unchecked(Reason.NEEDS_VALUES)
+            yield Alternative(cause, alternatives.without_demands(command))
+
+    def _approximate_objects(self, objects: list[Document]) -> list[Document]:
+        """Return the objects that are worth validating although they have blanks. Other commands cannot use them."""
+        if not self._tree.options.follow_releases:
+            return []
+        try:
+            objects = self._release.post_render(objects)
+        except DocumentError:  # A patch may name an object whose name is blank. The chart is marked already.
+            return []
+        return [document for document in objects if not defined_kind(document.value).kind]
+
+    def _deployed_objects(self, command: Command, objects: list[Document]) -> list[Document]:
+        """Return the objects as the release's tool would apply them. Raises `DocumentError` if it would fail."""
+        release = self._release
+        if self._tree.options.follow_releases:
+            objects = self._with_optional_objects(command, objects)
+        candidates = [*self._with_other_values(command), *alternatives.helm_3(command, self._helm_3_defaults)]
+        if release.may_need_values and not release.values:
+            candidates += alternatives.null_defaults(command)
+        for alternative in self._with_stand_ins(command):
+            if alternative.command.package.get(VALUES) != command.package.get(VALUES):
+                candidates.append(alternative)
+        for alternative in candidates:
+            objects = self._compared(objects, alternative)
+        if release.tool in (Tool.HELM, Tool.HELM_CONTROLLER):
+            storage.check_size(command, objects)
+        objects = release.post_render(objects)
+        if self._tree.options.is_update and release.tool is not Tool.ARGO_CD:
+            objects = self._with_upgrade(command, objects)
+        return objects
 
     def _compared(self, objects: list[Document], alternative: Alternative) -> list[Document]:
         """Return the objects, each with its form under an alternative if that differs."""
-        others = self._try(alternative.command) if alternative.command else []
+        others = alternative.command.try_run(self._cache)
         if isinstance(others, ProgramError):
             return objects
         result = []
@@ -282,16 +285,15 @@ class Rendering:
         """Add the custom resources that the chart renders only if the cluster has their CRDs."""
         if not (self._possible_apis and b".APIVersions" in self._chart.templates):
             return objects
-        others = self._try(command.with_flags(f"--api-versions={','.join(self._possible_apis)}"))
+        others = command.with_flags(f"--api-versions={','.join(self._possible_apis)}").try_run(self._cache)
         if isinstance(others, ProgramError):
             return objects
         # Helm adds a chart's own CRDs to the cluster, so the second rendering says nothing new about their groups.
         groups = {api.partition("/")[0] for api in self._possible_apis}
         groups -= {defined_kind(document.value).group for document in objects if not document.is_in_crds_directory}
         optional = [document for document in others if group_kind(document.value).group in groups]
-        inherited = objects[0].assumptions if objects else ()
         kept = [document for document in objects if group_kind(document.value).group not in groups]
-        return kept + [replace(document, assumptions=inherited) for document in optional]
+        return kept + optional
 
     def _with_upgrade(self, command: Command, installed: list[Document]) -> list[Document]:
         """Return the objects of an upgrade, and as creates those that only an install has."""
@@ -299,9 +301,10 @@ class Rendering:
         if _UPGRADE.search(self._chart.templates):
             # Helm has no flag for the revision, which is often in the name of a Job.
             upgrade = command.with_flags("--is-upgrade").with_templates(lambda text: _REVISION.sub(b"999", text))
-            result = self._try(upgrade)
+            result = upgrade.try_run(self._cache)
             if isinstance(result, ProgramError):
-                self._unchecked.append(Unchecked(Reason.ONLY_AS_INSTALL, message=str(result)))
+                detail = "rendered as an install, not an upgrade"
+                self._unchecked.append(Unchecked(Reason.NOT_APPLICABLE, detail, str(result)))
                 return installed
             known = {object_key(document.value): document.assumptions for document in installed}
             upgraded = [
@@ -315,27 +318,3 @@ class Rendering:
             for document in objects:
                 document.is_kept |= document.value.get("immutable") is True
         return objects
-
-
-def _assuming(objects: list[Document], cause: Unchecked) -> list[Document]:
-    """Return objects whose errors may be due to a cause. Those of variables are recognized by their fields instead."""
-    if cause.reason is Reason.VARIABLE:
-        return objects
-    assumption = Assumption(cause._replace(message=""))
-    return [replace(document, assumptions=(*document.assumptions, assumption)) for document in objects]
-
-
-def _is_at_same_place(failure: ProgramError, other: ProgramError) -> bool:
-    return _POSITION.findall(failure.stderr) == _POSITION.findall(other.stderr)
-
-
-def _problems(failure: ProgramError) -> set[str]:
-    """Return the items of the list in Helm's message, or else the whole message, without the columns in it."""
-    problems = set()
-    pending = _LIST_ITEM.findall(failure.stderr)
-    for item in pending:  # The list grows meanwhile.
-        if heading := _GROUP_OF_ITEMS.match(item):  # The items below it are independent of each other.
-            pending += _LIST_ITEM.findall(item[heading.end() - 1 :].replace("\n  ", "\n"))
-        else:
-            problems.add(item)
-    return problems or {_POSITION.sub(r"\1", failure.stderr)}

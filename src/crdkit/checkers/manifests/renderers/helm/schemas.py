@@ -12,7 +12,7 @@ from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.patch.json_patch import split_pointer
-from crdkit.checkers.manifests import causes, sources
+from crdkit.checkers.manifests import fields, sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.renderers.helm.charts import Chart, Package
 from crdkit.checkers.manifests.tree import Tree
@@ -56,7 +56,7 @@ def _prepare(tree: Tree, chart: Chart) -> tuple[Package, list[Unchecked]]:
             unchecked.append(error.record)
         except (ValueError, RecursionError) as error:
             del package[name]
-            unchecked.append(Unchecked(Reason.UNUSABLE_SCHEMA, name, str(error)))
+            unchecked.append(Unchecked(Reason.UNSUPPORTED, name, str(error)))
     return package, list(dict.fromkeys(unchecked))
 
 
@@ -68,7 +68,7 @@ class _Bundler:
         self._tree = tree
         self._schema = schema
         self._base = string_at(schema, "$id")
-        identifiers = (str(value) for path, value in causes.scalars(schema) if path[-1:] == ("$id",))
+        identifiers = (str(value) for path, value in fields.scalars(schema) if path[-1:] == ("$id",))
         self._own_urls = {urldefrag(urljoin(self._base, identifier)).url for identifier in identifiers}
         self._numbers: dict[str, int] = {}
         self._parts: dict[str, Json] = {}
@@ -78,9 +78,9 @@ class _Bundler:
         schema = self._visit(self._schema, self._base, is_remote=False)
         if self._parts:
             schema[_BUNDLE] = self._parts
-        for path, value in causes.scalars(schema):
+        for path, value in fields.scalars(schema):
             if path and path[-1] in _REFERENCES and _is_unsafe(str(value)):
-                raise NotChecked(Reason.UNUSABLE_SCHEMA, str(value))
+                raise NotChecked(Reason.UNSUPPORTED, f"a schema that refers to {value}")
         text = json.encode(schema)
         if self.unavailable and any(f'"{keyword}":'.encode() in text for keyword in _CONDITIONS):
             raise NotChecked(*self.unavailable[0])
@@ -110,7 +110,7 @@ class _Bundler:
             return {"$ref": reference}
         if target not in self._numbers:
             if len(self._numbers) > _MAX_BUNDLED:
-                raise NotChecked(Reason.UNUSABLE_SCHEMA, f"it has more than {_MAX_BUNDLED} remote parts")
+                raise NotChecked(Reason.UNSUPPORTED, f"a schema with more than {_MAX_BUNDLED} remote parts")
             number = self._numbers[target] = len(self._numbers)
             self._parts[str(number)] = self._visit(self._resolve(url, fragment), url, is_remote=True)
         return {"$ref": f"#/{_BUNDLE}/{self._numbers[target]}"}
@@ -126,7 +126,7 @@ class _Bundler:
             for token in split_pointer(unquote(fragment)):
                 part = part[int(token) if isinstance(part, list) else token]
         except (LookupError, TypeError, ValueError):
-            self.unavailable.append(Unchecked(Reason.UNUSABLE_SCHEMA, f"{url}#{fragment}", "no such part was found"))
+            self.unavailable.append(Unchecked(Reason.DOWNLOAD_FAILED, f"{url}#{fragment}", "no such part was found"))
             return {}
         return part
 
@@ -134,11 +134,11 @@ class _Bundler:
 def _download(tree: Tree, url: str) -> Json:
     """Return the schema at a URL, or an `Unchecked`."""
     if not tree.options.allow_remote:
-        return Unchecked(Reason.REMOTE_SCHEMA, url)
+        return Unchecked(Reason.NEEDS_REMOTE, f"the schema {url}")
     try:
         return json.decode(tree.cache.download(url, sources.download))
     except (NoInput, json.JsonError) as error:
-        return Unchecked(Reason.UNUSABLE_SCHEMA, message=str(error))
+        return Unchecked(Reason.DOWNLOAD_FAILED, "a part of the chart's schema", str(error))
 
 
 def _is_unsafe(reference: str) -> bool:

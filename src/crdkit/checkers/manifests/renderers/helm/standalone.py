@@ -20,7 +20,7 @@ from crdkit.checkers.manifests.documents import Document, DocumentError, Input, 
 from crdkit.checkers.manifests.origin import Assumption, Origin, Overlay, Substitution, Tool
 from crdkit.checkers.manifests.renderers import plain
 from crdkit.checkers.manifests.renderers.base import Build, Renderer, Stage, Task, at_line, failed_build
-from crdkit.checkers.manifests.renderers.helm import charts, releases, template
+from crdkit.checkers.manifests.renderers.helm import alternatives, charts, releases, template
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart
 from crdkit.checkers.manifests.renderers.helm.rendering import Release, Rendering
 from crdkit.checkers.manifests.tree import Tree
@@ -68,20 +68,17 @@ class Helm(Renderer):
         tree = self.tree
         place = path.relative_to(chart.directory)
         content = tree.content(path)
+        is_library = chart.metadata.get("type") == "library"
         if place.parts[0] in ("templates", "crds", "charts"):
-            reason = Reason.RENDERS_NOTHING
+            reason = Reason.NO_OBJECTS if b"{{" in content else Reason.NOT_DEPLOYED
+            cause = Unchecked(reason, "library chart" if is_library else "renders nothing with these values")
             if _RELEASE_KIND.search(content):
                 self._deploying[chart] = self._deploying.get(chart, b"") + content
-        elif path == chart.file:
-            reason = Reason.NOT_BUILT
-        elif path.name == CHART or (b"{{" not in content and _is_deployable(tree, path)):
+        elif path != chart.file and (path.name == CHART or _is_deployable(tree, path)):
             return False
-        elif any(Path("/", place).match(f"/{pattern}") for pattern in (*_OTHER_VALUES, *_EXAMPLE_VALUES)):
-            reason = Reason.UNUSED_VALUES
         else:
-            reason = Reason.NOT_A_MANIFEST
-        is_library = chart.metadata.get("type") == "library"
-        tree.coverage.skip([path], Reason.LIBRARY_CHART if is_library else reason)
+            cause = Unchecked(Reason.NOT_DEPLOYED, "library chart" if is_library else "not used by its chart")
+        tree.coverage.skip([path], cause)
         return True
 
     @override
@@ -132,9 +129,10 @@ class Helm(Renderer):
         for path in others:
             build = self._prepare(chart, [path], may_need=[other for other in others if other != path])
             yield replace(build, is_fallback=not is_named)
+        # People install a chart with its defaults too, so other files may supply only the values that those lack.
         if not (tested or others):
-            examples = [path for path in self._value_files(chart, _EXAMPLE_VALUES) if self._has_values(chart, path)]
-            yield replace(self._prepare(chart, (), may_need=examples), is_fallback=not is_named)
+            others = [path for path in self._value_files(chart, _EXAMPLE_VALUES) if self._has_values(chart, path)]
+        yield replace(self._prepare(chart, (), may_need=others), is_fallback=not is_named)
 
     def _value_files(self, chart: Chart, patterns: Sequence[str]) -> list[Path]:
         """Return the files of a chart that match some patterns, apart from its defaults and excluded files."""
@@ -163,10 +161,13 @@ class Helm(Renderer):
 
         return [paths for pattern in patterns for paths in itertools.product(*map(matching, pattern.split(",")))]
 
-    def _read(self, paths: Sequence[Path]) -> list[Document]:
+    def _read(self, chart: Chart, paths: Sequence[Path]) -> list[Document]:
+        """Return the values in some files. Only the command line may name one outside the checkout."""
         values = []
         for path in paths:
             files.Checkout.around(path).check(path)
+            if not (self.tree.options.trusts_helm_values or chart.checkout.contains(path)):
+                raise NoInput(f"the value file {path.name} is outside the checkout; give it on the command line")
             values += releases.read_values(self.tree, path, files.Checkout(files.real(path).parent, is_repository=True))
         return values
 
@@ -179,13 +180,17 @@ class Helm(Renderer):
         )
         label = f"{tree.name(directory)} with {names}" if paths else tree.name(directory)
         origin = self._origin(label, tree.overlay(directory)._replace(variant=names))
+        other_values = [document.value for document in self._read(chart, may_need or ())]
+        if not paths:
+            defaults = next((document.value for document in _defaults(tree, chart)), {})
+            other_values = list(filter(None, (alternatives.unset_in(defaults, values) for values in other_values)))
         release = Release(
             chart=chart,
             tool=origin.tool,
-            values=self._read(paths),
+            values=self._read(chart, paths),
             flags=["--include-crds", *tree.options.helm_option],
             may_need_values=may_need is not None,
-            other_values=self._read(may_need or ()),
+            other_values=other_values,
         )
 
         def locate(error: DocumentError) -> Input:
@@ -200,9 +205,6 @@ class Helm(Renderer):
             run=Rendering(tree, release).run,
             trace=partial(self._trace, chart, release.values),
             locate=locate,
-            assumption=None
-            if may_need is None or directory in tree.named
-            else tree.coverage.partly_deployed.get(directory),
             has_crds=chart.has_crds,
             depends_on_version=True,
         )
@@ -221,7 +223,7 @@ class Helm(Renderer):
     def _trace(self, chart: Chart, values: Sequence[Document], rendered: Sequence[Document]) -> Iterator[Input]:
         """Attribute each rendered object to its template, or to the chart if that is not in the checkout."""
         tree = self.tree
-        defaults = tree.objects(chart.directory / VALUES) if files.is_file(chart.directory / VALUES) else []
+        defaults = _defaults(tree, chart)
         own_files = set(chart.files)
         for document in rendered:
             file = chart.directory / document.template
@@ -231,20 +233,23 @@ class Helm(Renderer):
             placed = at_line(tree.name(file), 1, document)
             placed.is_kept |= document.is_in_crds_directory
             has_no_better_place = file == chart.file or document.value.get("kind") in _RELEASE_KINDS
-            if (
-                document.value.get("kind") in _RELEASE_KINDS
-                and not (defaults or values)
-                and b".Values" in chart.templates
-            ):
-                placed.assumptions += (
-                    Assumption(Unchecked(Reason.DEMANDS_VALUES)),
-                )  # It passes on values that it lacks.
+            lacks_values = not (defaults or values) and b".Values" in chart.templates
+            if document.value.get("kind") in _RELEASE_KINDS and lacks_values:  # It passes on values that it lacks.
+                placed.assumptions += (Assumption(Unchecked(Reason.NEEDS_VALUES)),)
             placed.values = [*defaults, *values] if has_no_better_place and not placed.assumptions else values
             yield Input(placed.file, placed)
 
 
+def _defaults(tree: Tree, chart: Chart) -> list[Document]:
+    return tree.objects(chart.directory / VALUES) if files.is_file(chart.directory / VALUES) else []
+
+
 def _is_deployable(tree: Tree, path: Path) -> bool:
-    return path.stem.lower() == "kustomization" or plain.has_manifests(tree, path)
+    """Return whether a file beside a chart's templates is a kustomization, or has an object that is no template."""
+    if b"{{" not in tree.content(path):
+        return path.stem.lower() == "kustomization" or plain.has_manifests(tree, path)
+    objects = [document for document in tree.objects(path) if plain.is_manifest(document.value)]
+    return any(b"{{" not in document.source.data for document in objects)
 
 
 def _has_path(ending: bytes, text: bytes) -> bool:

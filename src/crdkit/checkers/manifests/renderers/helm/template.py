@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 import re
 from collections.abc import Callable, Mapping, Sequence
@@ -60,6 +61,22 @@ class Command:
         """Return the command with the text of each template rewritten."""
         return self.with_files({name: rewrite(text) for name, text in self.package.items() if is_template(name)})
 
+    def digest(self) -> bytes:
+        """Return a hash of the chart and its values, but not of the flags that describe the cluster."""
+        flags = [flag for flag in self.flags if not flag.startswith("--api-versions=")]
+        files = {**self.package, **{f"--set-file={key}": data for key, data in self.file_parameters.items()}}
+        digest = hashlib.sha256(json.encode([self.name, list(self.values), flags]))
+        for part in Workspace(files=files).key():
+            digest.update(part)
+        return digest.digest()
+
+    def try_run(self, cache: Cache | None) -> list[Document] | ProgramError:
+        """Return the objects, or Helm's failure."""
+        try:
+            return self.run(cache)
+        except ProgramError as error:
+            return error
+
     def run(self, cache: Cache | None) -> list[Document]:
         """Return the objects, each with its ``template``. Raises `ProgramError`."""
         if (0, 0) < version_numbers() < OLDEST:
@@ -74,12 +91,12 @@ class Command:
             inputs[f"parameter-{number}"] = content
             file_flags.append((f"--set-file={key}=", f"parameter-{number}"))
 
-        def command(root: Path) -> list[str]:
+        def arguments(root: Path) -> list[str]:
             flags = [f"{flag}{(root / name).as_posix()}" for flag, name in file_flags]
             name = [hide(self.name)] if self.name else []
             return ["helm", "template", *flags, *map(hide, self.flags), "--", *name, str(root / "chart")]
 
-        output = programs.render(command, Workspace(files=inputs), cache)
+        output = programs.render(arguments, Workspace(files=inputs), cache)
         templates = _templates_by_line(output)
         return [
             replace(self.stand_ins.restore(document), template=templates.get(document.source.first_line, CHART))

@@ -43,7 +43,10 @@ def prepare(tree: Tree, sources: Sources, origin: Origin, flags: Sequence[str] =
         return failed_build(file, sources.files, sources.problems[0])
     build = Build(file=file, sources=sources.files, origin=origin, trace=partial(tracing.trace, tree, sources, file))
     if sources.remote_changes and not tree.options.allow_remote:
-        return replace(build, run=partial(_not_built, Unchecked(Reason.REMOTE_BASE, sources.remote_changes[0])))
+        return replace(
+            build,
+            run=partial(_not_built, Unchecked(Reason.NEEDS_REMOTE, sources.remote_changes[0], "nothing was built")),
+        )
     try:
         layout = Layout(tree, sources, inflates_charts=origin.tool is not Tool.KUSTOMIZE_CONTROLLER)
     except (NoInput, DocumentError) as error:
@@ -99,9 +102,9 @@ class _Run:
             if possible_apis:
                 with suppress(programs.ProgramError):  # The first failure is reported.
                     objects = self._objects([*known_apis, *possible_apis])
-                    return Output(objects, [Unchecked(Reason.CLUSTER_STATE, message=str(error))])
+                    return Output(objects, [Unchecked(Reason.NEEDS_CLUSTER, "its APIs", str(error))])
             if self._is_restricted and not self._sources.missing:
-                raise NotChecked(Reason.NOT_RENDERED, "a directory of plugin settings", str(error)) from error
+                raise NotChecked(Reason.UNSUPPORTED, "a directory of plugin settings", str(error)) from error
             if self._layout.omitted and self._may_miss_objects(known_apis):
                 raise NotChecked(*self._layout.omitted[0]._replace(message=str(error))) from error
             raise DocumentError(f"{error} (if it needs options, use --kustomize-option)", 1) from error

@@ -22,6 +22,7 @@ from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES, So
 from crdkit.checkers.manifests.tree import Inventory, Tree
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
+UNUSED_PATCH: Final = Unchecked(Reason.NOT_DEPLOYED, "patch that no kustomization uses")
 _PATCH_NAME: Final = re.compile(r"(?i)(?<![a-z])patch(?:es)?(?![a-z])")
 
 
@@ -63,7 +64,7 @@ class Kustomize(Renderer):
                 self._claimed.append(path)
             elif self._is_unused_patch(path):
                 self._claimed.append(path)
-                tree.coverage.skip([path], Reason.UNUSED_PATCH)
+                tree.coverage.skip([path], UNUSED_PATCH)
             elif self._nearest(path):
                 self._claimed.append(path)
                 self._left_out.append(path)

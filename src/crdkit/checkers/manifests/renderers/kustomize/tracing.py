@@ -97,9 +97,9 @@ def _pairs(rendered: Sequence[Document], written: Sequence[Document]) -> Iterato
         yield from ((document, written[0]) for document in rendered)
         return
     all_candidates = [list(_candidates(document, written)) for document in rendered]
-    counts = Counter(
-        affixes for candidates in all_candidates for affixes in {candidate.affixes for candidate in candidates}
-    )
+    counts: Counter[tuple[str, str]] = Counter()
+    for candidates in all_candidates:
+        counts.update({candidate.affixes for candidate in candidates})
     for document, candidates in zip(rendered, all_candidates, strict=True):
         namespace = object_key(document.value).namespace
         scores = [

@@ -30,6 +30,7 @@ _CHANGES: Final = (
     "vars",
 )
 """The fields that fail if an object which they name is missing."""
+_LEFT_OUT: Final = "built without it"
 _CHART_HOME: Final = ".charts"
 """The directory beside a kustomization in which the workspace has its charts, and nothing else."""
 
@@ -112,7 +113,7 @@ class Layout:
                 if not any(other.casefold() == "resources" for other in content):
                     result["resources"] = []  # kustomize rejects a kustomization that has only empty bases.
                 result[name] = [entry for entry in content[name] if entry not in remote]
-                self.omitted += [Unchecked(Reason.REMOTE_BASE, entry) for entry in remote]
+                self.omitted += [Unchecked(Reason.NEEDS_REMOTE, entry, _LEFT_OUT) for entry in remote]
         return result
 
     def _with_charts(self, directory: Path, content: JsonObject) -> JsonObject:
@@ -122,8 +123,7 @@ class Layout:
             try:
                 entries.append(self._add_chart(directory, home, helm_charts.checked(entry)))
             except NotChecked as error:
-                is_offline = error.record.reason is Reason.REMOTE_CHART
-                self.omitted.append(error.record._replace(reason=Reason.REMOTE_BASE) if is_offline else error.record)
+                self.omitted.append(error.record._replace(message=error.record.message or _LEFT_OUT))
         # Without configHome, Helm loads no plugins from the checkout.
         changes = {"helmCharts": entries, "helmGlobals": {"chartHome": _CHART_HOME}}
         return content | changes | {"resources": content.get("resources") or []}
@@ -140,7 +140,7 @@ class Layout:
             chart = charts.local(self._tree, home / place, self._sources.checkout)
         self.charts.append(chart)
         package, unchecked = schemas.prepared(self._tree, chart)
-        self.unchecked += [*unchecked, *chart.missing.values()]
+        self.unchecked += [*unchecked, *chart.missing.values(), *chart.substituted]
         for path, data in package.items():
             self._generated[directory / _CHART_HOME / place / path] = data
         self._generated.setdefault(directory / _CHART_HOME / place / "values.yaml", b"")

@@ -1,80 +1,66 @@
-"""Finds the Helm value that has caused an error in a rendered object."""
+"""Finds the Helm value that has caused an error in a rendered object, so that the error can point to it."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json
 from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.fields import field_path, scalars
 
-_QUOTED: Final = re.compile(r'(?:value|found): "?([^"]*?)"?(?::|$)|unknown field "(?>[^".]*+\.)*+([^"]*+)"')
 _WORD: Final = re.compile(r"[A-Za-z][a-z]*+")
 _MIN_DISTINCT_LENGTH: Final = 3
 """Shorter values, such as 0, are equal by chance."""
 
 
-def scalars(value: Json, path: tuple[str | int, ...] = ()) -> Iterator[tuple[tuple[str | int, ...], Json]]:
-    """Yield each string, number and Boolean in a value, with its path."""
-    if isinstance(value, dict):
-        for key, item in value.items():
-            yield from scalars(item, (*path, key))
-    elif isinstance(value, list):
-        for index, item in enumerate(value):
-            yield from scalars(item, (*path, index))
-    elif value is not None:
-        yield path, value
-
-
-def field_path(path: Sequence[str | int]) -> str:
-    """Return a path in the form ``ports[0].name``."""
-    return "".join(f"[{part}]" if isinstance(part, int) else f".{part}" for part in path).lstrip(".")
-
-
 class _Rank(NamedTuple):
     """How likely a value is the cause of an error. Later fields decide only between equals."""
 
-    is_quoted: bool
+    is_equal: bool
     is_named_like_field: bool
     shared_words: int
     has_lines: bool
     precedence: int
 
 
-def find(values: Sequence[Document], field: str, message: str) -> tuple[str, int] | None:
-    """Return the file and line of the value or key that an error quotes, or else of one that is named like its field.
+def find(values: Sequence[Document], field: str, invalid_value: Json) -> tuple[str, int] | None:
+    """Return the file and line of the Helm value or key that has given a field its invalid value.
 
-    Among several, it takes the one whose path is most like the field's, and then the last.
+    If that is None, look for a value that is named like the field. Among several, take the one whose path is most
+    like the field's, and then the last.
     """
-    match = _QUOTED.search(message)
-    quoted = (match[1] or match[2] or "") if match else None
+    wanted = None if invalid_value is None else _text(invalid_value)
     field_words = _words(field)
     candidates = []
     for precedence, document in enumerate(values):
         for path, value in scalars(document.value):
-            text = value if isinstance(value, str) else json.encode(value).decode()
-            is_key = quoted is not None and quoted in path
-            place = path[: path.index(quoted or "") + 1] if is_key else path
+            text = _text(value)
+            is_key = wanted is not None and wanted in path
+            place = path[: path.index(wanted or "") + 1] if is_key else path
             own_words = _words(field_path(place))
             is_named = not set(field_words[-1:]).isdisjoint(own_words[-2:])
             shared_words = len(set(own_words) & set(field_words))
             is_distinct = len(text) >= _MIN_DISTINCT_LENGTH and not isinstance(value, bool)
-            if quoted is None:
-                is_field = path[-1] == field.partition(".")[2].rpartition(".")[2]
-                fits = is_field and not (text and message.startswith("Required"))
-            elif quoted == text:
+            if wanted is None:
+                fits = path[-1] == field.partition(".")[2].rpartition(".")[2]
+            elif wanted == text:
                 fits = is_key or is_named or is_distinct
             else:
-                fits = is_key or (is_distinct and text in quoted and shared_words > 0)
+                fits = is_key or (is_distinct and text in wanted and shared_words > 0)
             if fits:
-                rank = _Rank(is_key or quoted == text, is_named, shared_words, bool(document.source.data), precedence)
+                rank = _Rank(is_key or wanted == text, is_named, shared_words, bool(document.source.data), precedence)
                 candidates.append((rank, document, place))
     if not candidates:
         return None
     _, document, place = max(candidates, key=lambda candidate: candidate[0])
     return document.file, document.line(field_path(place))
+
+
+def _text(value: Json) -> str:
+    return value if isinstance(value, str) else json.encode(value).decode()
 
 
 def _words(path: str) -> list[str]:

@@ -1,16 +1,18 @@
-"""Maps the field paths in validation errors to lines in a YAML document."""
+"""Walks the fields of a manifest, and finds the line that a field path in a validation error refers to."""
 
 from __future__ import annotations
 
 import re
-from typing import Any, Final, NamedTuple
+from collections.abc import Iterator
+from typing import Any, Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.gocompat.yaml.scalars import resolve
+from crdkit.apimachinery.meta.types import Json
+
+Steps: TypeAlias = tuple[str | int, ...]
+"""The keys and indexes that lead to a field."""
 
 _INDEX: Final = re.compile(r"\[(\d+)\]")
-_VALIDATED: Final = re.compile(r'"([^"]+)" must validate')
-_STRUCT_FIELD: Final = re.compile(r"Go struct field (\w*)\.([\w.]+)")
-_APPLIED_FIELD: Final = re.compile(r"\s\.([^\s:]+):")
 _LIST_KEYS: Final = re.compile(r"\[(\w+=[^\]]*)\]")
 
 
@@ -22,7 +24,7 @@ class _Position(NamedTuple):
     rest: str
 
 
-def find(root: Any, path: str) -> int:
+def line_of(root: Any, path: str) -> int:
     """Return the 0-based line of a path such as ``spec.ports[1].name`` or ``properties[spec]`` under a YAML node.
 
     If the field does not exist, return the line of its nearest existing ancestor.
@@ -44,8 +46,7 @@ def find(root: Any, path: str) -> int:
 def _item(node: Any, rest: str) -> _Position | None:
     """Find the item of a YAML list that the field path ``rest`` starts with, such as ``[1]`` or ``[name="a"]``.
 
-    Returns None unless exactly one item matches. The paths in JSON decoding errors have no indexes, so they can be
-    followed only through a list of one item.
+    Returns None unless exactly one item matches.
     """
     items = node.value
     if match := _INDEX.match(rest):
@@ -108,20 +109,23 @@ def _after(name: str, rest: str) -> str | None:
     return None
 
 
-def error_path(path: str, message: str) -> str:
-    """Return the path of the field that a validation error is about, such as ``spec.size``, or "" if it is unknown.
+def scalars(value: Json, path: Steps = ()) -> Iterator[tuple[Steps, Json]]:
+    """Yield each string, number and Boolean in a value, with its path."""
+    if isinstance(value, dict):
+        for key, item in value.items():
+            yield from scalars(item, (*path, key))
+    elif isinstance(value, list):
+        for index, item in enumerate(value):
+            yield from scalars(item, (*path, index))
+    elif value is not None:
+        yield path, value
 
-    Normally this is the error's own ``path``. Some errors have none and name the field only in their ``message``.
-    """
-    if path not in ("", "<nil>"):
-        return path
-    if "Checked value must be of type " in message:
-        return message.partition(" in ")[2]
-    if named := _VALIDATED.search(message) or _APPLIED_FIELD.search(message):
-        return named[1]
-    if field := _STRUCT_FIELD.search(message):
-        # The metadata of a custom resource is decoded on its own, so the path starts there.
-        if field[1] == "ObjectMeta" and "metadata." not in field[2]:
-            return f"metadata.{field[2]}"
-        return field[2]
-    return ""
+
+def field_path(path: Steps) -> str:
+    """Return a path in the form ``ports[0].name``."""
+    return "".join(f"[{part}]" if isinstance(part, int) else f".{part}" for part in path).lstrip(".")
+
+
+def dotted(path: str) -> str:
+    """Return a field path with a dot after each part, so that ``data[a]`` and ``data.a`` are equal."""
+    return f"{path.replace('[', '.').replace(']', '')}.".lstrip(".")

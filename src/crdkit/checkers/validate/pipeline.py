@@ -1,0 +1,140 @@
+"""Takes a repository from files to findings. This is all that ``crdkit validate`` does, apart from printing."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from difflib import get_close_matches
+
+from crdkit.apimachinery.meta.records import record
+from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
+from crdkit.checkers.manifests import documents, files, git, loading, sources
+from crdkit.checkers.manifests.documents import Document, DocumentError, Input
+from crdkit.checkers.manifests.identity import display_name, group_kind
+from crdkit.checkers.manifests.loading import Manifests
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
+from crdkit.checkers.report.progress import NO_PROGRESS, Progress
+from crdkit.checkers.report.unchecked import Reason
+from crdkit.checkers.validate import live, validator, versions
+from crdkit.checkers.validate.crd_sources.library import CRDLibrary
+from crdkit.checkers.validate.runner import Settings
+
+
+@record(kw_only=True)
+class Options:
+    """What to validate and how. Each field has the name of its command-line option, or holds several of them."""
+
+    paths: Sequence[str]
+    reading: ReadOptions
+    settings: Settings
+    crds: Sequence[str] = ()
+    against: Sequence[str] = ()
+    kube_versions: Sequence[KubeVersion] = (DEFAULT,)
+    fail_on_unchecked: bool = False
+
+
+def validate_paths(options: Options, progress: Progress = NO_PROGRESS) -> Report:
+    """Render the manifests at some paths, apply them to in-memory servers, and return the findings.
+
+    Raises `NoInput` if a path or another source cannot be read.
+    """
+    clusters = [source for source in options.against if source.startswith(sources.CLUSTER)]
+    library = CRDLibrary([*options.crds, *clusters], options.reading)
+    reports = {}
+    for kube, current, existing in _rendered(options, library, progress):
+        settings = replace(options.settings, kube=kube)
+        report = validator.validate(
+            current.inputs, settings, against=_existing_inputs(existing), library=library, progress=progress
+        )
+        report.findings += _warnings_about_existing(existing, current)
+        _add_unrendered(report, current)
+        if not options.fail_on_unchecked:
+            report.findings += current.warnings
+        report.hints += _hints(options, current)
+        reports[kube] = report
+    combined = versions.combine(reports)
+    if options.fail_on_unchecked:
+        combined.findings += combined.unchecked_errors()
+    return combined
+
+
+def _rendered(
+    options: Options, library: CRDLibrary, progress: Progress
+) -> Iterator[tuple[KubeVersion, Manifests, Manifests]]:
+    """Yield the manifests to check and the existing objects for each version of Kubernetes, which charts can read."""
+    clusters = [source for source in options.against if source.startswith(sources.CLUSTER)]
+    others = [source for source in options.against if source not in clusters]
+    old_paths = [path for source in others for path in git.with_paths(source, options.paths, is_base=True)]
+    can_read_again = documents.STDIN not in (*options.paths, *old_paths)
+    must_render = True
+    for kube in sorted(set(options.kube_versions)):
+        if must_render:
+            reading = replace(options.reading, kube=kube, follow_releases=True)
+            current = loading.load(
+                options.paths, replace(reading, is_update=bool(options.against)), progress, library.apis
+            )
+            existing = loading.load(old_paths, replace(reading, is_base=True), progress, library.apis)
+            for source in clusters:
+                existing.inputs += live.read_existing(source, current.inputs)
+            must_render = can_read_again and (current.depends_on_version or existing.depends_on_version)
+        yield kube, current, existing
+
+
+def _existing_inputs(existing: Manifests) -> list[Input]:
+    """Return the existing objects. A malformed file is an error too, unless it is in git, where it cannot be fixed."""
+    inputs = []
+    for file, document in existing.inputs:
+        is_in_base = file.startswith(tuple(existing.revisions))
+        if isinstance(document, Document):
+            inputs.append(Input(file, replace(document, is_in_base=is_in_base)))
+        elif not is_in_base:
+            inputs.append(Input(file, document))
+    return inputs
+
+
+def _warnings_about_existing(existing: Manifests, current: Manifests) -> Iterator[Finding]:
+    """Yield a warning for each part of the earlier state that could not be read or rendered, unless it still cannot."""
+    failing = {_local_path(file) for file, document in current.inputs if isinstance(document, DocumentError)}
+    unrendered = {(_local_path(entry.file), entry.cause.reason) for entry in current.unrendered}
+    entries = [(file, 1, f"not compared: {message}") for file, message in existing.notes]
+    for file, name, cause, line in existing.unrendered:
+        if (_local_path(file), cause.reason) not in unrendered:
+            entries.append((file, line, f"not compared: {name}: {cause}"))
+    for file, document in existing.inputs:
+        is_in_base = file.startswith(tuple(existing.revisions))
+        if is_in_base and isinstance(document, DocumentError) and _local_path(file) not in failing:
+            entries.append((file, document.line, f"not compared: {document}"))
+    for file, line, message in entries:
+        yield Finding(Subject(file, -1), line, Severity.WARNING, "", message, can_fail=False)
+
+
+def _local_path(file: str) -> str:
+    """Return the path that a file of the working tree or of a revision has in the working directory."""
+    return os.path.normpath(files.relative_path(file.rpartition(":")[2] or "."))
+
+
+def _add_unrendered(report: Report, manifests: Manifests) -> None:
+    """Add the files to a report, and count what deploys more than was rendered as checked only in part."""
+    report.files |= manifests.files
+    subjects = {}
+    for subject in (*report.checked, *report.skip_reasons):
+        document = manifests.inputs[subject.number].document
+        assert isinstance(document, Document)
+        subjects[subject.file, display_name(document.value)] = subject
+    for file, name, cause, line in manifests.unrendered:
+        report.add_partial(subjects.get((file, name), Subject(file, -1, name, line)), cause)
+
+
+def _hints(options: Options, manifests: Manifests) -> Iterator[str]:
+    """Yield advice on the options that are missing or have no effect."""
+    if any(entry.cause.reason is Reason.NEEDS_REMOTE for entry in manifests.unrendered):
+        yield "To fetch the charts and bases that are not in the checkout, add: --allow-remote"
+    kinds = {group_kind(document.value) for document in documents.objects(manifests.inputs)}
+    names = {name.lower(): name for kind in sorted(kinds) for name in (kind.kind, str(kind))}
+    for ignored in options.settings.ignore_kinds:
+        if not any(ignored in (kind.kind, str(kind)) for kind in kinds):
+            similar = get_close_matches(ignored.lower(), names, 1, 0.8)
+            suggestion = f"; did you mean {names[similar[0]]}?" if similar else ""
+            yield f"--ignore-kind {ignored} matches no object{suggestion}"
