@@ -14,7 +14,7 @@ from crdkit.apimachinery.scheme.kinds import CUSTOM_RESOURCE_DEFINITION
 from crdkit.apiserver.endpoints.messages import JSON
 from crdkit.apiserver.registry.encoding.patch_types import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from crdkit.apiserver.test_hooks.matching import RequestMatcher
-from crdkit.checkers.manifests import kubectl_apply
+from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.manifests.identity import needs_operator
 from crdkit.testing import kinds, manifests, waiting
 from crdkit.testing.backend import Backend, Response

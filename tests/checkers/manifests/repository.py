@@ -105,7 +105,7 @@ def unrendered(manifests: loading.Manifests) -> list[str]:
 
 
 def skipped(manifests: loading.Manifests) -> dict[str, str]:
-    return {file: str(cause) for file, cause in manifests.skipped.items()}
+    return {file: cause.detail or str(cause) for file, cause in manifests.skipped.items()}
 
 
 def git(*commands: str) -> None:

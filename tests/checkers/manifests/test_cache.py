@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.manifests.cache import Cache
+from crdkit.checkers.manifests.cache import Cache, Rendered
 from crdkit.checkers.manifests.renderers import programs
 from tests.checkers.crontabs import make_crd
 from tests.checkers.manifests.charts import application, chart, helm_release
@@ -147,11 +147,11 @@ def test_a_flag_that_reads_a_file_turns_the_cache_off() -> None:
 
 def test_a_damaged_entry_is_replaced() -> None:
     cache = Cache()
-    cache.rendering([b"key"], lambda: b"first")
+    cache.rendering([b"key"], lambda: Rendered(b"first"))
     entry = cache.path("renderings", b"key")
     entry.write_bytes(entry.read_bytes()[:-1])
-    assert cache.rendering([b"key"], lambda: b"second") == b"second"
-    assert cache.rendering([b"key"], lambda: b"third") == b"second"
+    assert cache.rendering([b"key"], lambda: Rendered(b"second")) == Rendered(b"second")
+    assert cache.rendering([b"key"], lambda: Rendered(b"third")) == Rendered(b"second")
 
 
 def test_unused_entries_are_removed() -> None:
@@ -159,7 +159,7 @@ def test_unused_entries_are_removed() -> None:
     old = cache.path("renderings", b"old")
     old.touch()
     os.utime(old, (0, 0))
-    cache.rendering([b"new"], lambda: b"")
+    cache.rendering([b"new"], lambda: Rendered(b""))
     assert not old.exists()
 
 

@@ -9,7 +9,6 @@ import pytest
 
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.files import Checkout, Listing
-from crdkit.checkers.report.unchecked import Reason
 from tests.checkers.manifests.repository import needs_links, write
 
 pytestmark = needs_links
@@ -61,4 +60,5 @@ def test_every_entry_is_found_or_skipped() -> None:
     Path("link").symlink_to("z")
     listing = Listing(["."])
     assert list(listing.found.values()) == ["Kustomization", "z.yml", "z/a.JSON"]
-    assert listing.skipped == {".hidden": Reason.HIDDEN, "a.txt": Reason.NOT_YAML, "pipe.yaml": Reason.NOT_REGULAR}
+    details = {name: cause.detail for name, cause in listing.skipped.items()}
+    assert details == {".hidden": "hidden", "a.txt": "not YAML or JSON", "pipe.yaml": "not a regular file"}

@@ -77,7 +77,7 @@ def test_distinct_drops_only_copies_from_other_overlays(monkeypatch: pytest.Monk
 
 def test_report_gets_the_files_and_warnings() -> None:
     report = Report()
-    empty = Unchecked(Reason.EMPTY)
+    empty = Unchecked(Reason.NO_OBJECTS, "empty")
     loading.Manifests([], ["a"], {"a": empty, "b": empty}, notes=[("a", "incomplete")]).add_to(report)
     assert (report.files, [(it.file, it.severity, it.message) for it in report.findings]) == (
         {"a": None, "b": empty},

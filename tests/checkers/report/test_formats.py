@@ -120,7 +120,7 @@ def test_what_was_not_checked_is_reported() -> None:
         [Finding(BAD, 1, Severity.NOTE, "", "odd")],
         [BAD],
         {GOOD: Unchecked(Reason.NO_CRD, "A")},
-        partial={BAD: [Unchecked(Reason.ENCRYPTED, "spec.a")]},
+        partial={BAD: [Unchecked(Reason.NEEDS_CLUSTER, "spec.a")]},
         files={"a.yaml": None, "b.yaml": Unchecked(Reason.EXCLUDED)},
         hints=["use --crds"],
     )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from crdkit.checkers.validate.unknown_values import cel_reads, rule_reads
+from crdkit.checkers.validate.unknown_values import cel_reads
 from tests.checkers.validate.manifests import policy
 
 PATHS: dict[str, tuple[str | int, ...]] = {

@@ -14,7 +14,6 @@ from crdkit.checkers.manifests import documents, sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.manifests.options import ReadOptions
-from crdkit.checkers.validate import coverage
 from crdkit.checkers.validate.crd_sources import crd_cache
 from crdkit.checkers.validate.crd_sources.library import CRDLibrary
 from crdkit.checkers.validate.runner import Settings
@@ -38,7 +37,7 @@ def find(*locations: str, kind: GroupKind = CRONTAB, versions: str = "v1", **opt
 def problems(value: dict[str, Any], *locations: str, fail_on_unchecked: bool = False) -> list[str]:
     report = validate(placed("a.yaml", value), Settings(), library=CRDLibrary(locations))
     if fail_on_unchecked:
-        report.findings += coverage.as_errors(report)
+        report.findings += report.unchecked_errors()
     return [f"{it.severity}: {it.field or it.message}" for it in report.findings] + [*report.skipped, *report.hints]
 
 

@@ -14,7 +14,6 @@ from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.origin import Tool
 from crdkit.checkers.report.findings import Report
 from crdkit.checkers.report.progress import Progress
-from crdkit.checkers.validate import coverage
 from crdkit.checkers.validate.runner import Settings
 from crdkit.checkers.validate.validator import validate
 from tests.checkers.crontabs import crontab, make_crd, schema, version
@@ -75,9 +74,7 @@ def test_duplicate_field_is_a_warning() -> None:
 def test_unknown_kinds_are_skipped_and_counted() -> None:
     report = validate(inputs(crontab("a"), crontab("b")), Settings())
     assert (report.findings, report.skipped) == ([], {"no CRD for CronTab.example.com": 2})
-    assert [error.message for error in coverage.as_errors(report)] == [
-        "not checked: no CRD for CronTab.example.com"
-    ] * 2
+    assert [error.message for error in report.unchecked_errors()] == ["not checked: no CRD for CronTab.example.com"] * 2
 
 
 @pytest.mark.parametrize(

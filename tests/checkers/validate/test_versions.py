@@ -7,7 +7,7 @@ from crdkit.checkers.report.findings import Finding, Report, Severity, Subject
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate import versions
 
-WHY = Unchecked(Reason.EMPTY)
+WHY = Unchecked(Reason.NO_OBJECTS)
 
 
 def error(subject: Subject, message: str) -> Finding:

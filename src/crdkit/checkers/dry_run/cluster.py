@@ -38,8 +38,8 @@ from crdkit.apiserver.resources.registry import Registry
 from crdkit.apiserver.storage.cache import Cache
 from crdkit.apiserver.storage.memory import MemoryDriver
 from crdkit.apiserver.storage.types import ABSENT, Entry
+from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult, status_errors, unknown_field_paths
-from crdkit.checkers.manifests import kubectl_apply
 from crdkit.checkers.manifests.identity import object_key
 
 _ADMIN: Final = User("admin", (MASTERS, AUTHENTICATED))

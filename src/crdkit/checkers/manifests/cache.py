@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
+import marshal
 import os
 import tempfile
 import time
@@ -12,10 +13,12 @@ from functools import cache
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from crdkit.checkers.manifests import files
+from crdkit.apimachinery.meta.types import Json
+from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import NoInput
 
 _DAY_SECONDS: Final = 24 * 60 * 60
+_MIN_YAML_BYTES: Final = 8 << 10
 _UNUSED_SECONDS: Final = 14 * _DAY_SECONDS
 """How long a rendering is kept after its last use."""
 
@@ -67,8 +70,16 @@ class Cache:
                 return stored
         result = render()
         content = b"%d%b" % (result.has_failed, result.output)
-        write(path, _checksum(content) + b"\n" + content)
+        _write(path, _checksum(content) + b"\n" + content)
         _remove_unused(path.parent)
+        return result
+
+    def read_yaml(self, text: bytes) -> tuple[Json, list[str]]:
+        """Parse a document as `documents.read_yaml` does. A large one, such as a CRD, is parsed only once."""
+        if len(text) < _MIN_YAML_BYTES:
+            return documents.read_yaml(text)
+        stored = self.rendering([installation(), text], lambda: Rendered(marshal.dumps(documents.read_yaml(text))))
+        result: tuple[Json, list[str]] = marshal.loads(stored.output)  # noqa: S302 (only the user can write the cache)
         return result
 
     def download(self, url: str, fetch: Callable[[str], bytes]) -> bytes:
@@ -86,7 +97,7 @@ class Cache:
             if files.is_file(path):
                 return path.read_bytes()
             raise
-        write(path, content)
+        _write(path, content)
         return content
 
 
@@ -95,7 +106,13 @@ def of_working_directory() -> Cache:
     return Cache([files.Checkout.around(".").root])
 
 
-def write(path: Path, content: bytes) -> None:
+@cache
+def installation() -> bytes:
+    """Return a value that changes when crdkit is upgraded, without the time that reading its version takes."""
+    return os.fsencode(f"{__file__} {Path(__file__).stat().st_mtime_ns}")
+
+
+def _write(path: Path, content: bytes) -> None:
     """Replace a cache file atomically. If it cannot be written, the next run repeats the work."""
     with contextlib.suppress(OSError):
         temporary = path.with_suffix(f".{os.getpid()}")

@@ -33,8 +33,8 @@ class Coverage:
         self.used: set[Path] = set()
         self.deployed: set[Path] = set()
         """The files that Flux or Argo CD builds, which therefore need no build of their own."""
-        self.unknown_settings: dict[Path, Unchecked] = {}
-        """The directories that are deployed in a way that could not be followed, such as with a plugin."""
+        self.uncertain: dict[Path, Unchecked] = {}
+        """The directories whose files may not be deployed as they are, such as test data or the input of a plugin."""
         self.unrendered: list[Unrendered] = []
         self._skipped: dict[Path, Unchecked] = {}
 

@@ -7,7 +7,7 @@ import errno
 import json as standard_json
 import re
 import sys
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import nullcontext
 from functools import cached_property
 from pathlib import Path
@@ -26,6 +26,7 @@ MAX_BYTES: Final = 128 << 20
 """The size limit of a file, a download or standard input."""
 SEPARATOR = re.compile(rb"^---[ \t]*(?:#.*)?(?:\r?\n|\Z)", re.MULTILINE)
 _BAD_SEPARATOR: Final = re.compile(rb"^---(.+)", re.MULTILINE)
+_CONTENT: Final = re.compile(rb"^[ \t]*+[^#\s]", re.MULTILINE)
 _NON_SPACE: Final = re.compile(r"[^ \t\r\n]")
 _LINE_NUMBER = re.compile(r"line (\d+)(?:: )?")
 
@@ -113,6 +114,8 @@ class Document:
     def line(self, path: str = "") -> int:
         """Return the 1-based line of a field, or of its nearest existing ancestor."""
         full_path = f"{self.list_path}.{path}" if self.list_path and path else self.list_path or path
+        if not full_path and (start := _CONTENT.search(self.source.data)):  # Parsing a large CRD again is slow.
+            return self.source.first_line + self.source.data.count(b"\n", 0, start.start())
         return self.source.first_line + fields.line_of(self.source.node, full_path)
 
 
@@ -146,9 +149,17 @@ def read_bytes(path: str) -> bytes:
     return bytes(content)
 
 
-def parse(data: bytes, file: str, line: int = 1) -> list[Input]:
+def read_yaml(text: bytes) -> tuple[Json, list[str]]:
+    """Return the value of one YAML document, and a message for each repeated key. Raises `YamlError`."""
+    return yaml.read(text, strict_merges=False)[:2]
+
+
+YamlReader = Callable[[bytes], tuple[Json, list[str]]]
+
+
+def parse(data: bytes, file: str, line: int = 1, reader: YamlReader = read_yaml) -> list[Input]:
     """Return the documents and parse errors in the content of a file, or in its YAML documents from ``line`` on."""
-    found = scan_bytes(data, file) if line == 1 else _yaml_documents(data, file, line)
+    found = scan_bytes(data, file, reader) if line == 1 else _yaml_documents(data, file, line, reader)
     return [Input(file, document) for document in found]
 
 
@@ -169,6 +180,11 @@ def objects(inputs: Iterable[Input]) -> Iterator[Document]:
     return (document for _, document in inputs if isinstance(document, Document))
 
 
+def changed(inputs: Iterable[Input], change: Callable[[Document], Document]) -> list[Input]:
+    """Return the inputs with a function applied to each parsed manifest."""
+    return [Input(file, change(item) if isinstance(item, Document) else item) for file, item in inputs]
+
+
 def parsed(inputs: Iterable[Input]) -> Iterator[Document]:
     """Yield the parsed manifests in ``inputs``. Raises `NoInput` on reaching one that could not be parsed."""
     for file, document in inputs:
@@ -184,7 +200,7 @@ def to_utf8(data: bytes) -> bytes:
     return data.removeprefix(codecs.BOM_UTF8)
 
 
-def scan_bytes(data: bytes, file: str) -> Iterator[ScanResult]:
+def scan_bytes(data: bytes, file: str, reader: YamlReader = read_yaml) -> Iterator[ScanResult]:
     """Parse a file's content as JSON or YAML. Yield each object, with a `DocumentError` for each malformed one."""
     data = to_utf8(data)
     if data.lstrip()[:1] in (b"{", b"["):
@@ -192,13 +208,13 @@ def scan_bytes(data: bytes, file: str) -> Iterator[ScanResult]:
             yield from list(_json_documents(data, file))
         except DocumentError as error:
             if not file.endswith(".json"):
-                as_yaml = list(_yaml_documents(data, file))
+                as_yaml = list(_yaml_documents(data, file, 1, reader))
                 if not any(isinstance(document, DocumentError) for document in as_yaml):
                     yield from as_yaml
                     return
             yield error
     else:
-        yield from _yaml_documents(data, file)
+        yield from _yaml_documents(data, file, 1, reader)
 
 
 def _json_documents(data: bytes, file: str) -> Iterator[Document]:
@@ -233,14 +249,14 @@ def _split_json(data: bytes) -> Iterator[tuple[bytes, int]]:
         yield text[start:end].encode(), line
 
 
-def _yaml_documents(data: bytes, file: str, line: int = 1) -> Iterator[ScanResult]:
+def _yaml_documents(data: bytes, file: str, line: int, reader: YamlReader) -> Iterator[ScanResult]:
     for part, first_line in split(data, line):
         if b"---" in part and (separator := _BAD_SEPARATOR.search(part)):
             message = f"invalid Yaml document separator: {separator[1].strip().decode(errors='replace')}"
             yield DocumentSyntaxError(message, first_line + part.count(b"\n", 0, separator.start()))
             continue
         try:
-            document = yaml.read(part, strict_merges=False)
+            value, messages = reader(part)
         except YamlError as error:
             match = _LINE_NUMBER.search(str(error))
             # The line in the message is relative to the document, and would contradict the line in the file.
@@ -248,11 +264,11 @@ def _yaml_documents(data: bytes, file: str, line: int = 1) -> Iterator[ScanResul
                 _LINE_NUMBER.sub("", str(error), count=1), first_line + (int(match[1]) - 1 if match else 0)
             )
             continue
-        if document.value is None:
+        if value is None:
             continue
-        duplicates = [_yaml_duplicate(message, first_line) for message in document.duplicates]
+        duplicates = [_yaml_duplicate(message, first_line) for message in messages]
         try:
-            yield from _objects(file, document.value, Source(part, first_line), duplicates)
+            yield from _objects(file, value, Source(part, first_line), duplicates)
         except DocumentError as error:
             yield error
 

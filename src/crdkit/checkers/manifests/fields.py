@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.gocompat.yaml.scalars import resolve
@@ -119,6 +119,24 @@ def scalars(value: Json, path: Steps = ()) -> Iterator[tuple[Steps, Json]]:
             yield from scalars(item, (*path, index))
     elif value is not None:
         yield path, value
+
+
+def mapped(value: Json, change: Callable[[Json], Json]) -> Json:
+    """Return a copy of a value in which a function has replaced each key, scalar and null."""
+    if isinstance(value, dict):
+        return {str(change(name)): mapped(item, change) for name, item in value.items()}
+    if isinstance(value, list):
+        return [mapped(item, change) for item in value]
+    return change(value)
+
+
+def without(value: Json, is_removed: Callable[[str, Json], bool]) -> Json:
+    """Return a copy of a value without some fields and items. The function gets the name, or "", and the value."""
+    if isinstance(value, dict):
+        return {name: without(item, is_removed) for name, item in value.items() if not is_removed(name, item)}
+    if isinstance(value, list):
+        return [without(item, is_removed) for item in value if not is_removed("", item)]
+    return value
 
 
 def field_path(path: Steps) -> str:

@@ -68,23 +68,9 @@ def _words(path: str) -> list[str]:
 
 
 def at(values: Sequence[Document], keys: Sequence[str]) -> tuple[str, int] | None:
-    """Return the file and line of the last value at a path of keys and indexes.
-
-    If that value was rendered by another chart, the path is looked for at any depth of the later documents, which are
-    that chart's values.
-    """
-    for index in reversed(range(len(values))):
-        if place := _place_of(values[index], keys, at_any_depth=False):
-            outer = () if values[index].source.data else reversed(values[index + 1 :])
-            places = (_place_of(document, keys, at_any_depth=True) for document in outer)
-            return next(filter(None, places), place)
-    return None
-
-
-def _place_of(document: Document, keys: Sequence[str], *, at_any_depth: bool) -> tuple[str, int] | None:
-    for path, _ in scalars(document.value):
-        for start in range(len(path) if at_any_depth else 1):
-            end = start + len(keys)
-            if list(map(str, path[start:end])) == keys:
-                return document.file, document.line(field_path(path[:end]))
+    """Return the file and line of the last value at a path of keys and indexes."""
+    for document in reversed(values):
+        for path, _ in scalars(document.value):
+            if list(map(str, path[: len(keys)])) == keys:
+                return document.file, document.line(field_path(path[: len(keys)]))
     return None

@@ -141,7 +141,7 @@ class Tree:
     def read(self, path: Path) -> list[Input]:
         """Return the documents and parse errors in a file. Raises `NoInput` if it is unreadable."""
         if path not in self._parsed:
-            self._parsed[path] = documents.parse(self.content(path), self._report_name(path))
+            self._parsed[path] = documents.parse(self.content(path), self._report_name(path), 1, self._read_yaml)
         return self._parsed[path]
 
     def read_all(self, paths: Sequence[Path]) -> None:
@@ -153,9 +153,17 @@ class Tree:
             for piece in documents.pieces(self.content(path), _PIECE_BYTES)
         ]
         self.progress.begin("Reading", len(pieces))
-        tasks = [partial(documents.parse, data, self._report_name(path), line) for path, (data, line) in pieces]
+        tasks = [
+            partial(documents.parse, data, self._report_name(path), line, self._read_yaml)
+            for path, (data, line) in pieces
+        ]
         for (path, _), inputs in zip(pieces, parallel.run_all(tasks, self.options.jobs, self.progress), strict=True):
             self._parsed.setdefault(path, []).extend(inputs)
+
+    @property
+    def _read_yaml(self) -> documents.YamlReader:
+        """The parser. Only validation caches, since a fixture that reads a few files should leave nothing behind."""
+        return self.cache.read_yaml if self.options.follow_releases else documents.read_yaml
 
     def _report_name(self, path: Path) -> str:
         return "<stdin>" if str(path) == documents.STDIN else self.name(path)

@@ -13,7 +13,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta.types import Json
 from crdkit.apimachinery.meta.values import string_at
-from crdkit.checkers.manifests import fields
+from crdkit.checkers.manifests import documents, fields
 from crdkit.checkers.manifests.documents import Document, Input
 from crdkit.checkers.manifests.origin import Substitution
 
@@ -45,19 +45,9 @@ def may_have_variables(document: Document) -> bool:
     return "disabled" not in switches
 
 
-def substitute_all(inputs: Iterable[Input], values: Mapping[str, str], only: Substitution | None = None) -> list[Input]:
-    """Return the inputs with the variables replaced in each object that has not been substituted yet.
-
-    With ``only``, objects whose origin has another kind of substitution are left alone.
-    """
-    result = []
-    for file, document in inputs:
-        is_pending = isinstance(document, Document) and document.unresolved is None
-        if isinstance(document, Document) and is_pending and only in (None, document.origin.substitution):
-            result.append(Input(file, substitute(document, values)))
-        else:
-            result.append(Input(file, document))
-    return result
+def substitute_all(inputs: Iterable[Input], values: Mapping[str, str]) -> list[Input]:
+    """Return the inputs with the variables replaced in each object that has not been substituted yet."""
+    return documents.changed(inputs, lambda item: substitute(item, values) if item.unresolved is None else item)
 
 
 def substitute(document: Document, values: Mapping[str, str]) -> Document:
@@ -164,17 +154,13 @@ class StandIns:
         if not found:
             return document
 
-        def visit(value: Json) -> Json:
-            if isinstance(value, dict):
-                return {visit(name): visit(item) for name, item in value.items()}
-            if isinstance(value, list):
-                return list(map(visit, value))
+        def restored(value: Json) -> Json:
             for name, stand_in in found.items():
                 if str(value) == stand_in or (isinstance(value, str) and stand_in in value):
                     value = str(value).replace(stand_in, f"${{{name}}}")
             return value
 
-        return replace(document, value=visit(document.value), unresolved=frozenset(found))
+        return replace(document, value=fields.mapped(document.value, restored), unresolved=frozenset(found))
 
 
 def _is_quoted(template: str, document: Document) -> bool:

@@ -10,9 +10,9 @@ from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
+from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.cluster import DEFAULT_DEPLOYER, Deployer, Method
 from crdkit.checkers.dry_run.result import ValidationError
-from crdkit.checkers.manifests import kubectl_apply
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import builtin_groups, group_kind
 from crdkit.checkers.manifests.origin import Tool

@@ -15,12 +15,11 @@ from crdkit.apiserver.resources.admission_plugins.service_account import mount_t
 from crdkit.checkers.dry_run.cluster import Deployer, Method, TargetCluster
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.manifests import variables
-from crdkit.checkers.manifests.identity import GroupKind, group_kind
+from crdkit.checkers.manifests.identity import group_kind
 from crdkit.checkers.validate import workloads
 from crdkit.checkers.validate.plan import Stage, Step
 from crdkit.checkers.validate.unknown_values import guesses
 
-_LIMIT_RANGE: Final = GroupKind("", "LimitRange")
 _TOKEN_VOLUME: Final = "kube-api-access-xxxxx"  # noqa: S105 (the name of a volume)
 _SET_BY_OTHER_OBJECTS: Final = {
     "serviceAccountName": ("imagePullSecrets",),
@@ -86,9 +85,6 @@ class PodCheck:
         """Return whether the real cluster may accept a pod that was rejected here."""
         if all(self._depends_on_cluster(error, pod) for error in response.errors):
             return True
-        may_be_about_limits = all(not error.path or ".resources" in error.path for error in response.errors)
-        if may_be_about_limits and self._has_unknown_limits(pod["metadata"]["namespace"]):
-            return True
         # The hash may happen to be short, and the ServiceAccount may turn its token off.
         other_pod = _with_service_account(workloads.first_pod(workload, workloads.SHORT_HASH), mounts_token=False)
         other_response = await self._create(workload, other_pod)
@@ -106,10 +102,6 @@ class PodCheck:
             name for reference, names in _SET_BY_OTHER_OBJECTS.items() if reference in pod["spec"] for name in names
         ]
         return any(guesses.is_read(error, ("spec", name), is_present=False) for name in filled_in)
-
-    def _has_unknown_limits(self, namespace: str) -> bool:
-        limit_ranges = [step for step in self._context if step.key.group_kind == _LIMIT_RANGE]
-        return any(step.key.namespace == namespace and _has_variables(step) for step in limit_ranges)
 
 
 def _has_variables(step: Step) -> bool:

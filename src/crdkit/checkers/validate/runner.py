@@ -15,6 +15,7 @@ from crdkit.apimachinery.meta.validation.objectmeta import ANNOTATIONS_LIMIT
 from crdkit.apimachinery.meta.values import string_at, value_at
 from crdkit.apimachinery.meta.version import DEFAULT, KubeVersion
 from crdkit.apiserver.registry.encoding.codec import ObjectDecodeError
+from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.cluster import (
     DEFAULT_DEPLOYER,
     Deployer,
@@ -26,7 +27,7 @@ from crdkit.checkers.dry_run.cluster import (
 from crdkit.checkers.dry_run.crd import is_crd
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.dry_run.write import FieldValidation
-from crdkit.checkers.manifests import kubectl_apply, variables
+from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind, served_versions
 from crdkit.checkers.manifests.origin import UNKNOWN_RELEASE_NAME, Assumption, Tool
@@ -228,9 +229,6 @@ class Runner:
             plain = await self._apply(step, manifest, DEFAULT_DEPLOYER, report, store=store)
             if plain.errors or plain.unknown_fields:
                 result = plain
-            if plain.object and plain.unknown_fields and way.normalizes:
-                pruned = await self._apply(step, plain.object, way.deployer, report, store=False)
-                result = replace(pruned, unknown_fields=plain.unknown_fields) if pruned.code == _NOT_TYPED else plain
         is_namespaced = bool(self._plan.is_namespaced(step.key.group_kind))
         if errors := way.errors(step.document, manifest, is_namespaced=is_namespaced):
             return replace(result, object=None, errors=[*errors, *result.errors])

@@ -30,10 +30,8 @@ class Stage(enum.IntEnum):
     ARGO_CD = enum.auto()
     ENTRY_POINT = enum.auto()
     """Those that something was expected to deploy, and that deploy others."""
-    ROOT_CHART = enum.auto()
-    """Charts of Applications or HelmReleases that no other chart mentions."""
-    NESTED_CHART = enum.auto()
-    """The other charts of Applications or HelmReleases."""
+    DEPLOYING_CHART = enum.auto()
+    """Charts of Applications or HelmReleases."""
     LEFTOVER = enum.auto()
     """The other plain files and kustomizations that something was expected to deploy."""
     HELM_RELEASE = enum.auto()
@@ -117,10 +115,6 @@ class Renderer:
         """Return the files that `follow` is likely to build, so that their fallback builds wait."""
         return ()
 
-    def why_not_deployed(self, build: Build) -> Unchecked | None:
-        """Return the evidence, if there is any so far, that the file of a fallback build is never applied."""
-        return None
-
     def tasks(self) -> Iterable[Task]:
         """Return the tasks that build the claimed files."""
         return ()
@@ -128,10 +122,6 @@ class Renderer:
     def follow(self, document: Document) -> Iterable[Task]:
         """Return the tasks that build what an object deploys. This is called for the output of every build."""
         return ()
-
-    def finish(self, inputs: list[Input]) -> list[Input]:
-        """Return the output of all builds, with any last changes."""
-        return inputs
 
 
 def deploys_others(tree: Tree, build: Build) -> bool:

@@ -17,7 +17,7 @@ from crdkit.checkers.manifests.coverage import Unrendered
 from crdkit.checkers.manifests.documents import Input
 from crdkit.checkers.manifests.identity import group_kind
 from crdkit.checkers.manifests.renderers import plain
-from crdkit.checkers.manifests.renderers.base import Build, Renderer
+from crdkit.checkers.manifests.renderers.base import Renderer
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _RENDERED: Final[dict[str, tuple[str, ...]]] = {
@@ -71,12 +71,10 @@ _TEST_TOOLS: Final = {
     "kuttl.dev": _TestTool("KUTTL", ("testDirs", "apply", "assert", "error"), ("TestStep", "TestAssert"), "[0-9]*-*"),
 }
 """The test tools, by the API group of their definitions."""
-_TEST_DATA: Final = ("/testdata/", "/fixtures/", "/test/data/", "/tests/data/")
+_TEST_DATA: Final = ("testdata", "fixtures", "test/data", "tests/data")
 _HELMFILE_CAUSE: Final = Unchecked(Reason.UNSUPPORTED, "helmfile")
 _TEMPLATE: Final = re.compile(rb"\{\{|\{%")
 _HELMFILE: Final = re.compile(rb"^(?:releases|helmfiles): *+$", re.MULTILINE)
-_FILE_NAME: Final = re.compile(r"(?<![\w./*-])[\w./*-]++(?<=ml)")
-_EXPRESSION: Final = re.compile(rb"\{\{[^{}\n]*+\}\}")
 
 
 class OtherTools(Renderer):
@@ -87,37 +85,26 @@ class OtherTools(Renderer):
         tree = self.tree
         tree.read_all(paths)
         contents = {path: tree.content(path) for path in paths if str(path) != documents.STDIN}
-        templates = [path for path, content in contents.items() if _TEMPLATE.search(content)]
         claimed: set[Path] = set()
         for path, content in contents.items():
-            for tool, inputs in (*self._template_inputs(path, content, templates), *self._test_inputs(path, paths)):
+            for tool, inputs in (*self._template_inputs(path, content), *self._test_inputs(path, paths)):
                 unnamed = set(inputs) - tree.named
                 tree.coverage.skip(unnamed, Unchecked(Reason.NOT_DEPLOYED, f"input of {tool}"))
                 claimed |= unnamed
         for name in tree.listing.skipped:
             if "helmfile" in name and name.endswith(".gotmpl") and "values" not in Path(name).name:
                 tree.coverage.unrendered.append(Unrendered(name, "helmfile", _HELMFILE_CAUSE))
+        for directory in {parent for path in tree.listing.found for parent in path.parents}:
+            is_below_named = not tree.named.isdisjoint(directory.parents) and directory not in tree.named
+            if is_below_named and any(map(directory.match, _TEST_DATA)):
+                tree.coverage.uncertain[directory] = Unchecked(Reason.NOT_DEPLOYED, "it is test data")
         return claimed
 
-    @override
-    def why_not_deployed(self, build: Build) -> Unchecked | None:
-        """Report a file in a directory of test data, unless the user has named that directory or something in it."""
-        if build.file in self.tree.named:
-            return None
-        place = ""
-        for parent in build.file.parents:
-            if parent in self.tree.named:
-                is_test_data = any(name in f"{place}/" for name in _TEST_DATA)
-                return Unchecked(Reason.NOT_DEPLOYED, "it is test data") if is_test_data else None
-            place = f"/{parent.name}{place}"
-        return None
-
-    def _template_inputs(self, path: Path, content: bytes, templates: Sequence[Path]) -> Iterator[_Inputs]:
+    def _template_inputs(self, path: Path, content: bytes) -> Iterator[_Inputs]:
         """Yield the template tool that a file belongs to, if any."""
         if _HELMFILE.search(content) and (b"chart:" in content or "helmfile" in str(path) + content.decode("latin-1")):
             self.tree.coverage.unrendered.append(Unrendered(self.tree.name(path), "helmfile", _HELMFILE_CAUSE))
-            names = _FILE_NAME.findall(_EXPRESSION.sub(b"*", content).decode(errors="replace"))
-            yield _Inputs("helmfile", [*self._unless_mixed(path), *_matching(path, names, templates)])
+            yield _Inputs("helmfile", self._unless_mixed(path))
         elif _TEMPLATE.search(content) and any(map(_is_ansible_templates, path.parents)):
             yield _Inputs("Ansible", [path])
 

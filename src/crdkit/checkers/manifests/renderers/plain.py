@@ -5,7 +5,8 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Collection, Iterable, Sequence
-from functools import cache, partial
+from dataclasses import replace
+from functools import cache
 from itertools import takewhile
 from pathlib import Path
 from typing import Final
@@ -16,7 +17,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import SUPPORTED
 from crdkit.apimachinery.scheme.kinds import all_kinds
-from crdkit.checkers.manifests import documents, fields, files
+from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import Document, ScanResult
 from crdkit.checkers.manifests.identity import builtin_groups, group_kind
 from crdkit.checkers.manifests.origin import PLAIN, Origin
@@ -26,8 +27,6 @@ from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 _TYPE_FIELD: Final = re.compile(rb"""(?:^|[{,])[ \t]*+["']?(?:apiVersion|kind)["']?[ \t]*+:""", re.MULTILINE)
-_CHAINSAW_KEY: Final = re.compile(rb"\)[\"']?:|\(\$")
-"""Rules out most documents before they are searched for Chainsaw's expressions."""
 _YTT_FILE: Final = re.compile(rb"^#@(?: load\(|data/values|overlay/)", re.MULTILINE)
 _MAX_OTHER_BYTES: Final = 1 << 20
 """The size up to which a file with another extension is searched for objects."""
@@ -52,58 +51,31 @@ class Plain(Renderer):
 
 
 def prepare(tree: Tree, path: Path, origin: Origin = PLAIN) -> Build:
-    """Return the fallback build that reads a file as it is, without the documents that only another tool can read."""
-    inputs = []
-    unchecked = {}
-    for item in tree.read(path):
-        tool = _template_tool(tree, path, item.document) if path not in tree.named else ""
-        if tool:
-            unchecked[tool] = Unchecked(Reason.NOT_DEPLOYED, f"input of {tool}")
-        else:
-            inputs.append(item)
-    causes = list(unchecked.values())
-    return Build(file=path, sources=[path], origin=origin, trace=lambda _: inputs, is_fallback=True, unchecked=causes)
+    """Return the fallback build that reads a file as it is, without the documents that are templates for ytt."""
+    inputs = tree.read(path)
+    build = Build(file=path, sources=[path], origin=origin, trace=lambda _: inputs, is_fallback=True)
+    if path in tree.named or str(path) == documents.STDIN or not _YTT_FILE.search(tree.content(path)):
+        return build
+    templates = _ytt_lines(tree.content(path))
+    others = [item for item in inputs if _line(item.document) not in templates]
+    return replace(build, trace=lambda _: others, unchecked=[Unchecked(Reason.NOT_DEPLOYED, "input of ytt")])
 
 
-def _template_tool(tree: Tree, path: Path, document: ScanResult) -> str:
-    """Return ``Chainsaw`` or ``ytt`` if a document has that tool's expressions, and so cannot be applied as it is."""
-    if str(path) == documents.STDIN:
-        return ""
-    if isinstance(document, Document) and _has_chainsaw_expression(document):
-        return "Chainsaw"
-    line = document.source.first_line if isinstance(document, Document) else document.line
-    return "ytt" if any(line in span for span in tree.once((_ytt_spans, path), partial(_ytt_spans, tree, path))) else ""
+def _line(document: ScanResult) -> int:
+    return document.source.first_line if isinstance(document, Document) else document.line
 
 
-def _has_chainsaw_expression(document: Document) -> bool:
-    """Return whether an object has a name or a key in parentheses, where no schema could allow that.
-
-    A schema can in the spec of a custom resource, as with the anchors of a Kyverno policy.
-    """
-    if not _CHAINSAW_KEY.search(document.source.data):
-        return False
-    value = document.value
-    if group_kind(value).group not in builtin_groups():
-        value = value | {"spec": None}
-    keys = (str(key) for path, _ in fields.scalars(value) for key in path)
-    names = (string_at(value, "metadata", field) for field in ("name", "namespace"))
-    return any(text.lstrip("~.").startswith("(") and text.endswith(")") for text in (*keys, *names))
-
-
-def _ytt_spans(tree: Tree, path: Path) -> list[range]:
-    """Return the lines of each document that ytt would change. The comments before a separator are about the next."""
-    content = tree.content(path)
-    if not _YTT_FILE.search(content):
-        return []
-    spans = []
+def _ytt_lines(content: bytes) -> set[int]:
+    """Return the lines of the documents that ytt would change. The comments before a separator are about the next."""
+    found: set[int] = set()
     comments = b""
-    for text, line in documents.split(content):
+    for text, first_line in documents.split(content):
         lines = text.splitlines()
-        trailing = list(takewhile(lambda text: text[:1] in (b"", b"#"), reversed(lines)))
+        trailing = list(takewhile(lambda line: line[:1] in (b"", b"#"), reversed(lines)))
         if b"#@" in comments + b"".join(lines[: len(lines) - len(trailing)]):
-            spans.append(range(line, line + len(lines)))
+            found.update(range(first_line, first_line + len(lines)))
         comments = b"".join(trailing)
-    return spans
+    return found
 
 
 def is_readable(tree: Tree, path: Path) -> bool:

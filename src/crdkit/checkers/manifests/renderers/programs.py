@@ -234,10 +234,10 @@ def _plain_error(match: re.Match[str]) -> str:
     return f"error: {text}"
 
 
-def parse(name: str, output: bytes) -> list[Document]:
+def parse(name: str, output: bytes, cache: Cache | None) -> list[Document]:
     """Return the objects in the output of a command such as ``helm template``. Raises `ProgramError` if malformed."""
     rendered = []
-    for document in documents.scan_bytes(output, name):
+    for document in documents.scan_bytes(output, name, cache.read_yaml if cache else documents.read_yaml):
         if isinstance(document, DocumentError):
             raise ProgramError(f"line {document.line} of the output of '{name}': {document}", 1)
         rendered.append(document)

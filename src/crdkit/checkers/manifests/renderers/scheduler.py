@@ -67,21 +67,22 @@ class Scheduler:
         while self._tasks:
             self._run_stage(min(task.stage for task in self._tasks))
         inputs = []
-        for result in map(self._with_unknown_settings, self._results):
+        for earlier in self._results:
+            build = self._under_assumption(earlier.build)  # A later Application may have named its directory.
+            result = earlier if build is earlier.build else self._result(build, earlier.outcome)
             inputs += result.inputs
             self._tree.coverage.unrendered += result.unrendered
-        for renderer in self._renderers:
-            inputs = renderer.finish(inputs)
         return _without_repeated_errors(inputs)
 
-    def _with_unknown_settings(self, result: _Result) -> _Result:
-        """Put a fallback build under an assumption if its directory is deployed in a way that was not followed."""
-        build = result.build
-        if build.is_fallback and not build.assumption and build.file not in self._tree.named:
-            for directory, cause in self._tree.coverage.unknown_settings.items():
-                if build.file.is_relative_to(directory):
-                    return self._result(replace(build, assumption=cause), result.outcome)
-        return result
+    def _under_assumption(self, build: Build) -> Build:
+        """Return a fallback build with an assumption, if its files may not be deployed as they are."""
+        if build.is_fallback and not build.assumption:
+            for place in (build.file, *build.file.parents):
+                if place in self._tree.named:
+                    break
+                if cause := self._tree.coverage.uncertain.get(place):
+                    return replace(build, assumption=cause)
+        return build
 
     def _run_stage(self, stage: Stage) -> None:
         due = [task for task in self._tasks if task.stage is stage]
@@ -91,10 +92,11 @@ class Scheduler:
             for build in self._prepare(task):
                 if not build.is_fallback:
                     builds.append(build)
-                elif stage is Stage.STANDALONE and (later := self._later_stage(build)):
+                elif stage is Stage.STANDALONE and build.file in self._expected:  # Another build may take its place.
+                    later = Stage.ENTRY_POINT if deploys_others(self._tree, build) else Stage.LEFTOVER
                     self._tasks.append(Task(later, partial(list, [build])))
                 elif build.file not in self._tree.coverage.deployed:
-                    builds.append(replace(build, assumption=build.assumption or self._why_not_deployed(build)))
+                    builds.append(self._under_assumption(build))
         self._run([build for build in builds if build.has_crds])
         self._run([build for build in builds if not build.has_crds])
 
@@ -115,16 +117,6 @@ class Scheduler:
         spec = owner.value.get("spec")
         inherited = next((cause for cause, other, _ in owner.assumptions if value_at(other, "spec") != spec), None)
         return [replace(build, owner=owner, assumption=inherited or build.assumption) for build in builds]
-
-    def _why_not_deployed(self, build: Build) -> Unchecked | None:
-        return next(filter(None, (renderer.why_not_deployed(build) for renderer in self._renderers)), None)
-
-    def _later_stage(self, build: Build) -> Stage | None:
-        """Return the stage that a fallback build should wait for, because another build may take its place."""
-        is_expected = build.file in self._expected
-        if not (is_expected or self._why_not_deployed(build)):
-            return None
-        return Stage.ENTRY_POINT if deploys_others(self._tree, build) else Stage.LEFTOVER
 
     def _run(self, builds: list[Build]) -> None:
         """Run builds, and queue the tasks that the objects in their output ask for."""

@@ -3,9 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import functools
-import hashlib
-import os
 import re
 from collections.abc import Callable
 from dataclasses import replace
@@ -18,7 +15,8 @@ from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import deep_copy, string_at
 from crdkit.apimachinery.meta.version import KubeVersion
 from crdkit.checkers.dry_run.crd import CRD, InvalidCRD, is_crd
-from crdkit.checkers.manifests import cache
+from crdkit.checkers.manifests import cache, documents
+from crdkit.checkers.manifests.cache import Rendered
 from crdkit.checkers.manifests.documents import Document, Input, Source
 
 _MIN_BYTES: Final = 2048
@@ -33,32 +31,26 @@ def validated(name: str, content: bytes, kube: KubeVersion, parse: Callable[[], 
     """
     if len(content) < _MIN_BYTES:
         return _validate_crds(parse(), kube)
-    key = f"{kube} {sorted(kube.flipped_gates)} {Path.cwd()} {name}"
-    path = cache.of_working_directory().path("crds", key.encode(errors="replace"))
-    digest = hashlib.sha256(_installation() + content).hexdigest().encode()
-    with contextlib.suppress(OSError, json.JsonError):  # A missing or damaged file is replaced below.
-        cached = path.read_bytes()
-        if cached.startswith(digest):
-            entries = json.decode(cached[len(digest) :])
-            return [Input(file, Document(file, crd, Source(b"", line), is_stored=True)) for file, line, crd in entries]
-    inputs = _validate_crds(parse(), kube)
-    stored = [document for _, document in inputs if isinstance(document, Document) and document.is_stored]
-    if len(stored) == len(inputs):
+    inputs: list[Input] = []
+
+    def validate() -> Rendered:
+        inputs.extend(_validate_crds(parse(), kube))
+        stored = [document for document in documents.objects(inputs) if document.is_stored]
         entries = [[document.file, document.source.first_line, document.value] for document in stored]
-        cache.write(path, digest + json.encode(entries))
-    return inputs
+        return Rendered(json.encode(entries), has_failed=len(stored) < len(inputs))
+
+    key = f"{kube} {sorted(kube.flipped_gates)} {Path.cwd()} {name}".encode(errors="replace")
+    result = cache.of_working_directory().rendering([cache.installation(), key, content], validate)
+    if inputs or result.has_failed:
+        return inputs or _validate_crds(parse(), kube)
+    entries = json.decode(result.output)
+    return [Input(file, Document(file, crd, Source(b"", line), is_stored=True)) for file, line, crd in entries]
 
 
 def _validate_crds(inputs: list[Input], kube: KubeVersion) -> list[Input]:
     """Return the CRDs and syntax errors among some inputs, with each valid CRD as a server stores it."""
     relevant = [item for item in inputs if not isinstance(item.document, Document) or is_crd(item.document.value)]
     return [_validate(item, kube) for item in relevant]
-
-
-@functools.cache
-def _installation() -> bytes:
-    """Return a value that changes when crdkit is upgraded, without the time that reading its version takes."""
-    return os.fsencode(f"{__file__} {Path(__file__).stat().st_mtime_ns}")
 
 
 def _validate(item: Input, kube: KubeVersion) -> Input:

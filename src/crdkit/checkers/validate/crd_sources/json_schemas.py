@@ -7,6 +7,7 @@ from typing import Final
 
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import string_at
+from crdkit.checkers.manifests import fields
 from crdkit.checkers.manifests.identity import GroupKind
 
 _MARKER: Final = "crdkit/source"
@@ -64,7 +65,10 @@ def _structural(schema: Json) -> Json:
     for keyword in node.keys() & {"items", "additionalProperties"}:
         node[keyword] = _structural(node[keyword])
     for keyword in node.keys() & {"allOf", "anyOf", "oneOf", "not"}:
-        node[keyword] = _opened(node[keyword])
+        # A CRD cannot close the alternatives of a schema.
+        node[keyword] = fields.without(
+            node[keyword], lambda name, item: (name, item) == ("additionalProperties", False)
+        )
     return node
 
 
@@ -96,12 +100,3 @@ def _is_int_or_string(alternatives: Json) -> bool:
             type_name = type_name[0]
         types.add(str(type_name))
     return types - {"null"} == {"integer", "string"}
-
-
-def _opened(value: Json) -> Json:
-    """Remove ``additionalProperties: false`` from the alternatives of a schema, where a CRD cannot have it."""
-    if isinstance(value, list):
-        return [_opened(item) for item in value]
-    if isinstance(value, dict):
-        return {name: _opened(item) for name, item in value.items() if (name, item) != ("additionalProperties", False)}
-    return value

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import enum
 import re
-from collections.abc import Iterable
+from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
-from typing import Final, NamedTuple, Protocol
+from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.errors import ErrorKind
 from crdkit.apimachinery.meta.types import Json, JsonObject
@@ -41,17 +41,11 @@ class _Progress(enum.IntEnum):
     NOT_DECODED = enum.auto()
 
 
-class Send(Protocol):
-    """Sends a manifest to the server. Only the ``final`` one may be stored."""
-
-    async def __call__(self, manifest: JsonObject, *, final: bool) -> ValidationResult:
-        """Return the server's response."""
-
-
 class Target(NamedTuple):
     """The server for one object, and the object that it updates."""
 
-    send: Send
+    send: Callable[..., Awaitable[ValidationResult]]
+    """Takes a manifest and the keyword ``final``. Only a final one may be stored."""
     existing: JsonObject
 
 
@@ -125,7 +119,8 @@ class Search:
             best = await self._try(best.guesses | dict.fromkeys(untyped))
             if best.progress is _Progress.NOT_DECODED:
                 return best.result
-        for path in list(candidates)[:_MAX_SEARCHED] * 2:  # Twice, because the best guess can depend on later fields.
+        searched = [path for path in candidates if path[-1] not in _CLASS_FIELDS][:_MAX_SEARCHED]
+        for path in searched * 2:  # Twice, because the best guess can depend on later fields.
             best = await self._improved(best, path, candidates[path])
         best = await self._without_unguessable(best)
         self.guessed = self._filled(best.guesses)
@@ -234,9 +229,7 @@ class Search:
     def _with_guessed_keys(self, value: Json) -> Json:
         if isinstance(value, dict):
             return {self._guess(key, _KEY): self._with_guessed_keys(item) for key, item in value.items()}
-        if isinstance(value, list):
-            return [self._with_guessed_keys(item) for item in value]
-        return value
+        return list(map(self._with_guessed_keys, value)) if isinstance(value, list) else value
 
 
 def _named_values(error: ValidationError) -> list[str]:

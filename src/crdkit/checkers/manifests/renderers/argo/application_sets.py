@@ -90,7 +90,7 @@ class ApplicationSets(Deployer):
             return
         if isinstance(source.get("helm"), dict) or source.get("plugin") is not None:
             for directory in repositories.directories(self.tree, file, pattern):
-                self.tree.coverage.unknown_settings[directory] = cause
+                self.tree.coverage.uncertain[directory] = cause
         fixed_part = "/".join(takewhile(lambda part: "*" not in part, pattern.split("/")))
         url = string_at(source, "repoURL")
         repository = repositories.Repository(self.tree, file, url, string_at(source, "targetRevision"))

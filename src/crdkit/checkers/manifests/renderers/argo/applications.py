@@ -83,7 +83,7 @@ class Applications(Deployer):
         root, directory = repository.find(string_at(source.spec, "path"))
         if source.spec.get("plugin") is not None:
             cause = Unchecked(Reason.UNSUPPORTED, "an Argo CD plugin")
-            tree.coverage.unknown_settings[directory] = cause
+            tree.coverage.uncertain[directory] = cause
             raise NotChecked(*cause)
         source.override(directory)
         kustomization = next(filter(files.is_file, (directory / name for name in kustomize.FILE_NAMES)), None)
@@ -182,19 +182,16 @@ def _is_selected(options: Json, directory: Path, path: Path) -> bool:
 
 def _as_synced(namespace: str, inputs: list[Input], _siblings: Inventory) -> list[Input]:
     """Put the objects without a namespace into that of the destination, and mark those that are never applied."""
-    placed = [
-        Input(file, releases.in_namespace(document, namespace) if isinstance(document, Document) else document)
-        for file, document in inputs
-    ]
+    placed = documents.changed(inputs, lambda document: releases.in_namespace(document, namespace))
     last = {object_key(document.value): document for document in documents.objects(placed)}
-    result = []
-    for file, document in placed:
-        if isinstance(document, Document) and (reason := _why_not_applied(document, last[object_key(document.value)])):
+
+    def marked(document: Document) -> Document:
+        if reason := _why_not_applied(document, last[object_key(document.value)]):
             assumption = Assumption(Unchecked(Reason.NOT_DEPLOYED, reason))
-            result.append(Input(file, replace(document, assumptions=(assumption, *document.assumptions))))
-        else:
-            result.append(Input(file, document))
-    return result
+            return replace(document, assumptions=(assumption, *document.assumptions))
+        return document
+
+    return documents.changed(placed, marked)
 
 
 def _why_not_applied(document: Document, last_definition: Document) -> str:

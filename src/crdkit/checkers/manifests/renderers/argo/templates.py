@@ -13,6 +13,7 @@ from typing import Final
 from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import items_at
+from crdkit.checkers.manifests import fields
 from crdkit.checkers.manifests.documents import DocumentError
 from crdkit.checkers.manifests.renderers.helm import template
 from crdkit.checkers.manifests.tree import Tree
@@ -75,7 +76,7 @@ class Templates:
             results = self._run_helm(texts, parameter_sets)
         else:
             results = [[_substitute(text, parameters) for text in texts] for parameters in parameter_sets]
-        return [_mapped(value, dict(zip(texts, rendered, strict=True))) for rendered in results]
+        return [_with_texts(value, dict(zip(texts, rendered, strict=True))) for rendered in results]
 
     def _run_helm(self, texts: Sequence[str], parameter_sets: Sequence[JsonObject]) -> list[list[str]]:
         if template.version_numbers() < template.OLDEST:
@@ -175,9 +176,5 @@ def _strings(value: Json) -> Iterator[str]:
             yield from _strings(item)
 
 
-def _mapped(value: Json, texts: dict[str, str]) -> Json:
-    if isinstance(value, dict):
-        return {texts.get(name, name): _mapped(item, texts) for name, item in value.items()}
-    if isinstance(value, list):
-        return [_mapped(item, texts) for item in value]
-    return texts.get(value, value) if isinstance(value, str) else value
+def _with_texts(value: Json, texts: dict[str, str]) -> Json:
+    return fields.mapped(value, lambda text: texts.get(text, text))

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import glob
 import os
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -21,15 +21,15 @@ from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests import documents, files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
 from crdkit.checkers.manifests.identity import GroupKind, display_name, group_kind
-from crdkit.checkers.manifests.origin import NO_OVERLAY, Assumption, Origin, Overlay, Substitution, Tool
+from crdkit.checkers.manifests.origin import Assumption, Origin, Overlay, Substitution, Tool
 from crdkit.checkers.manifests.renderers import installation, repositories
-from crdkit.checkers.manifests.renderers.base import Build, Renderer, Stage, Task, deploys_others, failure
+from crdkit.checkers.manifests.renderers.base import Build, Renderer, Stage, Task, failure
 from crdkit.checkers.manifests.renderers.flux import post_build, sources
 from crdkit.checkers.manifests.renderers.helm.releases import in_namespace
 from crdkit.checkers.manifests.renderers.kustomize import builds, edits
 from crdkit.checkers.manifests.renderers.kustomize import sources as kustomize
 from crdkit.checkers.manifests.tree import Inventory, Tree
-from crdkit.checkers.manifests.variables import VARIABLE, substitute_all
+from crdkit.checkers.manifests.variables import VARIABLE
 from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 _KIND: Final = GroupKind("kustomize.toolkit.fluxcd.io", "Kustomization")
@@ -43,14 +43,8 @@ class Kustomizations(Renderer):
         super().__init__(tree)
         self._files: Sequence[Path] = ()
         self._requested: set[tuple[Overlay, Path, bytes]] = set()
-        self._areas: set[Path] = set()
-        """The directories that are Flux's: a file below one is deployed only if a Kustomization leads to it."""
-        self._may_deploy_more = False
-        """Whether a Kustomization may have been missed, or one of this repository has not been built."""
         self._has_unknown_patches = False
         """Whether a Kustomization that is not built has patches, which may change others."""
-        self._unplaced: list[dict[str, str]] = []
-        """The variables of the Kustomizations whose directories are unknown."""
 
     @override
     def claim(self, paths: Sequence[Path]) -> Collection[Path]:
@@ -62,25 +56,10 @@ class Kustomizations(Renderer):
     def expected(self) -> Collection[Path]:
         expected = set()
         for document in filter(_is_kustomization, self.tree.objects(*self._files)):
-            has_variable = VARIABLE.search(string_at(document.value, "spec", "path"))
             for directory in self._targets(document):
                 if not _is_in_own_path(self.tree, document, directory):
                     expected.update(self._entries(directory))
-                    area = _area(_source_root(document, directory), directory)
-                    self._areas.update(filter(None, [area, directory if has_variable else None]))
         return expected
-
-    @override
-    def why_not_deployed(self, build: Build) -> Unchecked | None:
-        """Report a file that lies among those that Flux deploys, if all of them are known and it is not one."""
-        tree = self.tree
-        if self._areas.isdisjoint(build.file.parents) or deploys_others(tree, build):
-            return None
-        if self._may_deploy_more or not tree.is_whole or tree.built.of_kind("ResourceSet"):
-            return None
-        if tree.built.of_kind("Application") or tree.built.of_kind("ApplicationSet"):
-            return None
-        return Unchecked(Reason.NOT_DEPLOYED, "no Flux Kustomization leads to it")
 
     @override
     def follow(self, document: Document) -> Iterable[Task]:
@@ -89,28 +68,10 @@ class Kustomizations(Renderer):
         is_bootstrap = any(_is_in_own_path(self.tree, document, directory) for directory in self._targets(document))
         yield Task(Stage.BOOTSTRAP if is_bootstrap else Stage.FLUX, partial(self._builds, document), document)
 
-    @override
-    def finish(self, inputs: list[Input]) -> list[Input]:
-        """Put plain manifests into their clusters, and give them the variables of Kustomizations that are not built."""
-        clusters = {overlay.path: overlay for overlay, _, _ in self._requested if not overlay.variant}
-        if len(clusters) > 1:
-            inputs = [self._in_cluster(item, clusters) for item in inputs]
-        shared = post_build.agreed(self._unplaced)
-        return substitute_all(inputs, shared | self.tree.options.variables, Substitution.POSSIBLE) if shared else inputs
-
-    def _in_cluster(self, item: Input, clusters: Mapping[str, Overlay]) -> Input:
-        """Give a plain manifest the overlay of the Kustomizations beside it, so that it does not affect the others."""
-        file, document = item
-        if not isinstance(document, Document) or document.origin.overlay != NO_OVERLAY:
-            return item
-        overlay = clusters.get(sources.cluster_of(self.tree, document).path, NO_OVERLAY)
-        return Input(file, replace(document, origin=document.origin._replace(overlay=overlay)))
-
     def _builds(self, document: Document) -> Iterator[Build]:
         tree = self.tree
         spec = document.value["spec"]
         if document.template:
-            self._may_deploy_more = True
             raise NotChecked(Reason.UNSUPPORTED, "a Kustomization in a chart")
         for cause, _, _ in document.assumptions:
             if cause.reason is Reason.NOT_DEPLOYED and tree.is_whole:
@@ -126,7 +87,7 @@ class Kustomizations(Renderer):
         # If a variable in the path has no value, the Kustomization is in one of the directories or may deploy any.
         own = [path for path in directories if _is_in_own_path(tree, document, path)]
         if set(directories).isdisjoint(document.origin.ancestors):
-            for directory in own or _without_bases(tree, directories):
+            for directory in own or directories:
                 variant = directory.name if len(own or directories) > 1 else ""
                 yield from self._build(document, directory, source.ignore, variant)
 
@@ -135,9 +96,6 @@ class Kustomizations(Renderer):
         spec = document.value["spec"]
         path = string_at(spec, "path")
         if not repository.is_other:
-            self._may_deploy_more |= not repository.other_revision
-            variables = post_build.PostBuild(self.tree, document, sources.cluster_of(self.tree, document), None)
-            self._unplaced.append(variables.values(Inventory()))
             self._has_unknown_patches |= b"Kustomization" in json.encode(spec.get("patches"))
         if not self.tree.options.follow_releases:
             raise NotChecked(Reason.NOT_IN_INPUT, path or "./")
@@ -172,8 +130,7 @@ class Kustomizations(Renderer):
         origin = Origin(label, overlay, Substitution.POST_BUILD, ancestors, Tool.KUSTOMIZE_CONTROLLER, options)
         if inputs.files:
             build = builds.prepare(tree, inputs, origin, [installation.NO_LOAD_RESTRICTIONS])
-            finish = partial(self._post_build, document, overlay, has_children=deploys_others(tree, build))
-            yield replace(build, passed_over=ignored, post_build=finish)
+            yield replace(build, passed_over=ignored, post_build=partial(self._post_build, document, overlay))
 
     def _sources(self, directory: Path, spec: JsonObject, is_ignored: Callable[[Path], bool]) -> kustomize.Sources:
         """Return the inputs of the kustomization that Flux makes of a directory."""
@@ -189,14 +146,11 @@ class Kustomizations(Renderer):
         file = next(directory / name for name in kustomize.FILE_NAMES if directory / name not in entries)
         return kustomize.Sources(tree, file, {"resources": resources} | changes, is_ignored)
 
-    def _post_build(
-        self, owner: Document, overlay: Overlay, inputs: list[Input], siblings: Inventory, *, has_children: bool
-    ) -> list[Input]:
-        self._may_deploy_more |= has_children and not any(documents.objects(inputs))
+    def _post_build(self, owner: Document, overlay: Overlay, inputs: list[Input], siblings: Inventory) -> list[Input]:
         incomplete = None
         if self._has_unknown_patches or not self.tree.is_whole:
             incomplete = Unchecked(Reason.NOT_IN_INPUT, "another Kustomization, which may patch this one")
-            inputs = [_maybe_with_namespace(item, incomplete) for item in inputs]
+            inputs = documents.changed(inputs, partial(_maybe_with_namespace, incomplete))
         elif self.tree.options.follow_releases and not owner.value["spec"].get("decryption"):
             inputs = [*inputs, *_undecrypted(owner, inputs)]
         return post_build.PostBuild(self.tree, owner, overlay, incomplete).apply(inputs, siblings)
@@ -208,9 +162,7 @@ class Kustomizations(Renderer):
         """
         path = os.path.normpath(string_at(document.value, "spec", "path").lstrip("/") or ".")
         file = files.locate(document.file)
-        # An ExternalArtifact can rearrange directories, so a short path could match another one by chance.
-        is_rearranged = string_at(document.value, "spec", "sourceRef", "kind") == "ExternalArtifact"
-        if (path == "." and not is_own) or (is_rearranged and os.sep not in path):
+        if path == "." and not is_own:
             return []
         pattern = "*".join(map(glob.escape, VARIABLE.sub("\n", path).split("\n")))
         if not pattern.strip("*/"):
@@ -262,31 +214,11 @@ def _source_root(document: Document, directory: Path) -> Path:
     return (directory, *directory.parents)[min(len(path.parts), len(directory.parents))]
 
 
-def _area(root: Path, directory: Path) -> Path | None:
-    """Return the second-level directory, such as ``apps/shop``, that a directory is in.
-
-    A first-level one, such as ``kubernetes``, often has files that are applied by hand too.
-    """
-    parts = directory.relative_to(root).parts
-    return root.joinpath(*parts[:2]) if len(parts) > 1 else None
-
-
 def _overlay(tree: Tree, document: Document, directory: Path) -> Overlay:
     """Return the overlay of all that descends from the same first Kustomization."""
     if _is_in_own_path(tree, document, directory):
         return tree.overlay(directory)
     return sources.cluster_of(tree, document)
-
-
-def _without_bases(tree: Tree, directories: Sequence[Path]) -> list[Path]:
-    """Return the directories that none of the others includes."""
-    if len(directories) == 1:
-        return list(directories)
-    included = set()
-    for file in (directory / name for directory in directories for name in kustomize.FILE_NAMES):
-        if file in tree.listing.found:
-            included |= {path.parent for path in kustomize.Sources(tree, file).kustomizations if path != file}
-    return [directory for directory in directories if directory not in included]
 
 
 def _undecrypted(owner: Document, inputs: list[Input]) -> Iterator[Input]:
@@ -297,10 +229,9 @@ def _undecrypted(owner: Document, inputs: list[Input]) -> Iterator[Input]:
             yield Input(document.file, DocumentError(f"{display_name(document.value)}: {problem}", document.line()))
 
 
-def _maybe_with_namespace(item: Input, cause: Unchecked) -> Input:
+def _maybe_with_namespace(cause: Unchecked, document: Document) -> Document:
     """Record that an object without a namespace may get one from a patch to its Kustomization."""
-    file, document = item
-    if not isinstance(document, Document) or string_at(document.value, "metadata", "namespace"):
-        return item
+    if string_at(document.value, "metadata", "namespace"):
+        return document
     assumption = Assumption(cause, in_namespace(document, "default").value)
-    return Input(file, replace(document, assumptions=(*document.assumptions, assumption)))
+    return replace(document, assumptions=(*document.assumptions, assumption))

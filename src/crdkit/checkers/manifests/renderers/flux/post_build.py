@@ -41,10 +41,10 @@ class PostBuild:
         found: dict[str, str] = {}
         for reference in items_at(self._spec, "substituteFrom"):
             named = self._sources(reference, siblings)
-            if any(sources.is_filled_in_cluster(document.value) for document in named):
+            if not all(sources.data(document.value) for document in named):  # A controller fills an empty one in.
                 found = {OTHERS: UNKNOWN}
             elif named:
-                found |= agreed(sources.data(document.value) for document in named)
+                found |= _agreed(sources.data(document.value) for document in named)
             elif value_at(reference, "optional") is True:
                 self._lacks_optional_source = True
             else:
@@ -83,7 +83,7 @@ class PostBuild:
         has_all_variables = OTHERS not in values and not self._lacks_optional_source and tree.options.follow_releases
         if not own_values and string_at(self._spec, "substituteStrategy") != "Always":  # Flux substitutes nothing.
             if has_all_variables and not (self._incomplete or values):
-                return list(map(_never_substituted, inputs))
+                return documents.changed(inputs, _never_substituted)
             return substitute_all(inputs, values) if self._spec else inputs
         if not tree.options.follow_releases:
             return substitute_all(inputs, values)
@@ -127,14 +127,11 @@ def _error(document: Document, path: str, message: str) -> Input:
     return Input(document.file, DocumentError(f"{display_name(document.value)}: {message}", document.line(path)))
 
 
-def _never_substituted(item: Input) -> Input:
-    file, document = item
-    if not isinstance(document, Document):
-        return item
-    return Input(file, replace(document, origin=document.origin._replace(substitution=Substitution.NEVER)))
+def _never_substituted(document: Document) -> Document:
+    return replace(document, origin=document.origin._replace(substitution=Substitution.NEVER))
 
 
-def agreed(mappings: Iterable[Mapping[str, str]]) -> dict[str, str]:
+def _agreed(mappings: Iterable[Mapping[str, str]]) -> dict[str, str]:
     """Merge sets of variables. Those that have different values become unknown."""
     values: dict[str, set[str]] = {}
     for mapping in mappings:

@@ -12,8 +12,7 @@ from crdkit.apimachinery.gocompat import json, yaml
 from crdkit.apimachinery.meta.types import Json, JsonObject
 from crdkit.apimachinery.meta.values import value_at
 from crdkit.checkers.manifests import fields
-from crdkit.checkers.manifests.renderers.helm import template
-from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart, Package, is_template
+from crdkit.checkers.manifests.renderers.helm.charts import VALUES, Chart, is_template
 from crdkit.checkers.manifests.renderers.helm.schemas import SCHEMA, is_schema
 from crdkit.checkers.manifests.renderers.helm.template import Command
 from crdkit.checkers.report.unchecked import Reason, Unchecked
@@ -23,7 +22,6 @@ _FOUND: Final = b'coalesce (dict "metadata" (dict "name" "a") "data" dict "spec"
 """Takes the place of ``lookup``, accepts its arguments, and returns an object."""
 _REQUIRED: Final = re.compile(rb"(?<![\w.$\"-])required(?=\s*+[\"`$.(])")
 _FAIL: Final = re.compile(rb"(?<![\w.$\"-])fail(?=\s*+[\"`$.(]|\s*+-?\}\}|\s*+\))")
-_MAY_HAVE_NULL: Final = re.compile(rb": *+(?:null|~)")
 _DEMANDS: Final = ("required", "minItems", "minProperties")
 _MAX_PROBED: Final = 8
 """The number of variables that are tried with other types one by one."""
@@ -49,7 +47,9 @@ def variables_for_schema(command: Command) -> Iterator[Alternative]:
     """Yield the command without the values that have a variable, so that the schema does not see a stand-in."""
     if names := _variables(command):
         is_unknown = command.stand_ins.is_in
-        values = [_without(values, is_unknown) for values in command.values]
+        values = [
+            fields.without(values, lambda name, item: is_unknown(name) or is_unknown(item)) for values in command.values
+        ]
         flags = [flag for flag in command.flags if not (flag.startswith("--set") and is_unknown(flag))]
         yield Alternative(
             Unchecked(Reason.NEEDS_VARIABLE, ", ".join(names)), replace(command, values=values, flags=flags)
@@ -96,9 +96,11 @@ def without_demands(command: Command) -> Command:
     changed = {}
     for name, content in command.package.items():
         if is_schema(name):
-            changed[name] = edited(content, partial(_without_keywords, _is_demand))
+            changed[name] = edited(content, partial(fields.without, is_removed=_is_demand))
             values_name = name.removesuffix(SCHEMA) + VALUES
-            changed[values_name] = edited(command.package.get(values_name, b""), _without_empty_values)
+            changed[values_name] = edited(
+                command.package.get(values_name, b""), partial(fields.without, is_removed=_is_empty)
+            )
     return command.with_files(changed).with_templates(lambda text: _REQUIRED.sub(b"and", _without_fail(text)))
 
 
@@ -111,27 +113,9 @@ def null_defaults(command: Command) -> Iterator[Alternative]:
         yield Alternative(Unchecked(Reason.NEEDS_VALUES), changed, may_break=True)
 
 
-def helm_3(command: Command, without_nulls: Package) -> Iterator[Alternative]:
-    """Yield the command as Helm 3 would see it, if this is Helm 4. ``without_nulls`` is from `dependency_defaults`."""
-    if without_nulls and template.version_numbers() >= (4, 0):
-        cause = Unchecked(Reason.NEEDS_CLUSTER, "Argo CD may have Helm 3, which drops the nulls of dependencies")
-        yield Alternative(cause, command.with_files(without_nulls), may_break=True)
-
-
-def dependency_defaults(package: Package) -> Package:
-    """Return the value files of the dependencies that have nulls, without those."""
-    changed = {}
-    for name, content in package.items():
-        if name.startswith("charts/") and name.endswith(f"/{VALUES}") and _MAY_HAVE_NULL.search(content):
-            without_nulls = edited(content, lambda values: _without(values, lambda value: value is None))
-            if without_nulls != edited(content, lambda values: values):
-                changed[name] = without_nulls
-    return changed
-
-
 def accepting_any_keys(command: Command) -> Command:
     """Return a command whose schemas do not have ``additionalProperties``."""
-    edit = partial(_without_keywords, lambda name, item: name == "additionalProperties" and item is False)
+    edit = partial(fields.without, is_removed=lambda name, item: name == "additionalProperties" and item is False)
     return command.with_files({name: edited(data, edit) for name, data in command.package.items() if is_schema(name)})
 
 
@@ -148,16 +132,8 @@ def _is_demand(keyword: str, value: Json) -> bool:
     return keyword in _DEMANDS and not isinstance(value, dict)  # With a mapping, it is the name of a property.
 
 
-def _without_keywords(is_removed: Callable[[str, Json], bool], schema: Json) -> Json:
-    if isinstance(schema, list):
-        return [_without_keywords(is_removed, item) for item in schema]
-    if not isinstance(schema, dict):
-        return schema
-    return {name: _without_keywords(is_removed, item) for name, item in schema.items() if not is_removed(name, item)}
-
-
-def _without_empty_values(values: Json) -> Json:
-    return _without(values, lambda value: value is None or value == "")
+def _is_empty(_name: str, value: Json) -> bool:
+    return value in (None, "")
 
 
 def unset_in(defaults: Json, values: JsonObject) -> JsonObject:
@@ -181,19 +157,5 @@ def edited(content: bytes, edit: Callable[..., Json]) -> bytes:
     return json.encode(edit(value or {})) if isinstance(value, dict | None) else content
 
 
-def _without(value: Json, is_removed: Callable[[Json], bool]) -> Json:
-    """Return a value without the fields and items for which a function returns true, and the fields with such a key."""
-    if isinstance(value, list):
-        return [_without(item, is_removed) for item in value if not is_removed(item)]
-    if isinstance(value, dict):
-        kept = {name: item for name, item in value.items() if not (is_removed(item) or is_removed(name))}
-        return {name: _without(item, is_removed) for name, item in kept.items()}
-    return value
-
-
-def _replaced(value: Json, texts: Collection[str | None], scalar: Json) -> Json:
-    if isinstance(value, list):
-        return [_replaced(item, texts, scalar) for item in value]
-    if isinstance(value, dict):
-        return {name: _replaced(item, texts, scalar) for name, item in value.items()}
-    return scalar if value in texts else value
+def _replaced(values: Json, old: Collection[str | None], new: Json) -> Json:
+    return fields.mapped(values, lambda value: new if value in old else value)

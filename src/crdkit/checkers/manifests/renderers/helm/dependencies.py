@@ -22,7 +22,6 @@ _CALLED_FOR_EFFECT: Final = re.compile(
 """A call whose output is not placed anywhere. Some libraries merge their defaults into the values in such a call."""
 _DEFINED: Final = re.compile(rb"\b(?:define|block) ++\"([\w./:-]++)\"")
 _VALUE_PATH: Final = re.compile(rb"\.Values((?>\.\w++)++)")
-_INDIRECT_VALUE: Final = re.compile(rb"\.Values(?:\.(\w++)(?![.\w])| ++\"([\w-]++)\")|\.Subcharts")
 
 
 class MissingDependencies:
@@ -39,9 +38,6 @@ class MissingDependencies:
         self.may_set_any_value = imports_values or not self._defined.issuperset(
             _CALLED_FOR_EFFECT.findall(self._templates)
         )
-        indirect = {(match[1] or match[2] or b"").decode() for match in _INDIRECT_VALUE.finditer(self._templates)}
-        self.are_stand_ins_enough = indirect.isdisjoint({"", *self._keys}) and not self.may_set_any_value
-        """Whether `with_stand_ins` provides all that the templates can get from the dependencies."""
 
     def with_stand_ins(self, command: Command) -> Command:
         """Return a command with an empty template for each undefined one, and with the values that are read."""

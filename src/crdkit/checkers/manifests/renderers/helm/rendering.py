@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
-from functools import partial
 from itertools import chain
 from typing import Final
 
@@ -16,9 +15,9 @@ from crdkit.checkers.manifests.documents import Document, DocumentError
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, object_key
 from crdkit.checkers.manifests.origin import UNKNOWN_RELEASE_NAME, Assumption, Tool
 from crdkit.checkers.manifests.renderers.base import CertainFailure, Output
-from crdkit.checkers.manifests.renderers.helm import alternatives, capabilities, failures, schemas, storage, template
+from crdkit.checkers.manifests.renderers.helm import alternatives, capabilities, failures, schemas, template
 from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative
-from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart, Package
+from crdkit.checkers.manifests.renderers.helm.charts import CHART, VALUES, Chart
 from crdkit.checkers.manifests.renderers.helm.dependencies import MissingDependencies
 from crdkit.checkers.manifests.renderers.helm.template import Command
 from crdkit.checkers.manifests.renderers.programs import ProgramError
@@ -76,10 +75,6 @@ class Rendering:
         self._missing = MissingDependencies(release.chart) if release.chart.missing else None
         self._unknown_input = release.missing_input or next(iter(release.chart.substituted), None)
         """Set if Helm lacks an input for which nothing can be tried."""
-        self._helm_3_defaults: Package = {}
-        if release.tool is Tool.ARGO_CD:
-            compute = partial(alternatives.dependency_defaults, self._package)
-            self._helm_3_defaults = tree.once((alternatives.dependency_defaults, release.chart), compute)
         template.version()  # Before the builds are divided among processes.
 
     def run(self) -> Output:
@@ -170,19 +165,16 @@ class Rendering:
         """Return a usable command for a chart whose templates fail, and may need the dependencies that it lacks."""
         with_stand_ins = missing.with_stand_ins(command)
         result = with_stand_ins.try_run(self._cache)
-        if isinstance(result, list) or failures.is_in_own_values(result, with_stand_ins, missing, self._cache):
-            is_affected = failures.problems(result) != failures.problems(failure)
-            if is_affected:
-                self._assume(missing.cause._replace(message=str(failure)), leaves_blanks=True)
-            if isinstance(result, list):
-                return with_stand_ins
-            return self._first_accepted_alternative(
-                with_stand_ins if is_affected else command, result, self._unknown_input
-            )
-        is_own_fault = missing.are_stand_ins_enough and failures.problems(result) == failures.problems(failure)
-        return self._first_accepted_alternative(
-            command, failure, self._unknown_input if is_own_fault else missing.cause
-        )
+        if isinstance(result, ProgramError) and not failures.is_in_own_values(
+            result, with_stand_ins, missing, self._cache
+        ):
+            return self._first_accepted_alternative(command, failure, missing.cause)
+        if failures.problems(result) != failures.problems(failure):
+            self._assume(missing.cause._replace(message=str(failure)), leaves_blanks=True)
+            command = with_stand_ins
+        if isinstance(result, list):
+            return command
+        return self._first_accepted_alternative(command, result, self._unknown_input)
 
     def _first_accepted_alternative(
         self, command: Command, failure: ProgramError, unknown: Unchecked | None
@@ -194,7 +186,6 @@ class Rendering:
             alternatives.cluster_state(command, self._chart, self._possible_apis, has_lookup=has_lookup),
             alternatives.variables_for_templates(command),
             self._with_other_values(command),
-            alternatives.helm_3(command, self._helm_3_defaults),
             self._without_demands(command),
         ]
         if release.may_need_values:
@@ -250,7 +241,7 @@ class Rendering:
         release = self._release
         if self._tree.options.follow_releases:
             objects = self._with_optional_objects(command, objects)
-        candidates = [*self._with_other_values(command), *alternatives.helm_3(command, self._helm_3_defaults)]
+        candidates = list(self._with_other_values(command))
         if release.may_need_values and not release.values:
             candidates += alternatives.null_defaults(command)
         for alternative in self._with_stand_ins(command):
@@ -259,7 +250,7 @@ class Rendering:
         for alternative in candidates:
             objects = self._compared(objects, alternative)
         if release.tool in (Tool.HELM, Tool.HELM_CONTROLLER):
-            storage.check_size(command, objects)
+            template.check_size(command, objects)
         objects = release.post_render(objects)
         if self._tree.options.is_update and release.tool is not Tool.ARGO_CD:
             objects = self._with_upgrade(command, objects)

@@ -17,7 +17,7 @@ from typing_extensions import override
 
 from crdkit.checkers.manifests import files
 from crdkit.checkers.manifests.documents import Document, DocumentError, Input, NoInput
-from crdkit.checkers.manifests.origin import Assumption, Origin, Overlay, Substitution, Tool
+from crdkit.checkers.manifests.origin import Origin, Overlay, Substitution, Tool
 from crdkit.checkers.manifests.renderers import plain
 from crdkit.checkers.manifests.renderers.base import Build, Renderer, Stage, Task, at_line, failed_build
 from crdkit.checkers.manifests.renderers.helm import alternatives, charts, releases, template
@@ -31,8 +31,6 @@ _RELEASE_KINDS: Final = ("Application", "ApplicationSet", "HelmRelease")
 _TEST_VALUES: Final = "ci/*-values.yaml"
 """The value files that chart-testing installs a chart with."""
 _OTHER_VALUES: Final = ("values[-._]*.y*ml", "*[-._]values.y*ml", "values/*.y*ml")
-_EXAMPLE_VALUES: Final = ("ci/*.y*ml", "example*/*values*.y*ml")
-"""Value files that nothing installs the chart with, but which show what it may need."""
 
 
 class Helm(Renderer):
@@ -44,8 +42,8 @@ class Helm(Renderer):
         super().__init__(tree)
         self._charts: list[Chart] = []
         self._claimed: set[Path] = set()
-        self._deploying: dict[Chart, bytes] = {}
-        """The charts with releases among their templates, each with the text of those."""
+        self._deploying: set[Chart] = set()
+        """The charts with releases among their templates."""
 
     @override
     def claim(self, paths: Sequence[Path]) -> Collection[Path]:
@@ -73,7 +71,7 @@ class Helm(Renderer):
             reason = Reason.NO_OBJECTS if b"{{" in content else Reason.NOT_DEPLOYED
             cause = Unchecked(reason, "library chart" if is_library else "renders nothing with these values")
             if _RELEASE_KIND.search(content):
-                self._deploying[chart] = self._deploying.get(chart, b"") + content
+                self._deploying.add(chart)
         elif path != chart.file and (path.name == CHART or _is_deployable(tree, path)):
             return False
         else:
@@ -85,14 +83,9 @@ class Helm(Renderer):
     def tasks(self) -> Iterable[Task]:
         for chart in sorted(self._charts, key=lambda chart: chart.file):
             if chart.metadata.get("type") != "library":
-                yield Task(self._stage(chart), partial(self._builds, chart))
-
-    def _stage(self, chart: Chart) -> Stage:
-        if chart not in self._deploying:
-            return Stage.CHART
-        is_named = partial(_has_path, b"/" + os.fsencode(chart.directory.name))
-        is_nested = any(is_named(text) for other, text in self._deploying.items() if other is not chart)
-        return Stage.NESTED_CHART if is_nested else Stage.ROOT_CHART
+                yield Task(
+                    Stage.DEPLOYING_CHART if chart in self._deploying else Stage.CHART, partial(self._builds, chart)
+                )
 
     @cached_property
     def _dependencies(self) -> set[Chart]:
@@ -130,8 +123,6 @@ class Helm(Renderer):
             build = self._prepare(chart, [path], may_need=[other for other in others if other != path])
             yield replace(build, is_fallback=not is_named)
         # People install a chart with its defaults too, so other files may supply only the values that those lack.
-        if not (tested or others):
-            others = [path for path in self._value_files(chart, _EXAMPLE_VALUES) if self._has_values(chart, path)]
         yield replace(self._prepare(chart, (), may_need=others), is_fallback=not is_named)
 
     def _value_files(self, chart: Chart, patterns: Sequence[str]) -> list[Path]:
@@ -233,9 +224,6 @@ class Helm(Renderer):
             placed = at_line(tree.name(file), 1, document)
             placed.is_kept |= document.is_in_crds_directory
             has_no_better_place = file == chart.file or document.value.get("kind") in _RELEASE_KINDS
-            lacks_values = not (defaults or values) and b".Values" in chart.templates
-            if document.value.get("kind") in _RELEASE_KINDS and lacks_values:  # It passes on values that it lacks.
-                placed.assumptions += (Assumption(Unchecked(Reason.NEEDS_VALUES)),)
             placed.values = [*defaults, *values] if has_no_better_place and not placed.assumptions else values
             yield Input(placed.file, placed)
 
@@ -250,8 +238,3 @@ def _is_deployable(tree: Tree, path: Path) -> bool:
         return path.stem.lower() == "kustomization" or plain.has_manifests(tree, path)
     objects = [document for document in tree.objects(path) if plain.is_manifest(document.value)]
     return any(b"{{" not in document.source.data for document in objects)
-
-
-def _has_path(ending: bytes, text: bytes) -> bool:
-    """Return whether a text has a path with an ending."""
-    return any(word.strip(b"\"'").endswith(ending) for word in text.split())

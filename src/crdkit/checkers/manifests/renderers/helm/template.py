@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import base64
 import hashlib
 import os
 import re
+import zlib
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field, replace
 from pathlib import Path
@@ -15,7 +17,7 @@ from crdkit.apimachinery.meta.records import record
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.cache import Cache
-from crdkit.checkers.manifests.documents import Document
+from crdkit.checkers.manifests.documents import Document, DocumentError
 from crdkit.checkers.manifests.renderers import programs
 from crdkit.checkers.manifests.renderers.helm.charts import CHART, Package, is_template
 from crdkit.checkers.manifests.renderers.programs import ProgramError, Workspace
@@ -23,6 +25,9 @@ from crdkit.checkers.manifests.variables import StandIns
 
 OLDEST: Final = (3, 17)
 _VERSION: Final = re.compile(r"v([0-9]{1,4}+)\.([0-9]{1,4}+)")
+_MAX_SECRET_BYTES: Final = 1 << 20
+_MARGIN: Final = 1.02
+"""Covers the differences between the estimate and Helm's own encoding."""
 _SOURCE: Final = re.compile(rb"^# Source: [^/\n]+/(.+?)\r?$", re.MULTILINE)
 
 
@@ -100,8 +105,26 @@ class Command:
         templates = _templates_by_line(output)
         return [
             replace(self.stand_ins.restore(document), template=templates.get(document.source.first_line, CHART))
-            for document in programs.parse("helm template", output)
+            for document in programs.parse("helm template", output, cache)
         ]
+
+
+def check_size(command: Command, objects: Sequence[Document]) -> None:
+    """Raise `DocumentError` if the record of a release is too large.
+
+    The record is JSON with the chart's own files in base64, the values and the manifests. It is compressed with gzip,
+    and encoded in base64 again. See https://helm.sh/docs/topics/advanced/#storage-backends.
+    """
+    own_files = [content for name, content in command.package.items() if not name.startswith("charts/")]
+    manifests = [document.source.data for document in objects if not document.is_in_crds_directory]
+    values = json.encode(list(command.values))
+    if 2 * (sum(map(len, own_files)) + sum(map(len, manifests)) + len(values)) < _MAX_SECRET_BYTES:
+        return
+    content = b"".join([*map(base64.b64encode, own_files), values, *manifests])
+    size = len(zlib.compress(content, level=9)) * 4 // 3
+    if size > _MAX_SECRET_BYTES * _MARGIN:
+        problem = f"Helm's Secret for the release would have about {size} bytes, and may have {_MAX_SECRET_BYTES}"
+        raise DocumentError(f"{problem}; list the files that the templates do not need in .helmignore", 1)
 
 
 def _templates_by_line(output: bytes) -> dict[int, str]:

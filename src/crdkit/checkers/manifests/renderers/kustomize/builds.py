@@ -105,25 +105,17 @@ class _Run:
                     return Output(objects, [Unchecked(Reason.NEEDS_CLUSTER, "its APIs", str(error))])
             if self._is_restricted and not self._sources.missing:
                 raise NotChecked(Reason.UNSUPPORTED, "a directory of plugin settings", str(error)) from error
-            if self._layout.omitted and self._may_miss_objects(known_apis):
+            if self._layout.omitted and not self._has_faulty_files():
                 raise NotChecked(*self._layout.omitted[0]._replace(message=str(error))) from error
             raise DocumentError(f"{error} (if it needs options, use --kustomize-option)", 1) from error
 
-    def _may_miss_objects(self, apis: Sequence[str]) -> bool:
-        """Return whether a failure may be due to the omitted objects, as it is if the others can be gathered."""
-        sources = self._sources
-        if sources.missing:
-            return False
-        if any(b"behavior" in json.encode(content) for content in sources.kustomizations.values()):
-            return True  # A generator may merge into an omitted object.
-        try:
-            self._render(self._layout.without_changes(self._workspace(apis)), self._layout.place(sources.file.parent))
-        except programs.ProgramError:
-            return False
-        return True
+    def _has_faulty_files(self) -> bool:
+        """Return whether a local file is missing or malformed, which no omitted object can explain."""
+        inputs = (item for path in self._sources.resources for item in self._tree.read(path))
+        return bool(self._sources.missing) or any(isinstance(item.document, DocumentError) for item in inputs)
 
     def _workspace(self, apis: Sequence[str]) -> Workspace:
-        workspace = self._layout.workspace()
+        workspace = self._layout.workspace(uses_helm=self._uses_helm)
         if not self._uses_helm:
             return workspace
         return replace(workspace, scripts={_HELM: helm_charts.script(self._tree.options.kube, apis)})
@@ -152,7 +144,7 @@ class _Run:
 
         may_download = bool(self._sources.remote or self._sources.has_plugins) and self._tree.options.allow_remote
         output = programs.render(command, workspace, self._cache, allow_remote=may_download)
-        return [replace(document, file="") for document in programs.parse(" ".join(_program()), output)]
+        return [replace(document, file="") for document in programs.parse(" ".join(_program()), output, self._cache)]
 
 
 def transform(tree: Tree, objects: Sequence[Document], content: JsonObject) -> list[Document]:
@@ -164,5 +156,5 @@ def transform(tree: Tree, objects: Sequence[Document], content: JsonObject) -> l
     originals = {object_key(document.value): document for document in objects}
     return [
         replace(originals.get(object_key(document.value), document), value=document.value)
-        for document in programs.parse(" ".join(_program()), output)
+        for document in programs.parse(" ".join(_program()), output, tree.cache)
     ]

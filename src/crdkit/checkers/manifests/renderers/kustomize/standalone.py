@@ -11,15 +11,13 @@ from typing import Final
 
 from typing_extensions import override
 
-from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests.identity import group_kind
 from crdkit.checkers.manifests.origin import Origin
 from crdkit.checkers.manifests.renderers import installation, plain
 from crdkit.checkers.manifests.renderers.base import Build, Renderer, Stage, Task
 from crdkit.checkers.manifests.renderers.kustomize import builds
 from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES, Sources, is_kustomization
-from crdkit.checkers.manifests.tree import Inventory, Tree
+from crdkit.checkers.manifests.tree import Tree
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 
 UNUSED_PATCH: Final = Unchecked(Reason.NOT_DEPLOYED, "patch that no kustomization uses")
@@ -35,10 +33,7 @@ class Kustomize(Renderer):
         super().__init__(tree)
         self._sources: dict[Path, Sources] = {}
         """The inputs of the kustomization in each directory."""
-        self._resources = Inventory()
         self._resource_directories: set[Path] = set()
-        self._ancestors: set[Path] = set()
-        """The directories above the kustomizations."""
         self._claimed: list[Path] = []
         self._left_out: list[Path] = []
         self._is_for_flux = False
@@ -52,9 +47,7 @@ class Kustomize(Renderer):
         if not self._sources:
             return ()
         resources = {path for sources in self._sources.values() for path in sources.resources}
-        self._resources.add(tree.objects(*sorted(resources)))
         self._resource_directories = {path.parent for path in resources}
-        self._ancestors = {parent for directory in self._sources for parent in directory.parents}
         self._is_for_flux = any(
             group_kind(document.value).group == "kustomize.toolkit.fluxcd.io" for document in tree.objects(*paths)
         )
@@ -130,28 +123,12 @@ class Kustomize(Renderer):
     def _is_unused_patch(self, path: Path) -> bool:
         """Return whether a file that no kustomization uses is a patch, and so cannot be checked on its own.
 
-        Below a kustomization, that is so if its name says it, or if all its objects are partial. Elsewhere, they must
-        be partial, and the file must be named so or lie above a kustomization.
+        That is so below a kustomization, if its path has the word "patch" or all its objects have ``$patch``.
         """
-        tree = self.tree
-        if path in tree.named or not plain.has_manifests(tree, path):
-            return False
         nearest = self._nearest(path)
-        base = nearest.file.parent if nearest else path.parent.parent
-        is_named_so = _PATCH_NAME.search(path.relative_to(base).as_posix()) is not None
-        if nearest and is_named_so:
-            return True
-        if not (nearest or is_named_so or path.parent in self._ancestors):
+        if nearest is None or not plain.has_manifests(self.tree, path):
             return False
-        written = tree.objects(path)
-        return bool(written) and all(b"$patch" in item.source.data or self._is_partial(item.value) for item in written)
-
-    def _is_partial(self, value: JsonObject) -> bool:
-        """Return whether an object has the name of a listed resource, but lacks some of the fields of its spec."""
-        same_name = self._resources.named(string_at(value, "kind"), string_at(value, "metadata", "name"))
-        return any(_spec_fields(other.value) - _spec_fields(value) for other in same_name)
-
-
-def _spec_fields(value: JsonObject) -> set[str]:
-    spec = value.get("spec")
-    return set(spec) if isinstance(spec, dict) else set()
+        if _PATCH_NAME.search(path.relative_to(nearest.file.parent).as_posix()):
+            return True
+        written = self.tree.objects(path)
+        return bool(written) and all(b"$patch" in document.source.data for document in written)

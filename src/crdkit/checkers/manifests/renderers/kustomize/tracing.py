@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import posixpath
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final
 
 from crdkit.apimachinery.gocompat import yaml
 from crdkit.apimachinery.meta.types import JsonObject
@@ -21,13 +20,6 @@ from crdkit.checkers.manifests.renderers.kustomize.workspace import ROOT
 from crdkit.checkers.manifests.tree import Tree
 
 _ORIGIN: Final = "config.kubernetes.io/origin"
-
-
-class _Candidate(NamedTuple):
-    """A written object that a rendered one may be, and the prefix and suffix that its name would have been given."""
-
-    original: Document
-    affixes: tuple[str, str]
 
 
 def wrapper(content: JsonObject, directory: str) -> JsonObject:
@@ -61,13 +53,13 @@ def trace(tree: Tree, sources: Sources, fallback: Path, rendered: Sequence[Docum
     groups: dict[tuple[str, GroupKind], list[Document]] = {}
     for document in rendered:
         groups.setdefault((document.file, group_kind(document.value)), []).append(document)
-    originals: dict[int, Document] = {}
+    originals: dict[int, Document | None] = {}
     for (file, kind), group in groups.items():
         if file and file not in known:
             continue
         paths = [known[file]] if file else sources.resources
         written = [document for document in tree.objects(*paths) if group_kind(document.value) == kind]
-        originals |= {id(document): original for document, original in _pairs(group, written)}
+        originals |= {id(document): _original(document, written) for document in group}
     patches = [patch for patch in _patches(tree, sources) if patch.value.get("kind") == "HelmRelease"]
     for document in rendered:
         if original := originals.get(id(document)):
@@ -88,32 +80,15 @@ def is_same_object(left: JsonObject, right: JsonObject) -> bool:
     return all(string_at(left, *path) == string_at(right, *path) for path in (("kind",), ("metadata", "name")))
 
 
-def _pairs(rendered: Sequence[Document], written: Sequence[Document]) -> Iterator[tuple[Document, Document]]:
-    """Yield the objects of one kind from one file with their originals, leaving out any that are ambiguous.
-
-    kustomize adds the same prefix and suffix to all their names, so those that explain the most names are assumed.
-    """
+def _original(document: Document, written: Sequence[Document]) -> Document | None:
+    """Return the written object with the longest name that a rendered one has within its own, if only one has it."""
     if len(written) == 1:
-        yield from ((document, written[0]) for document in rendered)
-        return
-    all_candidates = [list(_candidates(document, written)) for document in rendered]
-    counts: Counter[tuple[str, str]] = Counter()
-    for candidates in all_candidates:
-        counts.update({candidate.affixes for candidate in candidates})
-    for document, candidates in zip(rendered, all_candidates, strict=True):
-        namespace = object_key(document.value).namespace
-        scores = [
-            (counts[affixes], object_key(original.value).namespace == namespace) for original, affixes in candidates
-        ]
-        if scores and scores.count(max(scores)) == 1:
-            yield document, candidates[scores.index(max(scores))].original
-
-
-def _candidates(document: Document, written: Sequence[Document]) -> Iterator[_Candidate]:
-    name = string_at(document.value, "metadata", "name")
+        return written[0]
+    key = object_key(document.value)
+    ranked: dict[tuple[int, bool], list[Document]] = {}
     for original in written:
-        written_name = string_at(original.value, "metadata", "name")
-        start = name.find(written_name)
-        while 0 <= start < len(name):
-            yield _Candidate(original, (name[:start], name[start + len(written_name) :]))
-            start = name.find(written_name, start + 1)
+        own = object_key(original.value)
+        if own.name and own.name in key.name:
+            ranked.setdefault((len(own.name), own.namespace == key.namespace), []).append(original)
+    best = ranked[max(ranked)] if ranked else []
+    return best[0] if len(best) == 1 else None

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
@@ -20,16 +19,6 @@ from crdkit.checkers.report.unchecked import NotChecked, Reason, Unchecked
 
 ROOT: Final = "checkout"
 """The directory of the workspace that stands for the checkout."""
-_CHANGES: Final = (
-    "patches",
-    "patchesjson6902",
-    "patchesstrategicmerge",
-    "replacements",
-    "replicas",
-    "transformers",
-    "vars",
-)
-"""The fields that fail if an object which they name is missing."""
 _LEFT_OUT: Final = "built without it"
 _CHART_HOME: Final = ".charts"
 """The directory beside a kustomization in which the workspace has its charts, and nothing else."""
@@ -50,14 +39,12 @@ class Layout:
         self.charts: list[charts.Chart] = []
         self._tree = tree
         self._sources = sources
-        self._contents: dict[Path, JsonObject] = {}
         self._generated: dict[Path, bytes] = {}
         for file, content in sources.kustomizations.items():
             changed = content if tree.options.allow_remote else self._without_remote_resources(content)
             spelled = helm_charts.spelled(changed, "helmCharts", "helmGlobals")
             if inflates_charts and items_at(spelled, "helmCharts"):
                 changed = self._with_charts(file.parent, spelled)
-            self._contents[file] = changed
             if changed != content or (file == sources.file and sources.is_edited):
                 self._generated[file] = json.encode(changed)
         places = [*sources.files, *sources.directories, *sources.links, *sources.links.values(), *self._generated]
@@ -78,7 +65,7 @@ class Layout:
             possible.update(chart_possible)
         return sorted(known), sorted(possible)
 
-    def workspace(self) -> Workspace:
+    def workspace(self, *, uses_helm: bool) -> Workspace:
         """Read the files. Raises `NoInput` if one is unreadable."""
         sources = self._sources
         contents = {sources.links.get(path, path): self._tree.raw_content(path) for path in sources.files}
@@ -92,18 +79,14 @@ class Layout:
             for link, target in sources.links.items()
             if _CHART_HOME not in link.parts
         }
-        is_open_ended = sources.has_plugins or not self._tree.options.has_only_safe_flags
+        # Without a flag that enables it, a plugin fails before it reads anything.
+        is_open_ended = (
+            sources.has_built_plugins
+            or (sources.has_plugins and uses_helm)
+            or not self._tree.options.has_only_safe_flags
+        )
         copies = {ROOT: self.root} if is_open_ended and sources.checkout.contains(self.root) else {}
         return Workspace(files=placed, links=links, copies=copies, names={ROOT: str(self.root)})
-
-    def without_changes(self, workspace: Workspace) -> Workspace:
-        """Return a workspace whose kustomizations only gather objects, and so cannot miss those that are omitted."""
-        changed = {}
-        for file, content in self._contents.items():
-            kept = {name: value for name, value in content.items() if name.casefold() not in _CHANGES}
-            if kept != content:
-                changed[self.place(file)] = json.encode({"resources": []} | kept)
-        return replace(workspace, files={**workspace.files, **changed})
 
     def _without_remote_resources(self, content: JsonObject) -> JsonObject:
         result = dict(content)
@@ -123,7 +106,8 @@ class Layout:
             try:
                 entries.append(self._add_chart(directory, home, helm_charts.checked(entry)))
             except NotChecked as error:
-                self.omitted.append(error.record._replace(message=error.record.message or _LEFT_OUT))
+                is_offline = error.record.reason is Reason.NEEDS_REMOTE
+                self.omitted.append(error.record._replace(message=_LEFT_OUT) if is_offline else error.record)
         # Without configHome, Helm loads no plugins from the checkout.
         changes = {"helmCharts": entries, "helmGlobals": {"chartHome": _CHART_HOME}}
         return content | changes | {"resources": content.get("resources") or []}

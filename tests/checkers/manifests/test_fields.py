@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from crdkit.apimachinery.gocompat import yaml
-from crdkit.checkers.manifests import documents, lines
+from crdkit.checkers.manifests import documents, fields
 
 TEXT = b"""kind: A
 metadata:
@@ -41,32 +41,15 @@ spec:
     ],
 )
 def test_finds_the_field_or_its_nearest_ancestor(path: str, line: int) -> None:
-    assert lines.find(yaml.read(TEXT).node, path) == line
+    assert fields.line_of(yaml.read(TEXT).node, path) == line
 
 
 def test_empty_document_maps_to_the_first_line() -> None:
-    assert lines.find(None, "spec") == 0
+    assert fields.line_of(None, "spec") == 0
 
 
-@pytest.mark.parametrize(
-    ("path", "message", "expected"),
-    [
-        ("spec.a", "Required value", "spec.a"),
-        (
-            "<nil>",
-            'Invalid value: "": "spec.addresses[0]" must validate one and only one schema (oneOf). ScanResult none valid',
-            "spec.addresses[0]",
-        ),
-        (
-            "",
-            "json: cannot unmarshal number into Go struct field ObjectMeta.annotations of type string",
-            "metadata.annotations",
-        ),
-        ("<nil>", "Invalid value: null: some validation rules were not checked", ""),
-    ],
-)
-def test_extracts_the_path_from_root_errors(path: str, message: str, expected: str) -> None:
-    assert lines.error_path(path, message) == expected
+def test_the_notations_for_a_key_are_equal() -> None:
+    assert fields.dotted("data[a.b][0].c") == fields.dotted(fields.field_path(("data", "a.b", 0, "c")))
 
 
 def test_only_unquoted_keys_are_resolved_as_yaml_does() -> None:

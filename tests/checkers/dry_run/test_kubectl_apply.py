@@ -9,8 +9,8 @@ from typing import Any, NamedTuple
 import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT
+from crdkit.checkers.dry_run import kubectl_apply
 from crdkit.checkers.dry_run.cluster import Deployer, Method, start_cluster
-from crdkit.checkers.manifests import kubectl_apply
 from crdkit.testing import Server
 from tests.checkers.crontabs import crontab, make_crd, schema, version
 from tests.checkers.manifests.repository import config_map, deployment, obj
