@@ -25,6 +25,10 @@ def validate(case: Case, directory: Path) -> Result:
     if len(case.commits) > 1:
         arguments.append("--against=HEAD~1")
     with chdir(directory):
+        if case.lenient_option:
+            if CliRunner().invoke(main, arguments, catch_exceptions=False).exit_code != 1:
+                return Result(f"not rejected without {case.lenient_option}")
+            arguments.append(case.lenient_option)
         run = CliRunner().invoke(main, arguments, catch_exceptions=False)
         if run.exit_code not in VERDICTS:
             return Result(f"exit status {run.exit_code}", run.output)

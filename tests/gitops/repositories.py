@@ -36,6 +36,8 @@ class Case:
     tool: str
     commits: list[Files]
     dependencies: Files
+    lenient_option: str
+    """Set if the tool accepts the repository, and crdkit deliberately does so only with this option."""
 
     @property
     def id(self) -> str:
@@ -57,7 +59,8 @@ def load_cases() -> list[Case]:
             commits = [_files(name, group)]
             if "update" in definition:
                 commits.append(merge(commits[0], definition["update"]))
-            cases.append(Case(path.stem, name, group["tool"], commits, definition.get("dependencies", {})))
+            dependencies = definition.get("dependencies", {})
+            cases.append(Case(path.stem, name, group["tool"], commits, dependencies, definition.get("lenient", "")))
     return cases
 
 

@@ -13,7 +13,7 @@ from crdkit.apimachinery.gocompat import duration, json, yaml
 from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.apimachinery.meta.version import KubeVersion
-from crdkit.checkers.manifests import documents, lines
+from crdkit.checkers.manifests import documents, fields
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, needs_operator, object_key
 from crdkit.checkers.manifests.options import ReadOptions
 from crdkit.checkers.manifests.renderers.kustomize.sources import FILE_NAMES
@@ -316,7 +316,7 @@ def _parse(file: str, content: JsonObject, source: documents.Source, reading: Re
         if isinstance(parsed, Condition):
             scenario.steps[-1].conditions.append(parsed)
         else:
-            parsed.line = 1 + lines.find(source.node, f"steps[{index}]")
+            parsed.line = 1 + fields.line_of(source.node, f"steps[{index}]")
             scenario.steps.append(parsed)
     return scenario
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import textwrap
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Any, Final, NamedTuple, TypeAlias
 
 from crdkit.apimachinery.gocompat import json
@@ -60,9 +61,11 @@ def read_options(kube: KubeVersion, options: Mapping[str, Any]) -> ReadOptions:
     if unknown := options.keys() - set(SHARED_KEYS):
         raise ManifestError(f"unknown option {min(unknown)!r}")
     try:
-        return ReadOptions.from_config((read_config(CONFIG_FILE) if CONFIG_FILE.exists() else {}) | dict(options), kube)
+        config = read_config(CONFIG_FILE) if CONFIG_FILE.exists() else {}
+        reading = ReadOptions.from_config(config | dict(options), kube)
     except ValueError as error:
         raise ManifestError(f"{CONFIG_FILE}: {error}") from None
+    return replace(reading, trusts_helm_values="helm-values" in options)
 
 
 def _read_path(path: str, options: ReadOptions) -> list[documents.Document]:

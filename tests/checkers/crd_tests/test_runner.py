@@ -39,7 +39,7 @@ def test_the_example_passes_with_full_coverage(kube: str) -> None:
 def test_validate_skips_test_files() -> None:
     result = CliRunner().invoke(main, ["validate", str(EXAMPLE)])
     assert result.exit_code == 0
-    assert "1 file skipped (not a manifest: 1)" in result.stderr
+    assert "1 file skipped (no objects: 1)" in result.stderr
 
 
 def test_uncovered_rules_fail_only_with_min_coverage() -> None:

@@ -64,9 +64,9 @@ def application(path: str = "c", name: str = "web", /, **source: Any) -> dict[st
     )
 
 
-def _package(version: str) -> bytes:
+def _package(version: str, template: str) -> bytes:
     with tarfile.open(fileobj=(archive := io.BytesIO()), mode="w:gz") as tar:
-        for name, content in chart(version=version).items():
+        for name, content in chart(template=template, version=version).items():
             data = (content if isinstance(content, str) else json.dumps(content)).encode()
             (entry := tarfile.TarInfo(name)).size = len(data)
             tar.addfile(entry, io.BytesIO(data))
@@ -79,9 +79,13 @@ class Repository:
     def __init__(self) -> None:
         self.address, self.requests = "", list[str]()
         self.content: dict[str, bytes] = {}
+        self.push(SERVICE)
+
+    def push(self, template: str) -> None:
+        """Replace both versions with charts that have another template."""
         entries = []
         for version in ("1.1.0", "1.0.0"):
-            self.content[f"/c-{version}.tgz"] = package = _package(version)
+            self.content[f"/c-{version}.tgz"] = package = _package(version, template)
             entries.append({"apiVersion": "v2", "name": "c", "version": version, "urls": [f"c-{version}.tgz"]})
             config = self._blob(json.dumps(entries[-1]).encode(), "application/vnd.cncf.helm.config.v1+json")
             layers = [self._blob(package, _CHART_TYPE)]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import shutil
+import time
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -11,11 +12,12 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import KubeVersion
+from crdkit.checkers.manifests import documents
 from crdkit.checkers.manifests.cache import Cache, Rendered
 from crdkit.checkers.manifests.renderers import programs
 from tests.checkers.crontabs import make_crd
 from tests.checkers.manifests.charts import application, chart, helm_release
-from tests.checkers.manifests.repository import commit, config_map, deployed, flux, load, write
+from tests.checkers.manifests.repository import commit, config_map, deployed, errors, flux, load, write
 from tests.support.programs import needs_helm, needs_kustomize
 
 PARTS = (
@@ -148,7 +150,7 @@ def test_a_flag_that_reads_a_file_turns_the_cache_off() -> None:
 def test_a_damaged_entry_is_replaced() -> None:
     cache = Cache()
     cache.rendering([b"key"], lambda: Rendered(b"first"))
-    entry = cache.path("renderings", b"key")
+    entry = cache.path("results", b"key")
     entry.write_bytes(entry.read_bytes()[:-1])
     assert cache.rendering([b"key"], lambda: Rendered(b"second")) == Rendered(b"second")
     assert cache.rendering([b"key"], lambda: Rendered(b"third")) == Rendered(b"second")
@@ -156,7 +158,7 @@ def test_a_damaged_entry_is_replaced() -> None:
 
 def test_unused_entries_are_removed() -> None:
     cache = Cache()
-    old = cache.path("renderings", b"old")
+    old = cache.path("results", b"old")
     old.touch()
     os.utime(old, (0, 0))
     cache.rendering([b"new"], lambda: Rendered(b""))
@@ -171,3 +173,34 @@ def test_a_checkout_cannot_supply_the_cache(monkeypatch: pytest.MonkeyPatch, *, 
     cache = Cache([] if is_repository else [Path()])
     assert not cache.root.is_relative_to(Path.cwd())
     assert not Path(".cache").exists()
+
+
+@needs_helm
+def test_a_failure_is_kept_for_a_day(runs: list[str]) -> None:
+    write(chart(template="{{"))
+    first = errors(load())
+    count = len(runs)
+    assert (errors(load()), len(runs)) == (first, count)
+    for entry in Cache().root.glob("results/*"):
+        os.utime(entry, (0, time.time() - 25 * 60 * 60))
+    assert (errors(load()), len(runs)) == (first, 2 * count)
+
+
+@needs_helm
+def test_a_crash_is_not_kept(monkeypatch: pytest.MonkeyPatch) -> None:
+    write(
+        chart()
+        | {"../bin/helm": f'#!/bin/sh\n[ "$1" = template ] && [ -e crash ] && exit 2\nexec {shutil.which("helm")} "$@"'}
+    )
+    Path("../bin/helm").chmod(0o700)
+    monkeypatch.setenv("PATH", str(Path("../bin").resolve()), prepend=os.pathsep)
+    Path("crash").touch()
+    assert errors(load())
+    Path("crash").unlink()
+    assert not errors(load())
+
+
+def test_a_large_document_is_read_from_the_cache_as_it_was_parsed() -> None:
+    text = b"a: 1.5\nb: 18446744073709551615\na: [null, true]\nc: " + b"x" * 10_000
+    assert Cache().read_yaml(text) == Cache().read_yaml(text) == documents.read_yaml(text)
+    assert Cache().read_yaml(text + b"y") == documents.read_yaml(text + b"y")

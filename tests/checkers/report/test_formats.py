@@ -126,12 +126,12 @@ def test_what_was_not_checked_is_reported() -> None:
     )
     assert formats.summary(report).splitlines() == [
         "1 object checked, 0 errors, 0 warnings, 1 note, 1 skipped (no CRD for A: 1)",
-        "1 object checked only in part (encrypted with SOPS: 1)",
+        "1 object checked only in part (known only in the cluster: 1)",
         "1 file skipped (excluded: 1); --verbose lists them",
         "use --crds",
     ]
     assert formats.unchecked_text(report).splitlines() == [
-        "a.yaml: partial: CronTab default/bad: encrypted with SOPS: spec.a",
+        "a.yaml: partial: CronTab default/bad: known only in the cluster: spec.a (try it on a cluster)",
         "a.yaml: skipped: CronTab default/good: no CRD for A (use --crds)",
         "b.yaml: skipped: excluded",
     ]

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 
 from crdkit.checkers.validate.unknown_values import cel_reads
-from tests.checkers.validate.manifests import policy
 
 PATHS: dict[str, tuple[str | int, ...]] = {
     "host": ("host",),
@@ -67,9 +66,3 @@ def test_variables_that_multiply_references_are_read_as_a_whole() -> None:
     reads = cel_reads.find(("variables.v40 == 1",), (("v0", "object"), *doubling))
     assert reads.includes(("a",) * 40, is_present=True)
     assert not reads.includes(("c",), is_present=True)
-
-
-def test_policy_reads_what_its_match_conditions_read() -> None:
-    conditions = [{"name": "a", "expression": "object.host != ''"}]
-    (rule,) = rule_reads.policy_rules(policy({"expression": "false"}, matchConditions=conditions)[0])
-    assert rule.reads(("host",), is_present=True)

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from crdkit.apimachinery.meta.version import DEFAULT, V1_34, KubeVersion
-from crdkit.checkers.manifests import documents, sources
+from crdkit.checkers.manifests import cache, documents, sources
 from crdkit.checkers.manifests.documents import NoInput
 from crdkit.checkers.manifests.identity import GroupKind
 from crdkit.checkers.manifests.options import ReadOptions
@@ -152,24 +152,24 @@ def test_download_is_reused_for_a_day_and_after_that_if_the_server_fails(
         (V1, crontab(), {}, []),
         (V1, crontab(replicas=0), {}, ["error: spec.replicas", "If your cluster's CRDs differ"]),
         (V1, crontab(colour=1), {}, ["error: spec.colour", "If your cluster's CRDs differ"]),
-        (V1, crontab(api="example.com/v2"), {}, ["warning: the catalog has only older", "the catalog has only older"]),
+        (V1, crontab(api="example.com/v2"), {}, ["warning: the CRD may differ", "the CRD may differ"]),
         (
             V1,
             crontab(api="example.com/v2"),
             {"fail_on_unchecked": True},
-            ["warning: the catalog has only older", "error: not checked: the catalog has only older", "the catalog"],
+            ["warning: the CRD may differ", "error: not checked: the CRD may differ", "the CRD may differ"],
         ),
         (
             INVALID,
             crontab(),
             {},
-            ["warning: the catalog's CRD is unusable", "the CRD for CronTab.example.com is invalid"],
+            ["warning: the catalog's CRD is unusable", "hidden by another finding"],
         ),
         (
             INVALID,
             crontab(),
             {"fail_on_unchecked": True},
-            ["warning: the catalog's", "error: not checked: the CRD for CronTab.example.com is invalid", "the CRD"],
+            ["warning: the catalog's", "error: not checked: hidden by another finding: the CRD for CronTab", "hidden"],
         ),
         (SIBLING, crontab(), {}, ["no CRD for CronTab.example.com"]),
     ],
@@ -221,7 +221,7 @@ class TestCache:
         )
         self.validated(text, "b"), self.validated(text, kube=V1_34), self.validated(text), self.validated(f"{text} ")
         assert self.calls == ["a", "b", "a", "a"]
-        monkeypatch.setattr(crd_cache, "_installation", lambda: b"newer")
+        monkeypatch.setattr(cache, "installation", lambda: b"newer")
         self.validated(f"{text} ")
         assert len(self.calls) == 5
 
@@ -235,6 +235,6 @@ class TestCache:
 
     def test_damaged_file_is_replaced(self, tmp_path: Path) -> None:
         self.validated(text := stream(V1) + PADDING)
-        (cached,) = tmp_path.glob("cache/crdkit/crds/*")
+        (cached,) = tmp_path.glob("cache/crdkit/results/[0-9a-f]*")
         cached.write_bytes(cached.read_bytes()[:-9])
         assert (len(self.validated(text)), len(self.validated(text)), self.calls) == (1, 1, ["a", "a"])

@@ -227,8 +227,8 @@ def test_object_with_a_guess_affects_others() -> None:
         (config_map("a", a=X), "POSSIBLE", (0, "", "")),
         (config_map("A", a=X), "POSSIBLE", (1, "variable without a value: data.a", "")),
         (config_map("A", a="${X:=a}"), "POSSIBLE", (1, "", "")),
-        (config_map("${X:=a}"), "POSSIBLE", (0, "variable substitution assumed", "")),
-        (config_map("${X:=A}"), "POSSIBLE", (1, "variable substitution assumed", "")),
+        (config_map("${X:=a}"), "POSSIBLE", (0, "variable without a value: its default is assumed", "")),
+        (config_map("${X:=A}"), "POSSIBLE", (1, "variable without a value: its default is assumed", "")),
         (
             config_map("${X:=a}"),
             "POST_BUILD",
@@ -244,7 +244,11 @@ def test_object_with_a_guess_affects_others() -> None:
                 "not checked: variable without a value: metadata.name (use --substitute X=VALUE --substitute Y=VALUE)",
             ),
         ),
-        (config_map("a", a=CIPHERTEXT) | {"sops": SOPS}, "NEVER", (0, "encrypted with SOPS: data.a", "")),
+        (
+            config_map("a", a=CIPHERTEXT) | {"sops": SOPS},
+            "NEVER",
+            (0, "known only in the cluster: encrypted with SOPS: data.a", ""),
+        ),
     ],
 )
 def test_outcome(value: dict[str, Any], substitution: str, outcome: tuple[int, str, str]) -> None:
@@ -268,3 +272,12 @@ def test_rule_of_a_list_item_hides_nothing_in_other_items(extra: dict[str, str])
     assert errors(check(*custom(ENV, properties=properties))) == []
     report = check(*custom({"env": [*ENV["env"], {"value": "relative"}]}, properties=properties))
     assert [field.removesuffix(".name") for field in errors(report)] == ["spec.env[1]"]
+
+
+def test_policy_reads_what_its_match_conditions_read() -> None:
+    conditions = [{"name": "a", "expression": "object.spec.host != 'example.com'"}]
+    assert errors(check(*policy({"expression": "false"}, matchConditions=conditions), *custom({"host": X}))) == []
+
+
+def test_variable_in_the_earlier_manifest_does_not_hide_an_immutable_field() -> None:
+    assert errors(check(deployment(X, app="new"), old=deployment(X, app="old"))) == ["spec.selector"]

@@ -141,7 +141,7 @@ def test_workload_without_pods_gets_a_warning() -> None:
         ("1Gi", "2Gi", [f"{TEMPLATE}.spec.containers[0].resources.requests"]),
         ("1Gi", "${X}Gi", []),
         ("1Gi", "${X}", []),
-        ("${X}", "2Gi", ["warning"]),
+        ("${X}", "2Gi", []),
     ],
 )
 def test_limit_range(maximum: str, request_: str, expected: list[str]) -> None:

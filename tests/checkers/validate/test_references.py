@@ -43,7 +43,7 @@ def waiting(name: str, *others: str) -> dict[str, Any]:
 )
 def test_a_missing_source_is_named_if_there_are_others(sources: list[Any], *, is_reported: bool) -> None:
     expected = ["warning: GitRepository shop/source is not in the input"] if is_reported else []
-    assert findings(helm_release(), *sources) == expected
+    assert [text.partition(";")[0] for text in findings(helm_release(), *sources)] == expected
 
 
 def test_the_source_of_a_flux_instance_counts() -> None:
@@ -62,7 +62,7 @@ def test_dependencies() -> None:
     ]
 
 
-@pytest.mark.parametrize(("project", "expected"), [("team", []), ("default", []), ("taem", ["AppProject argocd/taem"])])
+@pytest.mark.parametrize(("project", "expected"), [("team", []), ("default", []), ("taem", ["AppProject taem"])])
 def test_a_missing_project_is_named(project: str, expected: list[str]) -> None:
     application = named(obj("Application", "", ARGO, spec={"project": project}), "a", "argocd")
     found = findings(application, named(obj("AppProject", "", ARGO, spec={}), "team", "argocd"))
@@ -84,3 +84,14 @@ def test_each_cluster_has_its_own_project(places: tuple[str, str]) -> None:
         project = obj("AppProject", "default", ARGO, spec={"destinations": [{"name": "*", "namespace": pattern}]})
         inputs += placed(place, application, project)
     assert [finding.file for finding in validate(inputs, Settings()).findings] == [places[1]]
+
+
+@pytest.mark.parametrize(
+    ("reference", "is_reported"),
+    [({"name": "flux-sytem"}, True), ({"kind": "GitRepositry"}, True), ({"name": "charts"}, False), ({}, False)],
+)
+def test_a_source_that_is_spelled_almost_like_the_others(reference: dict[str, str], *, is_reported: bool) -> None:
+    usual = {"kind": "GitRepository", "name": "flux-system"}
+    values = [named(flux(name, sourceRef=usual), name) for name in "ab"]
+    found = findings(*values, named(flux("c", sourceRef=usual | reference), "c"))
+    assert [text.partition("; ")[2] for text in found] == ["did you mean GitRepository shop/flux-system?"] * is_reported

@@ -99,7 +99,7 @@ def test_misspelled_type_gets_a_suggestion(api_version: str, kind: str, severity
 @pytest.mark.parametrize("name", ["CronTab", "CronTab.example.com"])
 def test_ignore_kinds(name: str) -> None:
     report = validate(inputs(make_crd(), crontab(replicas=0)), Settings(ignore_kinds=(name,)))
-    assert (report.findings, report.skipped) == ([], {"--ignore-kind CronTab.example.com": 1})
+    assert (report.findings, report.skipped) == ([], {"excluded": 1})
 
 
 def test_null_is_rejected_only_by_server_side_apply() -> None:
@@ -171,14 +171,14 @@ def test_crd_errors_point_to_their_line() -> None:
         )
     ]
     assert raw.splitlines()[report.findings[0].line - 1].strip() == '"spec": {'
-    assert report.skipped == {"the CRD for CronTab.example.com is invalid": 1}
+    assert report.skipped == {"hidden by another finding": 1}
 
 
 def test_v1beta1_crd_is_an_error() -> None:
     report = validate(inputs({**make_crd(), "apiVersion": "apiextensions.k8s.io/v1beta1"}, crontab()), Settings())
     message = 'no matches for kind "CustomResourceDefinition" in version "apiextensions.k8s.io/v1beta1" (run crdkit versions upgrade-v1beta1 to convert it to v1)'
     assert messages(report) == [("error", f"apiVersion: {message}")]
-    assert report.skipped == {"the CRD for CronTab.example.com has an unsupported apiVersion": 1}
+    assert report.skipped == {"hidden by another finding": 1}
 
 
 def test_against_validates_object_updates() -> None:
@@ -362,7 +362,7 @@ def test_size_matters_only_for_client_side_apply(text: str, origin: dict[str, ob
     ],
 )
 def test_documents_that_are_skipped(value: dict[str, Any], reason: str) -> None:
-    assert validate(inputs(value), Settings()).skipped == {reason: 1}
+    assert [cause.detail for cause in validate(inputs(value), Settings()).skip_reasons.values()] == [reason]
 
 
 def test_status_in_an_old_built_in_manifest_does_not_make_it_an_export() -> None:

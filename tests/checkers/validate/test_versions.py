@@ -32,6 +32,6 @@ def test_objects_are_matched_by_name_and_position() -> None:
     assert (combined.checked, combined.partial, combined.skipped) == (
         [a, twin, Subject("f", 2, "b")],
         {twin: [WHY]},
-        {"empty": 1},
+        {"no objects": 1},
     )
     assert (combined.files, combined.hints) == ({"x": None, "y": None, "z": WHY}, ["one", "two"])

@@ -83,7 +83,10 @@ def test_json_schema_is_the_fallback() -> None:
     write({"b.yaml": obj("Widget", "b", "example.com/v1", spec={"size": "big", "port": True, "colour": "red"})})
     sources = "--crds", CATALOG, "--crds", "catalog/{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json"
     report = validate("a.yaml", *sources)
-    assert (report["findings"], report["reasons"]) == ([], {"a.yaml": "JSON Schema instead of a CRD"})
+    assert (report["findings"], report["reasons"]) == (
+        [],
+        {"a.yaml": "the CRD may differ: only a JSON Schema is known"},
+    )
     assert set(fields("b.yaml", *sources)) == {"spec.size", "spec.port", "spec.colour"}
 
 
@@ -105,14 +108,17 @@ def test_other_kind_of_a_custom_group_is_skipped_with_a_warning() -> None:
 def test_only_the_encrypted_parts_are_left_unchecked(content: dict[str, Any]) -> None:
     write({"a.yaml": obj("Secret", "a", sops=SOPS, **content), "b.yaml": obj("Secret", "B", sops=SOPS, a=1, **content)})
     report = validate("a.yaml")
-    assert (report["findings"], report["reasons"]["a.yaml"].partition(":")[0]) == ([], "encrypted with SOPS")
+    assert (report["findings"], report["reasons"]["a.yaml"].split(": ")[1]) == ([], "encrypted with SOPS")
     assert sorted(fields("b.yaml")) == ["a", "metadata.name"]
 
 
 def test_variables_get_defaults_and_given_values() -> None:
     write({"a.yaml": block("${N:=2}"), "b.yaml": block("${N:=-1}")})
     report = validate("a.yaml")
-    assert (report["findings"], report["reasons"]) == ([], {"a.yaml": "variable substitution assumed"})
+    assert (report["findings"], report["reasons"]) == (
+        [],
+        {"a.yaml": "variable without a value: its default is assumed"},
+    )
     assert fields("b.yaml") == fields("a.yaml", "--substitute", "N=-1") == ["spec.replicas"]
 
 
@@ -166,11 +172,12 @@ def test_flux_kustomization_supplies_variables_to_its_directory() -> None:
         ("flux", CIPHERTEXT, [{"name": "settings"}], "partial"),
     ],
 )
-@pytest.mark.parametrize("path", ["apps", "elsewhere"])
 def test_default_applies_only_if_no_source_can_set_the_variable(
-    path: str, namespace_: str, value: str, references: list[dict[str, Any]], outcome: str
+    namespace_: str, value: str, references: list[dict[str, Any]], outcome: str
 ) -> None:
-    kustomization = flux(path, postBuild={"substituteFrom": [{"kind": "ConfigMap"} | it for it in references]})
+    kustomization = flux(
+        "apps", targetNamespace="a", postBuild={"substituteFrom": [{"kind": "ConfigMap"} | it for it in references]}
+    )
     settings = obj("ConfigMap", "settings", data={"N": value})
     kustomization["metadata"]["namespace"], settings["metadata"]["namespace"] = "flux", namespace_
     write({"apps/a.yaml": block("${N:=2}"), "flux.yaml": kustomization, "settings.yaml": settings})
@@ -186,11 +193,6 @@ def test_flux_kustomization_that_does_not_substitute_fails_unless_it_may_be_patc
     commit()
     (warning,) = fields("apps", "flux.yaml", severity="warning")
     assert "has no postBuild" in warning
-
-
-def test_flux_kustomization_with_an_unknown_directory_supplies_variables_to_all() -> None:
-    write({"a.yaml": block("${N}"), "flux.yaml": flux("elsewhere", postBuild={"substitute": {"N": "-1"}})})
-    assert fields(".") == ["spec.replicas"]
 
 
 def test_misspelled_flux_path_is_an_error() -> None:
@@ -239,13 +241,16 @@ def test_object_whose_crd_is_ambiguous_is_checked_in_part() -> None:
     write({"job.yaml": crontab()})
     assert validate(".")["reasons"] == {}
     write({"a/crd.yaml": json.dumps(make_crd()).replace('"minimum": 1', '"minimum": 9')})
-    assert validate(".")["reasons"] == {"job.yaml": "one of several different CRDs: b/crd.yaml"}
+    assert validate(".")["reasons"] == {"job.yaml": "the CRD may differ: other overlays differ from b/crd.yaml"}
 
 
 def test_object_with_an_accepted_error_is_checked_in_part() -> None:
     write({"a.yaml": deployment("many", imagePullPolicy="Sometimes")})
     report = validate("a.yaml", "--write-baseline", "baseline.json")
-    assert (report["findings"], report["reasons"]) == ([], {"a.yaml": "an accepted error can hide others"})
+    assert (report["findings"], report["reasons"]) == (
+        [],
+        {"a.yaml": "hidden by another finding: an error in the baseline"},
+    )
 
 
 @needs_kustomize

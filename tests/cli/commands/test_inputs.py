@@ -44,14 +44,14 @@ def validate(*arguments: str) -> dict[str, Any]:
 
 def test_every_file_is_used_or_skipped_with_a_reason() -> None:
     skipped = {
-        "renovate.json": ({"extends": []}, "not a manifest"),
-        "values.yaml": ({"kind": "Deployment", "replicas": 1}, "not a manifest"),
-        "kind.yaml": ({"apiVersion": "kind.x-k8s.io/v1alpha4", "kind": "Cluster"}, "not a manifest"),
-        "metrics.yaml": ({"kind": "CustomResourceStateMetrics", "spec": {}}, "not a manifest"),
-        "tsconfig.json": ("{// a comment\n}", "not a manifest"),
-        "empty.yaml": ("# nothing", "empty"),
-        "a.yaml.j2": ("{{ a }}", "not YAML or JSON"),
-        ".hidden.yaml": (crontab(), "hidden"),
+        "renovate.json": ({"extends": []}, "no objects: not a manifest"),
+        "values.yaml": ({"kind": "Deployment", "replicas": 1}, "no objects: not a manifest"),
+        "kind.yaml": ({"apiVersion": "kind.x-k8s.io/v1alpha4", "kind": "Cluster"}, "no objects: not a manifest"),
+        "metrics.yaml": ({"kind": "CustomResourceStateMetrics", "spec": {}}, "no objects: not a manifest"),
+        "tsconfig.json": ("{// a comment\n}", "no objects: not a manifest"),
+        "empty.yaml": ("# nothing", "no objects: empty"),
+        "a.yaml.j2": ("{{ a }}", "no objects: not YAML or JSON"),
+        ".hidden.yaml": (crontab(), "probably not deployed: hidden"),
         "old.yaml": (crontab(), "excluded"),
         "custom.yaml": (crontab(), "no CRD for CronTab.example.com"),
     }
@@ -59,7 +59,7 @@ def test_every_file_is_used_or_skipped_with_a_reason() -> None:
     report = validate(".", "--exclude", "old.yaml")
     assert (report["errors"], report["files"]) == ([], ["a.yaml", "custom.yaml"])
     assert report["reasons"] == {name: reason for name, (_, reason) in skipped.items()}
-    assert "renovate.json: skipped: not a manifest\n" in crdkit("validate", ".", "--verbose").stderr
+    assert "renovate.json: skipped: no objects: not a manifest\n" in crdkit("validate", ".", "--verbose").stderr
     assert validate("renovate.json")["errors"] == ["renovate.json"]
 
 
@@ -82,7 +82,9 @@ def test_faulty_manifest_is_not_taken_for_another_file(content: object) -> None:
 
 def test_kind_without_full_validation_is_reported() -> None:
     write({"a.yaml": obj("FlowSchema", "a", "flowcontrol.apiserver.k8s.io/v1"), "b.yaml": obj("ServiceAccount", "b")})
-    assert validate(".")["reasons"] == {"a.yaml": "only types and metadata of FlowSchema"}
+    assert validate(".")["reasons"] == {
+        "a.yaml": "not supported: only the types and metadata of FlowSchema are validated"
+    }
 
 
 @needs_kustomize
@@ -100,7 +102,7 @@ def test_manifests_that_a_kustomization_leaves_out_are_checked() -> None:
     )
     report = validate(".")
     assert report["errors"] == ["samples/dispatch.yaml", "samples/pod.yaml"]
-    assert report["reasons"] == {"more.yaml": "patch that no kustomization uses"}
+    assert report["reasons"] == {"more.yaml": "probably not deployed: no kustomization lists the file"}
 
 
 @needs_kustomize
@@ -164,7 +166,7 @@ def test_kustomization_that_needs_the_network_is_not_built(reference: dict[str, 
     write({"base/a.yaml": obj("ConfigMap", "A")})
     report = validate(".")
     assert report["errors"] == ["base/a.yaml"]
-    assert report["reasons"]["prod/kustomization.yaml"].startswith("kustomization needs --allow-remote")
+    assert report["reasons"]["prod/kustomization.yaml"].startswith("not downloaded")
 
 
 @needs_helm
@@ -178,14 +180,14 @@ def test_chart_sees_the_apis_of_the_cluster() -> None:
         write({f"chart/templates/{name}.yaml": guarded("NAME", api).replace("OBJECT", f"# a\n{json.dumps(value)}")})
     report = validate("chart", "--crds", "crd.yaml")
     assert report["errors"] == ["chart/templates/a.yaml", "chart/templates/b.yaml"]
-    assert report["reasons"] == {"chart/templates/none.yaml": "renders nothing with these values"}
+    assert report["reasons"] == {"chart/templates/none.yaml": "no objects: renders nothing with these values"}
 
 
 @needs_helm
 def test_chart_is_rendered_with_each_value_file(apiserver: Server) -> None:
     template = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: {{ required `a name` .Values.name }} }"
     write(CHART | {"chart/templates/a.yaml": template, "chart/ci/a.yaml": "name: a", "chart/ci/b.yaml": "name: B"})
-    assert "use --helm-values A,B" in validate("chart")["findings"][0]["message"]
+    assert "use --helm-values" in validate("chart")["findings"][0]["message"]
     report = validate("chart", "--helm-values", "ci/*.yaml")
     assert [finding["object"] for finding in report["findings"]] == [
         "ConfigMap default/B (rendered from chart with ci/b.yaml)"
@@ -205,7 +207,7 @@ def test_chart_is_checked_without_its_missing_dependencies() -> None:
     write({"chart/examples/b.yaml": obj("ConfigMap", "B")})
     report = validate("chart")
     assert sorted(report["errors"]) == ["chart/examples/b.yaml", "chart/templates/a.yaml"]
-    assert any("missing dependency: db" in finding["message"] for finding in report["findings"])
+    assert any("the dependency db" in finding["message"] for finding in report["findings"])
 
 
 @needs_kustomize
@@ -269,7 +271,7 @@ def test_linked_directory_is_read_only_inside_the_checkout(tmp_path: Path) -> No
         Path("deploy", name).symlink_to(target)
     report = validate("deploy")
     assert report["errors"] == ["deploy/in/b.yaml"]
-    assert report["reasons"] == {"deploy/out": "link that leads out of the checkout"}
+    assert report["reasons"] == {"deploy/out": "not in the input: link that leads out of the checkout"}
 
 
 @pytest.mark.parametrize(("crd", "message"), [("../token", "leads out"), ("http://127.0.0.1:1/", "--allow-remote")])

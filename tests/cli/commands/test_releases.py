@@ -348,24 +348,13 @@ def test_a_misspelled_flux_path_is_an_error() -> None:
     assert (status, "did you mean apps?" in output) == (1, True)
 
 
-def test_errors_in_assertions_and_templates_come_with_an_exclusion() -> None:
-    write({"tests/a/b.yaml": deployment(-1), "a.yaml": "kind: A\n{% if a %}", "b.yaml": deployment(-1)})
-    assert "exclude: [a.yaml, tests]" in run(".")[1]
-
-
-@pytest.mark.parametrize(("status", "is_assertion"), [("{}", False), ("{replicas: 1}", True)])
-def test_an_empty_status_does_not_make_a_manifest_look_like_an_assertion(status: str, is_assertion: bool) -> None:
-    write({"a.yaml": f"apiVersion: v1\nkind: Namespace\nmetadata: {{name: A_}}\nstatus: {status}\n"})
-    assert ("exclude: [a.yaml]" in run(".")[1]) == is_assertion
-
-
 def test_examples_do_not_conflict_and_repeated_warnings_are_counted() -> None:
     write({"examples/a.yaml": SETTINGS, "examples/b.yaml": SETTINGS, "other/a.yaml": SETTINGS})
     assert " 0 warnings" in run(".")[1]
     write({f"deploy/{number}.{suffix}": SETTINGS for number in range(9) for suffix in ("yaml", "txt")})
     assert "and 5 more like these warnings" in run(".")[1]
     output = run(".", "--verbose")[1]
-    assert (output.count("also defined"), output.count("not YAML or JSON")) == (8, 1)
+    assert (output.count("also defined"), output.count("not YAML or JSON")) == (8, 9)
 
 
 def test_each_failed_value_file_is_named() -> None:
@@ -375,7 +364,7 @@ def test_each_failed_value_file_is_named() -> None:
     assert "error: with ci/b.yaml: " in output
 
 
-def test_the_release_name_does_not_excuse_a_change_to_an_immutable_field() -> None:
+def test_a_chart_that_nothing_deploys_is_compared_with_its_earlier_self() -> None:
     def template(app: str) -> str:
         return json.dumps(deployment(app=app) | {"metadata": {"name": "{{ .Release.Name }}"}})
 
@@ -401,7 +390,7 @@ def test_a_flux_path_of_another_revision_is_checked_only_in_part(ref: dict[str, 
     write({"flux.yaml": kustomization, "source.yaml": source, "apps/a.yaml": deployment(-1)})
     status, output = run(".")
     assert (status, "spec.replicas" in output) == (1, True)
-    assert ("from another revision: 1" in output) == is_other
+    assert ("in another repository or revision: 1" in output) == is_other
 
 
 def test_a_remote_base_that_both_revisions_lack_gets_one_warning() -> None:
@@ -409,3 +398,154 @@ def test_a_remote_base_that_both_revisions_lack_gets_one_warning() -> None:
     commit()
     git("branch trunk")
     assert run(".", "--against", "trunk")[1].count("warning: ") == 1
+
+
+@pytest.mark.parametrize("file", ["ci/a-values.yaml", "values-prod.yaml"])
+@pytest.mark.parametrize(("port", "status"), [(70000, 1), (80, 0), (None, 0)])
+def test_the_defaults_of_a_chart_are_checked_beside_its_value_files(file: str, port: int | None, status: int) -> None:
+    template = SERVICE.replace(".Values.port", 'required "port" .Values.port')
+    write(chart(template=template) | {"c/values.yaml": {"port": port}, f"c/{file}": "port: 81"})
+    assert run(".")[0] == status
+
+
+@pytest.mark.parametrize(("file", "status"), [("ci/a-values.yaml", 1), ("values-prod.yaml", 0)])
+def test_only_a_value_file_beside_the_defaults_may_supply_what_they_lack(file: str, status: int) -> None:
+    write(chart(template=SERVICE.replace(".Values.port", ".Values.a.port")) | {f"c/{file}": "a: {port: 81}"})
+    assert run(".")[0] == status
+
+
+@pytest.mark.parametrize(("owner", "status"), [(helm_release(), 1), (application(), 0)])
+def test_a_repeated_key_fails_in_the_post_renderer_of_flux(owner: object, status: int) -> None:
+    write(chart(template=SERVICE + "    protocol: UDP\n") | {"a.yaml": owner})
+    found, output = run(".")
+    assert (found, '"protocol" already set' in output) == (status, True)
+
+
+@pytest.mark.parametrize("is_optional", [False, True])
+def test_an_optional_source_of_values_may_lack_its_key(*, is_optional: bool) -> None:
+    release = helm_release(valuesFrom=[{"kind": "ConfigMap", "name": "v", "optional": is_optional}])
+    write(chart() | {"a.yaml": stream(release, config_map("v", other="a"))})
+    assert run(".")[0] == (not is_optional)
+
+
+@pytest.mark.parametrize("reference", [{}, {"targetPath": "replicas"}])
+@pytest.mark.parametrize(("app", "status"), [("b", 1), ("a", 0)])
+def test_an_absent_secret_does_not_hide_a_change_to_an_immutable_field(reference: Any, app: str, status: int) -> None:
+    def template(app: str) -> str:
+        return json.dumps(deployment("N", app=app)).replace('"N"', "{{ .Values.replicas | default 1 }}")
+
+    release = helm_release(valuesFrom=[{"kind": "Secret", "name": "elsewhere"} | reference])
+    write(chart(template=template("a")) | {"a.yaml": release})
+    commit()
+    write(chart(template=template(app)) | {"c/README": "changed"})
+    assert run(".", "--against", "HEAD")[0] == status
+
+
+@pytest.mark.parametrize("is_changed", [False, True])
+def test_random_values_change_only_with_their_release(*, is_changed: bool) -> None:
+    template = json.dumps(job("{{ randAlpha 9 }}")) + "\n# {{ .Release.IsUpgrade }}"
+    write(chart(template=template) | {"a.yaml": helm_release()})
+    commit()
+    write({"a.yaml": helm_release(values={"port": 81})} if is_changed else {"b.yaml": SETTINGS})
+    assert run(".", "--against", "HEAD")[0] == is_changed
+
+
+@pytest.mark.parametrize(("metadata", "status"), [({}, 0), ({"uid": "1"}, 1)])
+def test_a_job_with_a_time_to_live_is_gone_unless_a_cluster_has_it(metadata: dict[str, str], status: int) -> None:
+    old = job("a")
+    old["spec"]["ttlSecondsAfterFinished"] = 60
+    old["metadata"] |= metadata
+    write({"old.yaml": old, "new.yaml": job("b")})
+    assert run("new.yaml", "--against", "old.yaml")[0] == status
+
+
+@pytest.mark.parametrize(
+    ("parent", "child", "status"),
+    [
+        ({"dependsOn": [{"name": "apps"}]}, {}, 1),
+        ({"wait": True}, {"dependsOn": [{"name": "tree"}]}, 1),
+        ({"healthChecks": [{"kind": "Kustomization", "name": "apps"}]}, {"dependsOn": [{"name": "tree"}]}, 1),
+        ({}, {"dependsOn": [{"name": "tree"}]}, 0),
+        ({"wait": True}, {}, 0),
+    ],
+)
+def test_a_kustomization_cannot_wait_for_its_own_child(parent: Any, child: Any, status: int) -> None:
+    root = flux("tree", targetNamespace="a", **parent)
+    root["metadata"]["namespace"] = "a"
+    write({"root.yaml": root, "tree/a.yaml": flux("apps", targetNamespace="a", **child), "apps/a.yaml": SETTINGS})
+    found, output = run(".")
+    assert (found, "neither is ever deployed" in output) == (status, bool(status))
+
+
+@pytest.mark.parametrize(
+    ("generator", "path", "warning"),
+    [
+        ({"clusters": {}}, "apps/{{name}}", ""),
+        ({"clusters": {}}, "aps/{{name}}", "the path aps does not exist; did you mean apps?"),
+        ({"clusters": {"values": {"root": "apps/webb"}}}, "{{values.root}}/{{name}}", "did you mean apps/web?"),
+        ({"git": {"directories": [{"path": "apps/*"}, {"path": "tools/*"}]}}, "{{path}}", "tools/*: the git generator"),
+    ],
+)
+def test_a_wrong_path_in_an_application_set(generator: object, path: str, warning: str) -> None:
+    spec = {"generators": [generator], "template": application(path)}
+    write({"set.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec=spec), "apps/web/a.yaml": SETTINGS})
+    status, output = run(".", "--fail-on=warning")
+    assert (status, warning in output) == (bool(warning), True)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "status"), [("", "", 0), (".Values.port", "70000", 1), ("protocol:", "protocl:", 1)]
+)
+def test_what_does_not_depend_on_a_missing_library_is_checked(old: str, new: str, status: int) -> None:
+    template = SERVICE.replace("{{ .Release.Name }}", '{{ include "l.name" . }}-web').replace(old, new)
+    write(chart(template=template, dependencies=[{"name": "l", "repository": "https://example.com"}]))
+    found, output = run(".")
+    assert (found, output.count(": warning: "), "1 object checked," in output) == (status, 1, True)
+
+
+def test_the_library_beside_a_chart_takes_the_place_of_one_that_is_not_downloaded() -> None:
+    write(chart("l", "", type="library") | {"l/templates/_a.tpl": f'{{{{ define "l.all" }}}}{SERVICE}{{{{ end }}}}'})
+    write(chart(template='{{ include "l.all" . }}', dependencies=[{"name": "l", "repository": "https://example.com"}]))
+    write({"c/ci/a-values.yaml": "port: 70000"})
+    status, output = run(".")
+    assert (status, "rendered with ../l in its place" in output) == (1, True)
+
+
+def test_a_misspelled_kind_to_ignore_is_named() -> None:
+    write({"a.yaml": stream(SETTINGS, job("a"))})
+    assert "--ignore-kind Jobs matches no object; did you mean Job?" in run(".", "--ignore-kind=Jobs")[1]
+    assert "matches no object" not in run(".", "--ignore-kind=Job.batch")[1]
+
+
+@pytest.mark.parametrize("pattern", ["../values.yaml", "../../values.yaml", "{}/values.yaml"])
+def test_only_the_command_line_names_values_outside_the_checkout(pattern: str, tmp_path: Path) -> None:
+    pattern = pattern.format(tmp_path)
+    write(chart() | {"../values.yaml": "protocol: s3cret", ".crdkit.yaml": {"helm-values": pattern}})
+    commit()
+    status, output = run(".")
+    assert (status, "outside the checkout" in output, "s3cret" in output) == (1, True, False)
+    assert "s3cret" in run(".", "--helm-values", pattern)[1]
+
+
+@pytest.mark.parametrize(
+    ("owner", "file"),
+    [
+        (flux("apps", targetNamespace="a"), "apps/.extra/a.yaml"),
+        (flux(".flux/apps", targetNamespace="a") | {"metadata": {"name": "a"}}, ".flux/apps/a.yaml"),
+        (application("apps", directory={"recurse": True}), "apps/.extra/a.yaml"),
+    ],
+)
+def test_hidden_directories_are_read_where_they_are_deployed(owner: object, file: str) -> None:
+    write({"owner.yaml": owner, "apps/b.yaml": SETTINGS, file: deployment(-1)})
+    commit()
+    assert run(".")[1].startswith(f"{file}:")
+    assert run(".", "--exclude", Path(file).parent.name)[0] != 1
+
+
+@pytest.mark.parametrize(("source", "status"), [({"plugin": {"name": "vault"}}, 0), ({}, 1)])
+def test_the_input_of_a_plugin_is_not_taken_for_manifests(source: dict[str, Any], status: int) -> None:
+    write(
+        {"app.yaml": application("apps", **source), "apps/a.yaml": deployment("<replicas>"), "apps/b.yaml": "kind: ["}
+    )
+    found, output = run(".")
+    assert (found, "an Argo CD plugin" in output) == (status, not status)

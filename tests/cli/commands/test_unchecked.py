@@ -13,11 +13,10 @@ import pytest
 from crdkit.checkers.manifests.renderers.helm import template
 from crdkit.checkers.report.unchecked import Reason
 from tests.checkers.crontabs import crontab, make_crd, version
-from tests.checkers.manifests.charts import SERVICE, application, chart, flux_source, helm_release
+from tests.checkers.manifests.charts import application, chart, flux_source, helm_release
 from tests.checkers.manifests.repository import config_map, flux, git, obj, project, stream, write
 from tests.cli.commands.test_manifest_commands import crdkit
-from tests.support.programs import needs_helm, needs_kustomize, version_of
-from tests.support.requirements import Requirement
+from tests.support.programs import needs_helm, needs_kustomize
 
 __all__ = ["project"]
 
@@ -61,121 +60,133 @@ CRONTAB = {"a.yaml": crontab()}
 CATALOG = (".", "--crds=../catalog/{kind}.json")
 FROM_REPOSITORY = helm_release("c", "HelmRepository")
 NO_PORT = {"c/values.yaml": "protocol: TCP"}
-LONG_NAME = SERVICE.replace("{{ .Release.Name }}", "{{ .Release.Name }}-" + "a" * 55)
-NULL_PORT = "apiVersion: v1\nkind: Service\nmetadata: {name: a}\nspec:\n  ports:\n  {{- range .Values.ports }}\n  - port: {{ . | int }}\n  {{- end }}"
 EXAMPLES = {
-    Reason.HIDDEN: Example({".a.yaml": config_map("a")}, {".a.yaml": None, "a.yaml": config_map("a")}),
-    Reason.NOT_YAML: Example({"a.txt": config_map("a")}, {"a.txt": None, "a.yml": config_map("a")}),
-    Reason.NOT_REGULAR: Example({"a.yaml": os.mkfifo}, {"a.yaml": config_map("a")}),
-    Reason.EXCLUDED: Example({"a.yaml": config_map("a"), ".crdkit.yaml": "exclude: [a.yaml]"}, {".crdkit.yaml": None}),
-    Reason.OUTSIDE: Example({"a": Path("..")}, {"a": Path()}),
-    Reason.EMPTY: Example({"a.yaml": ""}, {"a.yaml": config_map("a")}),
-    Reason.NOT_A_MANIFEST: Example({"a.yaml": {"metadata": {}, "spec": {}}}, flags=["a.yaml"]),
-    Reason.NO_TYPE: Example({"a.yaml": {"metadata": {"name": "a"}, "spec": {}}}, {"a.yaml": service(1)}),
-    Reason.OTHER_TOOL: Example({"a.yaml": "#@data/values\na: b"}, {"a.yaml": "# data/values\na: b"}),
-    Reason.UNUSED_PATCH: Example(listing("a.yaml") | {"k/patch.yaml": config_map("b")}, listing("patch.yaml")),
-    Reason.SOURCE_IGNORED: Example(
+    (Reason.NOT_DEPLOYED, "hidden"): Example(
+        {".a.yaml": config_map("a")}, {".a.yaml": None, "a.yaml": config_map("a")}
+    ),
+    (Reason.NOT_DEPLOYED, "not YAML"): Example({"a.txt": config_map("a")}, {"a.txt": None, "a.yml": config_map("a")}),
+    (Reason.NO_OBJECTS, "not a regular file"): Example({"a.yaml": os.mkfifo}, {"a.yaml": config_map("a")}),
+    (Reason.EXCLUDED, ""): Example(
+        {"a.yaml": config_map("a"), ".crdkit.yaml": "exclude: [a.yaml]"}, {".crdkit.yaml": None}
+    ),
+    (Reason.NOT_IN_INPUT, "link"): Example({"a": Path("..")}, {"a": Path()}),
+    (Reason.NO_OBJECTS, "empty"): Example({"a.yaml": ""}, {"a.yaml": config_map("a")}),
+    (Reason.NO_OBJECTS, "not a manifest"): Example({"a.yaml": {"metadata": {}, "spec": {}}}, flags=["a.yaml"]),
+    (Reason.UNSUPPORTED, "no apiVersion"): Example(
+        {"a.yaml": {"metadata": {"name": "a"}, "spec": {}}}, {"a.yaml": service(1)}
+    ),
+    (Reason.NOT_DEPLOYED, "input of ytt"): Example(
+        {"a.yaml": "#@data/values\n" + stream(service(1))}, {"a.yaml": service(1)}
+    ),
+    (Reason.NOT_DEPLOYED, "patch"): Example(
+        listing("a.yaml") | {"k/patch.yaml": config_map("b")}, listing("patch.yaml")
+    ),
+    (Reason.NOT_DEPLOYED, "Flux source"): Example(
         {"flux.yaml": flux("k"), "k/a.yaml": config_map("a"), "k/b.yaml": "", ".sourceignore": "/*\n!/k/b.yaml"},
         {".sourceignore": "/*\n!/k"},
     ),
-    Reason.LIBRARY_CHART: Example(chart(type="library"), chart()),
-    Reason.RENDERS_NOTHING: Example(chart(template=""), chart()),
-    Reason.UNUSED_VALUES: Example(chart() | {"c/values-a.yaml": "a: b", "r.yaml": helm_release()}, {"r.yaml": None}),
-    Reason.RENDERING_FAILED: Example(chart(template="{{"), chart()),
-    Reason.NOT_BUILT: Example({"k/kustomization.yaml": {"kind": "Component"}}, listing("a.yaml")),
-    Reason.IGNORED_KIND: Example({"a.yaml": service(1)}, {"a.yaml": None}, arguments=[".", "--ignore-kind=Service"]),
-    Reason.NO_CRD: Example(CRONTAB, CRD),
-    Reason.UNUSABLE_CRD: Example(CRONTAB | {"crd.yaml": make_crd(scope="a")}, CRD),
-    Reason.OLD_CATALOG: Example(
+    (Reason.NO_OBJECTS, "library"): Example(chart(type="library"), chart()),
+    (Reason.NO_OBJECTS, "renders nothing"): Example(chart(template="{{/* */}}"), chart()),
+    (Reason.NO_OBJECTS, "not used by its chart"): Example(
+        chart() | {"c/values-a.yaml": "a: b", "r.yaml": helm_release()}, {"r.yaml": None}
+    ),
+    (Reason.NO_OBJECTS, "rendering failed"): Example(chart(template="{{"), chart()),
+    (Reason.NO_OBJECTS, "not part of any build"): Example(
+        {"k/kustomization.yaml": {"kind": "Component"}}, listing("a.yaml")
+    ),
+    (Reason.EXCLUDED, "--ignore-kind"): Example(
+        {"a.yaml": service(1)}, {"a.yaml": None}, arguments=[".", "--ignore-kind=Service"]
+    ),
+    (Reason.NO_CRD, ""): Example(CRONTAB, CRD),
+    (Reason.OTHER_FINDING, "the CRD"): Example(CRONTAB | {"crd.yaml": make_crd(scope="a")}, CRD),
+    (Reason.INEXACT_CRD, "older"): Example(
         CRONTAB | {"../catalog/crontab.json": make_crd(version("v1beta1"))}, CRD, arguments=CATALOG
     ),
-    Reason.JSON_SCHEMA: Example(CRONTAB | {"../catalog/crontab.json": {"type": "object"}}, CRD, arguments=CATALOG),
-    Reason.SEVERAL_CRDS: Example(
+    (Reason.INEXACT_CRD, "JSON Schema"): Example(
+        CRONTAB | {"../catalog/crontab.json": {"type": "object"}}, CRD, arguments=CATALOG
+    ),
+    (Reason.INEXACT_CRD, "other overlays"): Example(
         {f"{name}/kustomization.yaml": {"resources": ["a.yaml"]} for name in "xyz"}
         | {"x/a.yaml": stream(make_crd(), service(1)), "z/a.yaml": crontab()}
         | {"y/a.yaml": stream(make_crd(version(), version("v2", storage=False)), service(1))},
         {"y/a.yaml": stream(make_crd(), service(1))},
     ),
-    Reason.ONLY_TYPES: Example(
+    (Reason.UNSUPPORTED, "only the types"): Example(
         {"a.yaml": obj("FlowSchema", "a", "flowcontrol.apiserver.k8s.io/v1")}, {"a.yaml": service(1)}
     ),
-    Reason.ENCRYPTED: Example(
+    (Reason.NEEDS_CLUSTER, "SOPS"): Example(
         {"a.yaml": config_map("a", a="ENC[AES256_GCM,a]") | {"sops": {}}}, {"a.yaml": config_map("a", a="ENC[]")}
     ),
-    Reason.VARIABLE: Example({"a.yaml": service("${PORT}")}, flags=["--substitute=PORT=1"]),
-    Reason.SUBSTITUTION_ASSUMED: Example({"a.yaml": config_map("${NAME:=a}")}, flags=["--substitute=NAME=a"]),
-    Reason.ACCEPTED_ERROR: Example(
+    (Reason.NEEDS_VARIABLE, "port"): Example({"a.yaml": service("${PORT}")}, flags=["--substitute=PORT=1"]),
+    (Reason.NEEDS_VARIABLE, "default is assumed"): Example(
+        {"a.yaml": config_map("${NAME:=a}")}, flags=["--substitute=NAME=a"]
+    ),
+    (Reason.OTHER_FINDING, "baseline"): Example(
         {"a.yaml": service(0)}, {"a.yaml": service(1)}, arguments=[".", "--write-baseline=../a"]
     ),
-    Reason.REMOTE_CHART: Example(
+    (Reason.NEEDS_REMOTE, "127.0.0.1"): Example(
         {"r.yaml": stream(FROM_REPOSITORY, flux_source("HelmRepository", "http://127.0.0.1:1"))},
         flags=["--allow-remote"],
     ),
-    Reason.REMOTE_BASE: Example(listing("a.yaml", "https://example.com/a"), listing("a.yaml")),
-    Reason.CHART_NOT_FETCHED: Example(
+    (Reason.NEEDS_REMOTE, "built without"): Example(listing("a.yaml", "https://example.com/a"), listing("a.yaml")),
+    (Reason.UNSUPPORTED, "s3://"): Example(
         {"r.yaml": stream(FROM_REPOSITORY, flux_source("HelmRepository", "s3://a"))},
         {"r.yaml": stream(FROM_REPOSITORY, flux_source("HelmRepository", "https://a"))},
     ),
-    Reason.MISSING_DEPENDENCY: Example(depending_on("https://example.com"), chart("c/charts/d", "")),
-    Reason.REMOTE_SCHEMA: Example(with_schema("https://example.com/a"), with_schema("#/definitions/a")),
-    Reason.UNUSABLE_SCHEMA: Example(with_schema(Path(__file__).as_uri()), with_schema("#/definitions/a")),
-    Reason.OTHER_REPOSITORY: Example(
+    (Reason.NEEDS_REMOTE, "dependency"): Example(depending_on("https://example.com"), chart("c/charts/d", "")),
+    (Reason.NEEDS_REMOTE, "schema"): Example(with_schema("https://example.com/a"), with_schema("#/definitions/a")),
+    (Reason.UNSUPPORTED, "schema"): Example(with_schema(Path(__file__).as_uri()), with_schema("#/definitions/a")),
+    (Reason.OTHER_REPOSITORY, "example.com"): Example(
         with_origin(chart()) | {"r.yaml": application(repoURL="https://example.com/a/b")}, {"r.yaml": application()}
     ),
-    Reason.OTHER_REVISION: Example(
+    (Reason.OTHER_REPOSITORY, "v1"): Example(
         chart() | {"r.yaml": application(targetRevision="v1")}, {"r.yaml": application(targetRevision="HEAD")}
     ),
-    Reason.PATH_NOT_IN_CHECKOUT: Example({"r.yaml": application(targetRevision="v1")}, chart()),
-    Reason.PATH_NOT_FOUND: Example({"r.yaml": application()}, with_origin({})),
-    Reason.PATH_NOT_IN_INPUT: Example(listing("a.yaml") | {"r.yaml": flux("k")}, flags=["k"], arguments=["r.yaml"]),
-    Reason.SOURCE_NOT_IN_INPUT: Example(
+    (Reason.OTHER_REPOSITORY, ": c"): Example({"r.yaml": application(targetRevision="v1")}, chart()),
+    (Reason.NOT_IN_INPUT, "no such path"): Example({"r.yaml": application()}, with_origin({})),
+    (Reason.NOT_IN_INPUT, ": k"): Example(listing("a.yaml") | {"r.yaml": flux("k")}, flags=["k"], arguments=["r.yaml"]),
+    (Reason.NOT_IN_INPUT, "HelmRepository"): Example(
         {"r.yaml": FROM_REPOSITORY}, {"s.yaml": flux_source("HelmRepository", "https://a")}
     ),
-    Reason.VALUES_NOT_IN_INPUT: Example(
+    (Reason.NEEDS_CLUSTER, "ConfigMap"): Example(
         chart() | {"r.yaml": helm_release(valuesFrom=[{"kind": "ConfigMap", "name": "v", "valuesKey": "a"}])},
         {"v.yaml": config_map("v", a="port: 81")},
     ),
-    Reason.NOT_RENDERED: Example(
+    (Reason.UNSUPPORTED, "generator"): Example(
         {"r.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec={"generators": [{"clusters": {}}]})},
         {"r.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec={"generators": [{"list": {}}]})},
     ),
-    Reason.NO_MATCH: Example(
+    (Reason.NOT_IN_INPUT, "matches nothing"): Example(
         {"r.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec={"generators": [{"git": SITES}]})},
         {"sites/a/README": ""},
     ),
-    Reason.NESTED: Example(nested_application("{{ .Release.Name }}a"), nested_application("a")),
-    Reason.CLUSTER_STATE: Example(
+    (Reason.UNSUPPORTED, "nested"): Example(nested_application("{{ .Release.Name }}a"), nested_application("a")),
+    (Reason.NEEDS_CLUSTER, "APIs"): Example(
         chart(template='{{ if not (.Capabilities.APIVersions.Has "example.com/v1") }}{{ fail "a" }}{{ end }}'), CRD
     ),
-    Reason.DEMANDS_VALUES: Example(chart(template='# {{ required "a" .Values.a }}'), {"c/ci/a-values.yaml": "b: c"}),
-    Reason.COMBINED_VALUES: Example(
+    (Reason.NEEDS_VALUES, "failed"): Example(
+        chart(template='# {{ required "a" .Values.a }}'), {"c/values.yaml": "a: b"}
+    ),
+    (Reason.NEEDS_VALUES, "other value files"): Example(
         chart() | NO_PORT | {"c/values-a.yaml": "a: b", "c/values-b.yaml": "port: 80"}, {"c/values-b.yaml": "b: c"}
     ),
-    Reason.HELM_VERSION: Example(
-        depending_on("file://../d")
-        | chart("d", NULL_PORT)
-        | {"d/values.yaml": "ports: {a: 1, b: null}", "r.yaml": application(helm={"values": "d: {a: b}"})},
-        {"d/values.yaml": "ports: {a: 1, b: 0}"},
+    (Reason.DOWNLOAD_FAILED, "helm pull"): Example(
+        depending_on("http://127.0.0.1:1"), chart("c/charts/d", ""), arguments=[".", "--allow-remote"]
     ),
-    Reason.RELEASE_NAME: Example(chart(template=LONG_NAME), chart(template=LONG_NAME.replace("a" * 55, "a" * 62))),
-    Reason.NOT_DEPLOYED: Example(listing("a.yaml") | {"k/b.yaml": service(0)}, listing("a.yaml", "b.yaml")),
-    Reason.PART_OF_REPOSITORY: Example(
+    (Reason.NOT_DEPLOYED, "lists the file"): Example(
+        listing("a.yaml") | {"k/b.yaml": service(0)}, listing("a.yaml", "b.yaml")
+    ),
+    (Reason.NOT_IN_INPUT, "another Kustomization"): Example(
         listing("a.yaml") | {"flux/r.yaml": flux("k")}, flags=["."], arguments=["flux", "k"]
     ),
-    Reason.ONLY_AS_INSTALL: Example(
+    (Reason.NOT_APPLICABLE, "as an install"): Example(
         chart(template='{{ if .Release.IsUpgrade }}{{ fail "a" }}{{ end }}'),
         chart(template="# {{ .Release.IsUpgrade }}"),
         arguments=[".", "--against=ok.yaml"],
     ),
 }
-OF_OTHER_COMMANDS = {
-    Reason.NOT_A_CRD,
-    Reason.WEBHOOK_NOT_RUNNING,
-    Reason.INCONCLUSIVE,
-    Reason.NOTHING_TO_CONVERT,
-    Reason.NOT_EXERCISED,
-}
-"""These are tested with ``lint``, the applier and ``explore``."""
+OF_OTHER_COMMANDS = {Reason.INCONCLUSIVE, Reason.NOT_EXERCISED}
+"""These are tested with ``versions test`` and ``explore``."""
 
 
 def create(files: dict[str, Any]) -> None:
@@ -190,47 +201,44 @@ def create(files: dict[str, Any]) -> None:
             write({name: content})
 
 
-def applies(reason: Reason, *arguments: str) -> bool:
-    """Return whether a report has a reason for something that is unchecked, or for an error that is only a warning."""
+def applies(reason: Reason, detail: str, *arguments: str) -> bool:
+    """Return whether a report has a reason, with some text in its detail, for something that is unchecked."""
     report = json.loads(crdkit("validate", "--output=json", "--jobs=1", *arguments).stdout)
-    parts = reason.text.split("{}")
     texts = [entry["reason"] for entry in report["unchecked"]]
-    texts += [finding["message"].rpartition(" (")[2] for finding in report["findings"]]
-    return any(text.startswith(parts[0]) and parts[-1] in text for text in texts)
+    return any(text.startswith(reason.text.partition("{}")[0]) and detail in text for text in texts)
 
 
-def parameter(reason: Reason) -> object:
-    text = repr(EXAMPLES[reason])
+def parameter(reason: Reason, detail: str) -> object:
+    text = repr(EXAMPLES[reason, detail])
     marks = [needs_helm] if "Chart.yaml" in text else []
     if "ustomization" in text:
         marks.append(needs_kustomize)
-    if reason is Reason.HELM_VERSION:
-        marks.append(Requirement.HELM.skip_unless(version_of("helm", "version", "--short") >= (4, 0)))
-    return pytest.param(reason, id=reason.name, marks=marks)
+    return pytest.param(reason, detail, marks=marks)
 
 
-@pytest.mark.parametrize("reason", [parameter(reason) for reason in EXAMPLES])
-def test_reason_applies_only_where_it_should(reason: Reason) -> None:
-    files, change, flags, arguments = EXAMPLES[reason]
+@pytest.mark.parametrize(("reason", "detail"), [parameter(*key) for key in EXAMPLES])
+def test_reason_applies_only_where_it_should(reason: Reason, detail: str) -> None:
+    files, change, flags, arguments = EXAMPLES[reason, detail]
     git("init -q")
     create({"ok.yaml": config_map("ok")} | files)
-    assert applies(reason, *arguments)
+    assert applies(reason, detail, *arguments)
     create(change)
-    assert not applies(reason, *arguments, *flags)
+    assert not applies(reason, detail, *arguments, *flags)
 
 
 @needs_helm
 def test_release_needs_a_recent_helm(monkeypatch: pytest.MonkeyPatch) -> None:
     write(chart() | {"r.yaml": helm_release()})
-    assert not applies(Reason.NO_HELM, "r.yaml")
+    assert not applies(Reason.NEEDS_HELM, "", "r.yaml")
     monkeypatch.setattr(template, "version", lambda: "v3.16.4")
-    assert applies(Reason.NO_HELM, "r.yaml")
+    assert applies(Reason.NEEDS_HELM, "", "r.yaml")
 
 
 def test_every_reason_has_an_example() -> None:
-    assert set(Reason) == {*EXAMPLES, *OF_OTHER_COMMANDS, Reason.NO_HELM}
+    assert set(Reason) == {reason for reason, _ in EXAMPLES} | OF_OTHER_COMMANDS | {Reason.NEEDS_HELM}
 
 
 def test_every_reason_is_documented() -> None:
     page = (Path(__file__).parents[3] / "docs/reference/gitops.md").read_text()
-    assert [reason for reason in Reason if f"| `{reason.text.format('...')}` |" not in page] == []
+    headings = [reason.text.format("...") for reason in Reason if reason is not Reason.NOT_APPLICABLE]
+    assert [heading for heading in headings if f"| `{heading}` |" not in page] == []

@@ -99,7 +99,7 @@ def test_only_top_level_kustomizations_are_rendered() -> None:
     assert result.stdout == f"app/base/b.yaml:9: error: CronTab default/b (rendered from app/prod): {TOO_LOW}\n"
     assert (
         result.stderr
-        == "2 objects checked, 1 error, 0 warnings\n1 file skipped (not a manifest: 1); --verbose lists them\n"
+        == "2 objects checked, 1 error, 0 warnings\n1 file skipped (no objects: 1); --verbose lists them\n"
     )
     write({"app/base/kustomization.yaml": {"resources": ["../prod"]}})
     assert "cycle detected" in crdkit("validate", "app").stdout

@@ -42,6 +42,10 @@ cases:
     like: subdirectory
     files:
       argocd/web.yaml: {spec: {source: {directory: {recurse: true}}}}
+  recursive-with-hidden-directory:
+    like: recursive
+    files:
+      web/.extra/hidden.yaml: {<<: *config-map, metadata: {name: hidden}}
   recursive-with-kustomization:
     like: recursive
     files:

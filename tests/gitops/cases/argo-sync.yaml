@@ -38,6 +38,7 @@ cases:
     files:
       web/widget.yaml: {spec: {size: 0}}
   crd-and-object-with-unknown-field:
+    lenient: --field-validation=warn
     like: crd-and-object
     files: {web/widget.yaml: *unknown-field}
   large-crd:
@@ -55,18 +56,22 @@ cases:
       argocd/web.yaml: &replace {spec: {syncPolicy: {syncOptions: [Replace=true]}}}
 
   unknown-field:
+    lenient: --field-validation=warn
     files: {web/deployment.yaml: *unknown-field}
   unknown-field-server-side:
     like: unknown-field
     files: {argocd/web.yaml: *server-side}
   unknown-field-replace:
+    lenient: --field-validation=warn
     like: unknown-field
     files: {argocd/web.yaml: *replace}
   unknown-field-no-validation:
+    lenient: --field-validation=warn
     like: unknown-field
     files:
       argocd/web.yaml: &no-validation {spec: {syncPolicy: {syncOptions: [Validate=false]}}}
   unknown-field-no-validation-annotation:
+    lenient: --field-validation=warn
     like: unknown-field
     files:
       web/deployment.yaml: {metadata: {annotations: {argocd.argoproj.io/sync-options: Validate=false}}}

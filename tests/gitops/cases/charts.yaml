@@ -31,6 +31,7 @@ cases:
     dependencies: *cache
 
   ci-values:
+    lenient: --helm-values=ci/*-values.yaml
     like: invalid-defaults
     files:
       charts/web/ci/http-values.yaml: {port: 8080}

@@ -7,6 +7,7 @@
 #     files:         further files, and changes to the inherited ones
 #     update:        the changes of a second commit (argo only)
 #     dependencies:  what `helm dependency build` would download; crdkit does not get these files
+#     lenient:       the option without which crdkit rejects the repository on purpose, although the tool accepts it
 #
 # A file is text, a list of YAML documents, or a mapping, which is merged into the inherited mapping. A null removes an
 # inherited file or field, and is written as it is if there is none.

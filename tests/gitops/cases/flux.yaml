@@ -153,6 +153,7 @@ cases:
   repeated-env:
     files: {web/deployment.yaml: *repeated-env}
   unknown-field:
+    lenient: --field-validation=warn
     files: {web/deployment.yaml: *unknown-field}
   null-unknown-field:
     files: {web/deployment.yaml: *null-unknown-field}
@@ -183,3 +184,11 @@ cases:
     like: dependency
     files:
       clusters/prod/base.yaml: {spec: {dependsOn: [{name: web}]}}
+  dependency-on-own-child:
+    files:
+      clusters/prod/sync.yaml: {spec: {dependsOn: [{name: web}]}}
+
+  hidden-directory:
+    files: {web/.extra/settings.yaml: *config-map}
+  hidden-directory-with-object-twice:
+    files: {web/.extra/second.yaml: *deployment}

@@ -71,6 +71,10 @@ cases:
     files:
       clusters/prod/web.yaml: {spec: {chart: {spec: {valuesFiles: [./web/values.yaml]}}}}
 
+  repeated-key:
+    files:
+      web/templates/settings.yaml: "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\ndata:\n  a: b\n  a: c\n"
+
   crd-in-crds:
     files: {web/crds/crd.yaml: *crd, web/templates/widget.yaml: *widget}
   crd-in-templates:
@@ -92,6 +96,7 @@ cases:
   unknown-field:
     files: {web/templates/deployment.yaml: *unknown-field}
   unknown-field-client-side:
+    lenient: --field-validation=warn
     like: unknown-field
     files: {clusters/prod/web.yaml: *client-side}
   unknown-field-validation-disabled:

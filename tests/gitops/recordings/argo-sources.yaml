@@ -68,6 +68,24 @@ recursive:
       data: {color: red}
       kind: ConfigMap
       metadata: {name: settings}
+recursive-with-hidden-directory:
+  verdict: accepted
+  objects:
+    ConfigMap shop/hidden:
+      apiVersion: v1
+      data: {color: red}
+      kind: ConfigMap
+      metadata: {name: hidden}
+    ConfigMap shop/other:
+      apiVersion: v1
+      data: {color: red}
+      kind: ConfigMap
+      metadata: {name: other}
+    ConfigMap shop/settings:
+      apiVersion: v1
+      data: {color: red}
+      kind: ConfigMap
+      metadata: {name: settings}
 recursive-with-kustomization: {verdict: rejected, message: The Kubernetes API could not find kustomize.config.k8s.io/Kustomization
     for requested resource shop/. Make sure the "Kustomization" CRD is installed on the destination cluster.}
 recursive-with-kustomization-without-kind:

@@ -468,3 +468,31 @@ dependency-cycle:
   verdict: rejected
   message: the dependencies of base never become ready
   read_in_source: [the controllers wait until every object in dependsOn is ready]
+dependency-on-own-child:
+  verdict: rejected
+  message: the dependencies of root never become ready
+  read_in_source: [the controllers wait until every object in dependsOn is ready]
+hidden-directory:
+  verdict: accepted
+  objects:
+    ConfigMap shop/settings:
+      apiVersion: v1
+      data: {color: red}
+      kind: ConfigMap
+      metadata: {name: settings}
+    Deployment shop/web:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: {name: web}
+      spec:
+        selector:
+          matchLabels: {app: web}
+        template:
+          metadata:
+            labels: {app: web}
+          spec:
+            containers:
+            - {image: 'web:1', name: web}
+hidden-directory-with-object-twice: {verdict: rejected, message: "\u2717 kustomize build failed: accumulating resources: accumulation\
+    \ err='merging resources from './deployment.yaml': may not add resource with an already registered id: Deployment.v1.apps/web.[noNs]':\
+    \ must build at directory: '/artifact/web/deployment.yaml': file is not directory"}

@@ -193,6 +193,11 @@ version-in-label-with-values-files:
     or ''12345'', regex used for validation is ''(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?'')'
   read_in_source: ['helm-controller runs the equivalent of helm install, with kustomize as a post-renderer', source-controller
       adds the revision or the generation to the chart's version]
+repeated-key:
+  verdict: rejected
+  message: 'Error: INSTALLATION FAILED: error while running post render on files: failed to invoke post-renderer plugin "kustomize":
+    plugin "kustomize" exited with error'
+  read_in_source: ['helm-controller runs the equivalent of helm install, with kustomize as a post-renderer']
 crd-in-crds:
   verdict: accepted
   read_in_source: ['helm-controller runs the equivalent of helm install, with kustomize as a post-renderer']

@@ -59,7 +59,7 @@ class Cache:
 
         A failure is kept for only a day, in case it was the machine's fault.
         """
-        path = self.path("renderings", *key)
+        path = self.path("results", *key)
         with contextlib.suppress(OSError):  # A missing or damaged entry is replaced below.
             checksum, _, content = path.read_bytes().partition(b"\n")
             stored = Rendered(content[1:], has_failed=content.startswith(b"1"))

@@ -7,11 +7,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from crdkit.apimachinery.meta.types import JsonObject
-from crdkit.checkers.report.unchecked import Reason, Unchecked
-
-RELEASE_NAME: Final = "release-name"
-"""The name that ``helm template`` gives to a release by default."""
-UNKNOWN_RELEASE_NAME: Final = Unchecked(Reason.NEEDS_VALUES, "the release name is unknown")
+from crdkit.checkers.report.unchecked import Unchecked
 
 
 class Overlay(NamedTuple):

@@ -10,12 +10,10 @@ from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import replace
 from typing import Final
 
-from crdkit.apimachinery.gocompat import json
 from crdkit.apimachinery.meta.errors import ErrorKind
-from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.checkers.dry_run.result import ValidationError, ValidationResult
 from crdkit.checkers.manifests.documents import Document
-from crdkit.checkers.manifests.origin import RELEASE_NAME, UNKNOWN_RELEASE_NAME, Assumption, Tool
+from crdkit.checkers.manifests.origin import Assumption
 from crdkit.checkers.manifests.renderers import other_tools
 from crdkit.checkers.report.findings import Finding, Severity
 from crdkit.checkers.report.unchecked import Reason, Unchecked
@@ -53,10 +51,6 @@ def _assumptions(document: Document) -> list[Assumption]:
     assumptions = [assumption for assumption in document.assumptions if not assumption.leaves_blanks]
     if other_tools.is_base_of_bundle(document.value):
         assumptions.append(Assumption(Unchecked(Reason.NOT_DEPLOYED, "the Operator SDK completes it")))
-    if document.origin.tool in (Tool.CHART, Tool.HELM):
-        renamed = with_shortest_release_name(document.value)
-        if renamed != document.value:
-            assumptions.append(Assumption(UNKNOWN_RELEASE_NAME, renamed))
     return assumptions
 
 
@@ -88,12 +82,6 @@ def without_errors_of_blanks(document: Document, result: ValidationResult) -> Va
         if value and value not in (1, "1") and (is_wrong_sort or not isinstance(value, str)):
             errors.append(error)
     return replace(result, errors=errors, warnings=[])
-
-
-def with_shortest_release_name(manifest: JsonObject) -> JsonObject:
-    """Return an object of a chart as it would be in a release with a name of one letter."""
-    renamed: JsonObject = json.decode(json.encode(manifest).replace(RELEASE_NAME.encode(), b"a"))
-    return renamed
 
 
 def relation_finding(step: Step, path: str, message: str, others: Sequence[Document] = ()) -> Finding:

@@ -13,6 +13,7 @@ from crdkit.apimachinery.meta.version import SUPPORTED, KubeVersion
 from crdkit.apimachinery.scheme.kinds import all_kinds
 from crdkit.checkers.dry_run.cluster import without_metadata
 from crdkit.checkers.dry_run.crd import is_crd
+from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.documents import Document, Input, objects
 from crdkit.checkers.manifests.identity import (
     GroupKind,
@@ -191,7 +192,9 @@ class Plan:
             name += f" (rendered from {document.origin.label})"
         key = object_key(document.value, namespaced=self._namespaced.get(kind, True))
         subject = Subject(file, number, name, document.source.first_line)
-        stage = Stage.DRY_RUN if document.is_approximate else _STAGES.get(kind, Stage.DRY_RUN)
+        stage = _STAGES.get(kind, Stage.DRY_RUN)
+        if document.is_approximate or (kind.kind == "LimitRange" and variables.may_have_variables(document)):
+            stage = Stage.DRY_RUN  # A made-up value must not reject other objects.
         self.steps.append(Step(stage, role, key, subject, document))
 
 

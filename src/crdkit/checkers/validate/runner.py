@@ -30,7 +30,7 @@ from crdkit.checkers.dry_run.write import FieldValidation
 from crdkit.checkers.manifests import variables
 from crdkit.checkers.manifests.documents import Document
 from crdkit.checkers.manifests.identity import GroupKind, ObjectKey, defined_kind, served_versions
-from crdkit.checkers.manifests.origin import UNKNOWN_RELEASE_NAME, Assumption, Tool
+from crdkit.checkers.manifests.origin import Assumption, Tool
 from crdkit.checkers.report.findings import Finding, Report, Severity
 from crdkit.checkers.report.unchecked import Reason, Unchecked
 from crdkit.checkers.validate import assumptions, delivery, gate_hints, pods, results, unknown_kinds, updates
@@ -186,9 +186,6 @@ class Runner:
     ) -> list[ValidationError]:
         """Return the errors of an object's alternative form, as an update if the object is one."""
         step = step._replace(document=replace(step.document, value=assumption.alternative or {}))
-        if step.previous and assumption.cause == UNKNOWN_RELEASE_NAME:
-            old = replace(step.previous, value=assumptions.with_shortest_release_name(step.previous.value))
-            step = step._replace(previous=old)
         if step.previous:
             await self._store_old(step, step.previous)
         outcome = await self._outcome(step, old, Report(), store=False)

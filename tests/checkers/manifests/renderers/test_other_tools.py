@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.checkers.manifests.charts import helm_release
-from tests.checkers.manifests.repository import config_map, load, obj, outcome, skipped, write
+from tests.checkers.manifests.repository import config_map, load, names, obj, outcome, skipped, stream, write
 
 ASSERTION = obj("Deployment", "a", "apps/v1", status={"readyReplicas": 1})
 TEMPLATE = "apiVersion: v1\nkind: ConfigMap\n{% if a %}\nmetadata: {{ b }}\n"
@@ -27,9 +27,8 @@ HELMFILE = "releases:\n- chart: a/b\n  values:\n  - values/{{ .Environment.Name 
             "Kyverno",
             {"t/t.yaml": obj("Test", "a", "cli.kyverno.io/v1alpha1", resources=["a.yaml"]), "t/a.yaml": ASSERTION},
         ),
-        ("helmfile", {"helmfile.yaml": HELMFILE, "values/prod.yaml": TEMPLATE}),
+        ("helmfile", {"helmfile.yaml": HELMFILE}),
         ("Ansible", {"roles/a/tasks/main.txt": "", "roles/a/templates/a.yaml": TEMPLATE}),
-        ("ytt", {"a.yaml": '#@ load("@ytt:data", "data")\napiVersion: v1\nkind: Service\n'}),
     ],
 )
 def test_only_the_declared_input_is_skipped(tool: str, files: dict[str, object]) -> None:
@@ -57,7 +56,7 @@ def test_a_test_cannot_claim_the_directories_above_it() -> None:
 
 def test_objects_that_deploy_others_are_not_counted_as_checked() -> None:
     write({"a.yaml": obj("ApplicationSet", "a", "argoproj.io/v1alpha1", spec={}), "b.yaml": helm_release()})
-    assert outcome(render=False) == "ApplicationSet is not rendered\nHelmRelease is not rendered"
+    assert outcome(render=False) == "not supported: ApplicationSet\nnot supported: HelmRelease"
 
 
 def test_a_kuttl_suite_hides_no_numbered_directory() -> None:
@@ -68,5 +67,24 @@ def test_a_kuttl_suite_hides_no_numbered_directory() -> None:
 def test_assertions_that_chainsaw_tests_share_are_skipped() -> None:
     steps = {"try": [{"assert": {"file": "../../common/ready.yaml"}}]}
     write({"steps/a.yaml": obj("StepTemplate", "a", "chainsaw.kyverno.io/v1alpha1", spec=steps)})
-    write({"tests/common/ready.yaml": ASSERTION, "b.yaml": obj("Pod", "($name)"), "c.yaml": config_map("c", a="(b):")})
+    write({"tests/common/ready.yaml": ASSERTION, "c.yaml": config_map("c", a="(b):")})
     assert load().used == ["c.yaml"]
+
+
+@pytest.mark.parametrize(
+    "neighbor",
+    [
+        obj("ClusterPolicy", "b", "kyverno.io/v1", spec={"rules": [{"validate": {"pattern": {"(name)": "*"}}}]}),
+        CHAINSAW | {"metadata": {"name": "b"}},
+    ],
+)
+def test_no_document_hides_the_others_in_its_file(neighbor: object) -> None:
+    write({"k.yaml": stream(neighbor, config_map("a"))})
+    assert names() == ["a", "b"]
+
+
+def test_only_the_documents_that_ytt_would_change_are_left_out() -> None:
+    template = '#@ load("@ytt:data", "data")\n---\napiVersion: v1\nkind: Service\nspec: #@ data.values.spec\n'
+    overlay = "#@overlay/match by=overlay.all\n---\napiVersion: v1\nkind: Service\n"
+    write({"a.yaml": template + stream(config_map("a")) + overlay})
+    assert (names(), outcome()) == (["a"], "probably not deployed: input of ytt")

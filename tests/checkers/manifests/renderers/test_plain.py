@@ -39,7 +39,10 @@ def test_objects_keep_their_order_files_and_lines() -> None:
         (obj("Deploymnet", "a", "apps/v1"), None),
         ({"kind": "Deployment", "spec": {}}, None),
         ({"metadata": {}, "spec": {}}, "not a manifest"),
-        ({"metadata": {"name": "a"}, "spec": {}}, "no apiVersion and no kind"),
+        (
+            {"metadata": {"name": "a"}, "spec": {}},
+            "not supported: a document with a name and a spec has no apiVersion and no kind",
+        ),
         ("kind: [", None),
         ("a: 1\n---\nkind: [", None),
         ('{"a": 1, "apiVersion": [', None),

@@ -113,7 +113,7 @@ def has_objects(tree: Tree, path: Path) -> bool:
         return any(has_manifests(tree, file) for file in sorted(unused))
     if path.is_symlink() or not files.is_file(path) or not 0 < path.stat().st_size < _MAX_OTHER_BYTES:
         return False
-    if not (os.access(path, os.R_OK) and b"\napiVersion:" in b"\n" + tree.content(path)):
+    if not (os.access(path, os.R_OK) and b"apiVersion" in tree.content(path)):
         return False
     # A file such as a.yaml.j2 is a template for objects. In others, such as a README, they are only examples.
     is_well_formed = len(tree.objects(path)) == len(tree.read(path))

@@ -73,7 +73,9 @@ def findings(steps: Sequence[Step]) -> Iterator[Finding]:
                 continue
             yield Finding(step.subject, step.document.line(field), Severity.WARNING, field, message)
     for members in grouped(referrers, lambda step: step.overlay).values():
-        yield from _cycles(members)
+        owner_files = {step.document.owner.file for step in members if step.document.owner}
+        roots = [step for step in referrers if step.overlay.is_plain and step.document.file in owner_files]
+        yield from _cycles([*members, *roots])
 
 
 def _is_gitops(step: Step) -> bool:
@@ -107,7 +109,7 @@ def _references(step: Step) -> Iterator[tuple[str, _Target]]:
     if step.key.group_kind == (_ARGO, "Application"):
         project = string_at(value, "spec", "project")
         if project not in ("", "default"):  # Argo CD creates that one.
-            yield "spec.project", _Target("AppProject", _project_namespace(own.namespace), project)
+            yield "spec.project", _Target("AppProject", "", project)  # The namespace of Argo CD is not known.
         return
     for field in _SOURCE_FIELDS.get(own.kind, ()):
         reference = value_at(value, *field.split("."))
@@ -119,11 +121,6 @@ def _references(step: Step) -> Iterator[tuple[str, _Target]]:
             if string_at(reference, "kind") == "ConfigMap" and value_at(reference, "optional") is not True:
                 yield f"{field}[{index}]", _target("ConfigMap", reference, own)
     yield from _dependencies(step)
-
-
-def _project_namespace(namespace: str) -> str:
-    """Return the namespace of an Application's project. That of Argo CD is known only if it has the usual name."""
-    return namespace if namespace == "argocd" else ""
 
 
 def _dependencies(step: Step) -> Iterator[tuple[str, _Target]]:

@@ -86,31 +86,31 @@ def test_recursion_is_bounded() -> None:
         for it in "ab"
     ]
     write(chart(template="\n---\n".join(map(json.dumps, children))) | {"app.yaml": application()})
-    assert set(outcome().splitlines()) == {"too deeply nested"}
+    assert set(outcome().splitlines()) == {"not supported: too deeply nested"}
 
 
 @pytest.mark.parametrize(
     ("source", "expected"),
     [
-        ({"plugin": {}}, "an Argo CD plugin is not rendered"),
+        ({"plugin": {}}, "not supported: an Argo CD plugin"),
         ({"repoURL": "https://example.com/others/charts"}, "in another repository"),
-        ({"targetRevision": "v1.2.0"}, "from another revision"),
-        ({"targetRevision": "production", "path": "elsewhere"}, "path not in the checkout"),
+        ({"targetRevision": "v1.2.0"}, "in another repository or revision"),
+        ({"targetRevision": "production", "path": "elsewhere"}, "in another repository or revision"),
         (
             {"helm": {"fileParameters": [{"name": "a=../token,b", "path": "values.yaml"}]}},
             "error: Application web: the file",
         ),
         ({"path": "elsewhere"}, "error: Application web: the path elsewhere does not exist"),
-        ({"path": "elsewhere", "repoURL": "https://example.com/mirror/shop"}, "path not found"),
+        ({"path": "elsewhere", "repoURL": "https://example.com/mirror/shop"}, "not in the input"),
         ({"helm": {"valueFiles": ["none.yaml"]}}, "error: Application web: the value file c/none.yaml does not exist"),
         ({"helm": {"valueFiles": ["no-*.yaml"]}}, "error: Application web: the value file c/no-*.yaml does not exist"),
         ({"helm": {"valueFiles": ["*\\"]}}, "error: Application web: the value file"),
         ({"helm": {"valueFiles": ["x" * 300 + "/*"]}}, "error: Application web: the value file"),
         (
             {"helm": {"valueFiles": ["http://127.0.0.1:1/a"]}},
-            "values not in the input: http://127.0.0.1:1/a: chart needs",
+            "not in the input: http://127.0.0.1:1/a: not downloaded",
         ),
-        ({"helm": {"valueFiles": ["secrets://a.yaml"]}}, "values not in the input: secrets://a.yaml: a plugin is not"),
+        ({"helm": {"valueFiles": ["secrets://a.yaml"]}}, "not in the input: secrets://a.yaml: not supported"),
         ({"helm": {"valueFiles": ["../../token"]}}, "error: Application web: the value file token is outside"),
         ({"helm": {"valueFiles": ["../../t*"]}}, "error: Application web: the value file t* is outside"),
         ({"helm": {"fileParameters": [{"name": "a", "path": "../../token"}]}}, "error: Application web: the file"),

@@ -79,7 +79,7 @@ def test_values_are_not_taken_from_another_cluster() -> None:
     write({f"{name}/kustomization.yaml": {"resources": ["a.yaml"]} for name in "xy"})
     write({"x/a.yaml": helm_release(valuesFrom=[{"kind": "ConfigMap", "name": "v", "valuesKey": "a"}])})
     write(chart() | {"y/a.yaml": config_map("v", a="port: 81")})
-    assert outcome() == "values not in the input: ConfigMap v"
+    assert outcome() == "known only in the cluster: ConfigMap v"
 
 
 @pytest.mark.parametrize("kind", ["HelmRepository", "OCI", "OCIRepository", "HelmChart"])
@@ -94,7 +94,7 @@ def test_sources(repository: Repository, kind: str) -> None:
         "HelmChart": [by_reference, index, flux_source(kind, "", **by_name["spec"]["chart"]["spec"])],
     }
     write({"a.yaml": stream(*objects[kind])})
-    assert (outcome()[:26], repository.requests) == ("chart needs --allow-remote", [])
+    assert (outcome().partition(":")[0], repository.requests) == ("not downloaded", [])
     assert port(allow_remote=True)["port"] == 80
     assert "1.0.0" in "".join(repository.requests)
 
@@ -122,11 +122,11 @@ def test_a_release_has_the_variables_of_its_kustomization() -> None:
 @pytest.mark.parametrize(
     ("spec", "expected"),
     [
-        ({"path": "c", "source": "HelmRepository"}, "source not in the input: HelmRepository source"),
-        ({"path": "./elsewhere"}, "path not found: elsewhere"),
+        ({"path": "c", "source": "HelmRepository"}, "not in the input: HelmRepository source"),
+        ({"path": "./elsewhere"}, "not in the input: elsewhere"),
         ({"path": "./chars/c"}, "error: HelmRelease shop/web: the path chars/c does not exist; did you mean charts/c?"),
         ({"path": "../c"}, "error: HelmRelease shop/web: the path ../c leads out of the repository"),
-        ({"valuesFrom": [{"kind": "Secret", "name": "v"}]}, "values not in the input: Secret v"),
+        ({"valuesFrom": [{"kind": "Secret", "name": "v"}]}, "known only in the cluster: Secret v"),
         ({"valuesFrom": [{"kind": "ConfigMap", "name": "v"}]}, "error: HelmRelease shop/web: valuesFrom: ConfigMap v"),
         ({"releaseName": "--post-renderer=sh"}, "error: HelmRelease shop/web: 'helm template' failed"),
     ],

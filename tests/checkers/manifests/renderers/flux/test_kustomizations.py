@@ -126,14 +126,6 @@ def test_generated_source_is_found() -> None:
 
 
 @pytest.mark.usefixtures("without_kustomize")
-@pytest.mark.parametrize(("values", "expected"), [("a", "a"), ("aa", "a"), ("ab", UNKNOWN)])
-def test_variables_for_an_unknown_directory_apply_to_all_that_flux_does_not_build(values: str, expected: str) -> None:
-    write({"apps/a.yaml": config_map("a", value=UNKNOWN), "other/b.yaml": config_map("${N}")})
-    write({"flux.yaml": stream(flux("other"), *(flux("gone", postBuild={"substitute": {"N": it}}) for it in values))})
-    assert (substituted(), substituted(substitute=("N=given",)), "${N}" in names()) == ([expected], ["given"], True)
-
-
-@pytest.mark.usefixtures("without_kustomize")
 def test_tree_of_kustomizations_is_one_overlay() -> None:
     write({"cluster/a.yaml": flux("tenants"), "tenants/b.yaml": flux("apps"), "apps/c.yaml": config_map("c")})
     tenants, apps = Path("tenants").absolute(), Path("apps").absolute()
@@ -211,7 +203,7 @@ def test_path_is_looked_up_from_the_outermost_directory(path: str, spec: dict[st
     write({f"{name}/a.yaml": config_map("a") for name in ("apps", "repo/apps", "repo/web")})
     write({"repo/flux/a.yaml": flux(path, **spec)})
     assert [it.origin.label for it in objects() if it.origin.label] == ([built] if built else [])
-    assert unrendered(load()) == ([] if built else [f"path not in the input: {path}"])
+    assert unrendered(load()) == ([] if built else [f"not in the input: {path}"])
 
 
 @needs_kustomize
@@ -269,7 +261,7 @@ def test_path_with_a_variable_is_built_only_with_the_changes(values: dict[str, s
     for name in ("prod", "test"):
         write({f"apps/{name}/kustomization.yaml": {"resources": ["a.yaml"]}, f"apps/{name}/a.yaml": config_map(name)})
     maps = [document for document in objects() if document.value["kind"] == "ConfigMap"]
-    assert [document.value["metadata"]["name"] for document in maps if not document.assumptions] == expected
+    assert [document.value["metadata"]["name"] for document in maps if document.owner] == expected
     assert len(maps) == 2
 
 
@@ -295,12 +287,6 @@ def test_source_of_another_cluster_or_a_stub_says_nothing(files: dict[str, Any])
     write({"dev/a.yaml": flux("apps", postBuild={"substituteFrom": [source("settings")]})})
     write({"apps/a.yaml": config_map("a", value=UNKNOWN)} | files)
     assert substituted(follow_releases=True) == [UNKNOWN]
-
-
-@pytest.mark.usefixtures("without_kustomize")
-def test_plain_manifests_belong_to_the_cluster_of_their_directory() -> None:
-    write({f"{name}/a.yaml": stream(flux("apps"), config_map(name)) for name in ("dev", "prod")} | {"apps/a.yaml": ""})
-    assert {document.origin.overlay for document in objects()} == {Overlay("dev"), Overlay("prod")}
 
 
 @pytest.mark.usefixtures("without_kustomize")

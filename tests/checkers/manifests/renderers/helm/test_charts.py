@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.checkers.manifests.charts import Repository, chart, flux_source, helm_release
+from tests.checkers.manifests.charts import SERVICE, Repository, chart, flux_source, helm_release
 from tests.checkers.manifests.repository import commit, config_map, deployed, outcome, stream, write
 from tests.support.programs import needs_helm
 
@@ -27,15 +27,23 @@ def ports(**options: object) -> list[int]:
 
 
 @pytest.mark.parametrize("url", ["http://{}", "oci://{}/charts"])
-def test_a_dependency_is_fetched_once_and_only_if_allowed(repository: Repository, url: str) -> None:
+def test_a_dependency_is_fetched_only_if_allowed(repository: Repository, url: str) -> None:
     umbrella(url.format(repository.address))
     before = set(Path().rglob("*"))
-    assert outcome().startswith("missing dependency")
+    assert outcome().startswith("not downloaded: the dependency")
     assert not repository.requests
     assert ports(allow_remote=True) == [81]
-    repository.requests.clear()
+    assert set(Path().rglob("*")) == before
+
+
+@pytest.mark.parametrize("url", ["http://{}", "oci://{}/charts"])
+def test_a_version_that_is_pushed_again_is_fetched_again(repository: Repository, url: str) -> None:
+    umbrella(url.format(repository.address))
     assert ports(allow_remote=True) == [81]
-    assert (repository.requests, set(Path().rglob("*"))) == ([], before)
+    repository.push(SERVICE.replace(".Values.port", "82"))
+    repository.requests.clear()
+    assert (ports(allow_remote=True, is_base=True), repository.requests) == ([81], [])
+    assert ports(allow_remote=True) == [82]
 
 
 @pytest.mark.parametrize(("locked", "expected"), [([], "1.1.0"), ([{"name": "c", "version": "1.0.0"}], "1.0.0")])
@@ -50,7 +58,9 @@ def test_a_missing_version_is_an_error_but_an_unreachable_repository_is_not(repo
     umbrella(f"http://{repository.address}", "2.0.0")
     assert outcome(allow_remote=True).startswith("error: 'helm pull' failed")
     umbrella("http://127.0.0.1:1")
-    assert outcome(allow_remote=True).startswith("missing dependency: http://127.0.0.1:1/c: 'helm pull' failed")
+    assert outcome(allow_remote=True).startswith(
+        "download failed: the dependency http://127.0.0.1:1/c: 'helm pull' failed"
+    )
 
 
 def test_local_dependencies_are_resolved_at_any_depth() -> None:
@@ -68,13 +78,13 @@ def test_a_cycle_of_dependencies_is_an_error() -> None:
 def test_a_missing_library_is_not_an_error() -> None:
     umbrella("https://example.com")
     write({"top/templates/a.yaml": '{{ include "c.all" . }}'})
-    assert outcome().startswith("missing dependency: https://example.com/c: 'helm template' failed")
+    assert outcome().startswith("not downloaded: the dependency https://example.com/c: 'helm template' failed")
 
 
 def test_a_dependency_cannot_leave_the_checkout() -> None:
     write(chart("../c"))
     umbrella("file://../../c")
-    assert (ports(), outcome()) == ([], "missing dependency: c/Chart.yaml")
+    assert (ports(), outcome()) == ([], "not in the input: the dependency c/Chart.yaml: rendered without it")
 
 
 def test_a_chart_cannot_read_the_credentials_of_git() -> None:
@@ -117,7 +127,7 @@ def test_a_schema_reads_no_file_and_no_local_server(repository: Repository, form
     if is_packaged:
         umbrella("")
         shutil.move(shutil.make_archive("top/charts/c", "gztar", base_dir="c"), "top/charts/c-1.0.0.tgz")
-    assert outcome("top" if is_packaged else "c").startswith("the chart's schema")
+    assert "schema" in outcome("top" if is_packaged else "c").partition("/")[0]
     assert not repository.requests
 
 
@@ -141,7 +151,7 @@ def test_no_plugin_is_run(repository: Repository, monkeypatch: pytest.MonkeyPatc
     repository.content["/index.yaml"] = json.dumps({"apiVersion": "v1", "entries": entries}).encode()
     url = f"http://{repository.address}" if is_in_index else "s3://bucket"
     write({"a.yaml": stream(helm_release("c", "HelmRepository"), flux_source("HelmRepository", url))})
-    assert outcome(allow_remote=True).startswith("chart not")
+    assert outcome(allow_remote=True).startswith("download failed" if is_in_index else "not supported")
     assert not Path("ran").exists()
 
 

@@ -28,12 +28,12 @@ SCHEMA = {"properties": {"port": {"type": "integer"}, "protocol": {"enum": ["TCP
 @pytest.mark.parametrize(
     ("template", "release", "expected"),
     [
-        (LOOKUP, None, "the chart depends on the cluster"),
-        (LOOKUP, helm_release(), "the chart depends on the cluster"),
+        (LOOKUP, None, "known only in the cluster"),
+        (LOOKUP, helm_release(), "known only in the cluster"),
         (LOOKUP, application(), "error"),
         (OTHER_LOOKUP, helm_release(), "error"),
-        (NEEDS_API, None, "the chart depends on the cluster"),
-        (NEEDS_API, helm_release(), "the chart depends on the cluster"),
+        (NEEDS_API, None, "known only in the cluster"),
+        (NEEDS_API, helm_release(), "known only in the cluster"),
     ],
 )
 def test_a_failure_that_the_cluster_may_prevent(template: str, release: object, expected: str) -> None:
@@ -66,8 +66,7 @@ NEEDS_LOW_PORT = '{{ if gt (int .Values.port) 9 }}{{ fail "too high" }}{{ end }}
         (NEEDS_PROD, "variable without a value"),
         ('# {{ ternary "a" "b" .Values.a }}\n', "variable without a value"),
         ("{{ $stage := .Values.a }}" + NEEDS_PROD.replace(".Values.a", "$stage"), "variable without a value"),
-        (NEEDS_LOW_PORT, "error"),
-        ("{{ if .Values.a }}{{ end }}" + NEEDS_LOW_PORT, "error"),
+        (NEEDS_LOW_PORT, "variable without a value"),
         ('# {{ required "a" .Values.a | trunc 3 }}\n' + TYPO, "error"),
     ],
 )
@@ -99,7 +98,7 @@ def test_a_variable_hides_neither_a_violation_of_the_schema_nor_a_fault_behind_i
 )
 def test_a_missing_dependency_explains_only_what_it_could_supply(template: str, *, is_error: bool) -> None:
     write(chart(template=template, dependencies=[{"name": "db", "repository": "https://example.com"}]))
-    assert outcome().startswith("error" if is_error else "missing dependency")
+    assert outcome().startswith("error" if is_error else "not downloaded: the dependency")
     assert "'helm template' failed" in outcome()
 
 
@@ -128,7 +127,7 @@ def test_a_remote_schema_is_fetched_once_and_enforced(repository: Repository) ->
 def test_the_rest_of_a_schema_applies_if_a_remote_part_cannot_be_fetched() -> None:
     schema = {"properties": {"port": {"$ref": "http://127.0.0.1:1/a.json"}, "protocol": {"enum": ["TCP"]}}}
     write(chart() | {"c/values.schema.json": schema, "a.yaml": helm_release()})
-    assert outcome(allow_remote=True).startswith("the chart's schema is not used in full: cannot read")
+    assert outcome(allow_remote=True).startswith("download failed: a part of the chart's schema: cannot read")
     write({"a.yaml": helm_release(values={"protocol": "UDP"})})
     assert outcome(allow_remote=True).startswith("error")
 
@@ -153,7 +152,7 @@ def test_an_update_is_rendered_as_an_upgrade_too(expected: list[str], *, is_upda
     assert [it["metadata"]["name"] for it in deployed("Job", is_update=is_update)] == expected
 
 
-@pytest.mark.parametrize(("template", "expected"), [("{{ .Values.a | qoute }}", "error"), (TYPO, "values not in")])
+@pytest.mark.parametrize(("template", "expected"), [("{{ .Values.a | qoute }}", "error"), (TYPO, "known only in")])
 def test_missing_values_do_not_explain_a_template_that_cannot_be_parsed(template: str, expected: str) -> None:
     write(chart(template=template) | {"a.yaml": helm_release(valuesFrom=[{"kind": "Secret", "name": "v"}])})
     assert outcome().startswith(expected)

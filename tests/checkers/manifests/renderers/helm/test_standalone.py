@@ -58,7 +58,7 @@ def test_objects_are_attributed_to_their_templates() -> None:
     assert skipped(manifests) == {
         "chart/templates/none.yaml": "renders nothing with these values",
         "chart/charts/db/Chart.yaml": "renders nothing with these values",
-        "chart/extra.yaml": "not a manifest",
+        "chart/extra.yaml": "not used by its chart",
     }
 
 
@@ -106,7 +106,9 @@ def test_only_missing_dependencies_are_left_out(*, legacy: bool) -> None:
     write({"chart/charts/x/Chart.yaml": METADATA | {"name": "db"}, "chart/charts/x/templates/b.yaml": template("b")})
     manifests = load()
     assert [warning.file for warning in manifests.warnings] == ["chart/Chart.yaml"]
-    assert unrendered(manifests) == ["missing dependency: cache is not in a Helm or OCI repository"]
+    assert unrendered(manifests) == [
+        "not supported: the dependency cache is not in a Helm or OCI repository: rendered without it"
+    ]
     assert sorted(it.value["metadata"]["name"] for _, it in manifests.inputs) == ["a", "b"]
 
 
@@ -160,7 +162,7 @@ def test_chart_cannot_use_the_network() -> None:
     chart()
     write({"chart/values.schema.json": {"$ref": "https://schemas.example.com/a.json"}})
     manifests = load()
-    assert unrendered(manifests) == ["the chart's schema needs --allow-remote: https://schemas.example.com/a.json"]
+    assert unrendered(manifests) == ["not downloaded: the schema https://schemas.example.com/a.json"]
     assert manifests.inputs
     assert not errors(manifests)
 

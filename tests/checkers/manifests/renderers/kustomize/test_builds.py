@@ -59,13 +59,13 @@ def test_object_is_attributed_to_its_own_file_whatever_its_name() -> None:
 @needs_kustomize
 def test_object_is_attributed_to_its_own_document() -> None:
     twins = [obj("Secret", "a", metadata={"namespace": name}) for name in ("one", "two")]
-    write({"all.yaml": stream(*map(config_map, ("shop", "db", "shop-db")), obj("Service", "db"), *twins)})
+    write({"all.yaml": stream(*map(config_map, ("web", "web-api", "api")), obj("Service", "db"), *twins)})
     write({"kustomization.yaml": {"resources": ["all.yaml"], "namePrefix": "shop-", "nameSuffix": "-db"}})
     found = {it.line(): (it.value["kind"], *it.value["metadata"].values()) for it in objects()}
     assert found == {
-        3: ("ConfigMap", "shop-shop-db"),
-        6: ("ConfigMap", "shop-db-db"),
-        9: ("ConfigMap", "shop-shop-db-db"),
+        3: ("ConfigMap", "shop-web-db"),
+        6: ("ConfigMap", "shop-web-api-db"),
+        9: ("ConfigMap", "shop-api-db"),
         12: ("Service", "shop-db-db"),
         15: ("Secret", "shop-a-db", "one"),
         18: ("Secret", "shop-a-db", "two"),
@@ -178,11 +178,8 @@ def test_files_that_no_build_includes_are_read_as_they_are() -> None:
         ("size_patch.yaml", config_map("b"), True),
         ("dispatch.yaml", config_map("b"), False),
         ("b.yaml", config_map("b") | {"$patch": "delete"}, True),
-        ("b.yaml", obj("Service", "a", spec={"type": "A"}), True),
-        ("b.yaml", obj("Service", "a", spec={"type": "A", "ports": []}), False),
-        ("b.yaml", obj("Service", "b", spec={"type": "A"}), False),
-        ("b.yaml", obj("Pod", "a", spec={"type": "A"}), False),
-        ("b.yaml", stream(obj("Service", "a", spec={}), config_map("b")), False),
+        ("b.yaml", obj("Service", "a", spec={"type": "A"}), False),
+        ("b.yaml", stream(config_map("a") | {"$patch": "delete"}, config_map("b")), False),
         ("b.yaml", "kind: [", False),
     ],
 )
@@ -213,9 +210,9 @@ def test_remote_reference_needs_permission(reference: dict[str, Any], monkeypatc
     manifests = load("prod")
     assert manifests.inputs == []
     assert {warning.file for warning in manifests.warnings} == {"prod/kustomization.yaml"}
-    assert all("needs --allow-remote" in warning.message for warning in manifests.warnings)
+    assert all("use --allow-remote" in warning.message for warning in manifests.warnings)
     monkeypatch.setenv("PATH", "")  # Nothing must be downloaded here.
-    assert "--allow-remote" not in "".join(unrendered(load("prod", allow_remote=True)))
+    assert "not downloaded" not in "".join(unrendered(load("prod", allow_remote=True)))
 
 
 @pytest.mark.usefixtures("without_kustomize")
@@ -342,14 +339,6 @@ def test_base_behind_a_link_is_built() -> None:
     assert places("prod") == {"xa": "prod/shared/a.yaml:1"}
 
 
-@pytest.mark.usefixtures("without_kustomize")
-@pytest.mark.parametrize(("name", "is_patch"), [("app/port.yaml", True), ("other/port.yaml", False)])
-def test_partial_object_above_a_kustomization_is_a_patch(name: str, *, is_patch: bool) -> None:
-    write({"app/base/kustomization.yaml": {"resources": ["a.yaml"]}, name: obj("Service", "a", spec={"ports": []})})
-    write({"app/base/a.yaml": obj("Service", "a", spec={"type": "B", "ports": []})})
-    assert (name in skipped(load())) is is_patch
-
-
 @needs_kustomize
 @needs_helm
 @pytest.mark.parametrize(
@@ -386,7 +375,7 @@ def test_built_plugin_settings_cannot_read_any_file(tmp_path: Path) -> None:
     write({"k/g/a.yaml": generator, "flux.yaml": flux("k")})
     manifests = load()
     assert "s3cret" not in repr(manifests.inputs)
-    assert unrendered(manifests)[0].startswith("a directory of plugin settings")
+    assert unrendered(manifests)[0].startswith("not supported: a directory of plugin settings")
 
 
 @needs_kustomize

@@ -8,7 +8,6 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from itertools import takewhile
 from typing import Final
@@ -95,8 +94,9 @@ class ApplicationSets(Deployer):
         url = string_at(source, "repoURL")
         repository = repositories.Repository(self.tree, file, url, string_at(source, "targetRevision"))
         try:
-            with suppress(NotChecked):  # It is in another repository, and the generator is already marked.
-                repository.find(fixed_part)
+            repository.find(fixed_part)
+        except NotChecked as error:
+            self.tree.coverage.mark(owner, error.record)
         except NoInput as error:
             self.tree.coverage.mark(owner, Unchecked(Reason.NOT_IN_INPUT, message=str(error)))
 

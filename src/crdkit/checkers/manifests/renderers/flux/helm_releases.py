@@ -138,7 +138,7 @@ class HelmReleases(Deployer):
     def _values_source(self, owner: Document, reference: Json) -> Document | None:
         """Return the ConfigMap or Secret that ``valuesFrom`` names, unless it is another cluster's."""
         source = sources.find(self.tree, owner, reference)
-        if source and not sources.data(source.value):  # A controller fills an empty one in.
+        if source and sources.is_filled_in_cluster(source.value):
             return None
         overlays = {document.origin.overlay for document in (source or owner, owner)}
         if len(overlays) > 1 and not any(overlay.is_plain for overlay in overlays):

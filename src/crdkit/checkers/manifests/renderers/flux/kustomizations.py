@@ -162,7 +162,9 @@ class Kustomizations(Renderer):
         """
         path = os.path.normpath(string_at(document.value, "spec", "path").lstrip("/") or ".")
         file = files.locate(document.file)
-        if path == "." and not is_own:
+        # An ExternalArtifact can rearrange directories, so a short path could match another one by chance.
+        is_rearranged = string_at(document.value, "spec", "sourceRef", "kind") == "ExternalArtifact"
+        if (path == "." and not is_own) or (is_rearranged and os.sep not in path):
             return []
         pattern = "*".join(map(glob.escape, VARIABLE.sub("\n", path).split("\n")))
         if not pattern.strip("*/"):

@@ -41,7 +41,7 @@ class PostBuild:
         found: dict[str, str] = {}
         for reference in items_at(self._spec, "substituteFrom"):
             named = self._sources(reference, siblings)
-            if not all(sources.data(document.value) for document in named):  # A controller fills an empty one in.
+            if any(sources.is_filled_in_cluster(document.value) for document in named):
                 found = {OTHERS: UNKNOWN}
             elif named:
                 found |= _agreed(sources.data(document.value) for document in named)

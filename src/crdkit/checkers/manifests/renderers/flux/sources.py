@@ -23,6 +23,7 @@ from crdkit.checkers.manifests.renderers.repositories import Repository
 from crdkit.checkers.manifests.tree import Inventory, Tree
 
 _IGNORE_FILE: Final = ".sourceignore"
+_COPY_ANNOTATIONS: Final = ("replicator.v1.mittwald.de/replicate-from", "reflector.v1.k8s.emberstack.com/reflects")
 _IGNORED_BY_DEFAULT: Final = (
     *("*.jpg", "*.jpeg", "*.gif", "*.png", "*.wmv", "*.flv", "*.tar.gz", "*.zip", ".github/", ".circleci/"),
     *(".travis.yml", ".gitlab-ci.yml", "appveyor.yml", ".drone.yml", "cloudbuild.yaml", "codeship-services.yml"),
@@ -132,6 +133,11 @@ def _is_ignored(patterns: Sequence[_Pattern], path: Path) -> bool:
         if any(map(regex.search, relative_names)):
             return not (is_negated or path.is_dir())
     return False
+
+
+def is_filled_in_cluster(source: JsonObject) -> bool:
+    """Return whether a ConfigMap or Secret is only a stub, into which a controller copies the entries of another."""
+    return any(string_at(source, "metadata", "annotations", name) for name in _COPY_ANNOTATIONS)
 
 
 def cluster_of(tree: Tree, document: Document) -> Overlay:

@@ -13,7 +13,7 @@ from crdkit.apimachinery.meta.types import JsonObject
 from crdkit.apimachinery.meta.values import string_at
 from crdkit.checkers.manifests.documents import Document, DocumentError
 from crdkit.checkers.manifests.identity import defined_kind, group_kind, object_key
-from crdkit.checkers.manifests.origin import UNKNOWN_RELEASE_NAME, Assumption, Tool
+from crdkit.checkers.manifests.origin import Assumption, Tool
 from crdkit.checkers.manifests.renderers.base import CertainFailure, Output
 from crdkit.checkers.manifests.renderers.helm import alternatives, capabilities, failures, schemas, template
 from crdkit.checkers.manifests.renderers.helm.alternatives import Alternative
@@ -170,6 +170,7 @@ class Rendering:
         ):
             return self._first_accepted_alternative(command, failure, missing.cause)
         if failures.problems(result) != failures.problems(failure):
+            self._unchecked.remove(missing.cause)  # The next record says more.
             self._assume(missing.cause._replace(message=str(failure)), leaves_blanks=True)
             command = with_stand_ins
         if isinstance(result, list):
@@ -190,7 +191,6 @@ class Rendering:
         ]
         if release.may_need_values:
             candidates.append(alternatives.null_defaults(command))
-            candidates.append(iter([Alternative(UNKNOWN_RELEASE_NAME, command.with_flags("--name-template=a"))]))
         explanation = failures.explain(failure, chain(*candidates), self._cache)
         if explanation and explanation.command:
             self._assume(explanation.cause)
@@ -205,7 +205,6 @@ class Rendering:
 
     def _assume(self, cause: Unchecked, *, leaves_blanks: bool = False) -> None:
         """Record that rendering goes on after a failure. The errors of variables are recognized by their fields."""
-        self._unchecked = [other for other in self._unchecked if other[:2] != cause[:2]]
         self._unchecked.append(cause)
         self._earlier_failures.append(cause.message)
         if cause.reason is not Reason.NEEDS_VARIABLE or leaves_blanks:

@@ -1,0 +1,100 @@
+"""Wherever an object is, and whatever is beside it, it is either checked or reported as not checked."""
+
+from __future__ import annotations
+
+import json
+import tempfile
+from contextlib import chdir
+from pathlib import Path
+
+import pytest
+from hypothesis import HealthCheck, given, settings
+from hypothesis import strategies as st
+
+from crdkit.checkers.manifests.options import ReadOptions
+from crdkit.checkers.report.findings import Report, Severity
+from crdkit.checkers.validate import pipeline
+from crdkit.checkers.validate.runner import Settings
+from tests.checkers.crontabs import crontab, make_crd
+from tests.checkers.manifests.repository import commit, config_map, deployment, obj, stream, write
+
+PLANTED = json.dumps(deployment(-1))
+POLICY = {"rules": [{"validate": {"pattern": {"spec": {"containers": [{"(name)": "*", "image": "a"}]}}}}]}
+NEIGHBORS = [
+    json.dumps(config_map("a", script="echo ${HOME} {{ .Values.a }}")),
+    json.dumps(make_crd()),
+    json.dumps(crontab()),
+    json.dumps(obj("ClusterPolicy", "a", "kyverno.io/v1", spec=POLICY)),
+    json.dumps(obj("Test", "a", "chainsaw.kyverno.io/v1alpha1", spec={"steps": []})),
+    json.dumps(obj("Test", "b", "cli.kyverno.io/v1alpha1", resources=[])),
+    json.dumps(obj("TestSuite", "a", "kuttl.dev/v1beta1")),
+    json.dumps(obj("Pod", "($name)", status={"(ready > 1)": True})),
+    json.dumps(config_map("b") | {"$patch": "delete"}),
+    json.dumps(config_map("c") | {"metadata": {"annotations": {"config.kubernetes.io/local-config": "true"}}}),
+    json.dumps(obj("Secret", "a", sops={}, data={"a": "ENC[AES256_GCM,a]"})),
+    '#@ load("@ytt:data", "data")\n---\napiVersion: v1\nkind: Service\nspec: #@ data.values.spec',
+    "releases:\n- chart: a/b",
+    "kind: [",
+    "replicas: 2",
+    "- a list",
+]
+READ = ["a.yaml", "b.yml", "apps/web/a.yaml", "examples/a.yaml", "patches/a.yaml", "tests/01-a.yaml"]
+NOT_READ = [".a.yaml", ".hidden/deep/a.yaml", "a.yaml.j2", "testdata/a.yaml", "k/patch.yaml", "k/unlisted.yaml"]
+
+
+def validate(*, fail_on_unchecked: bool = False) -> Report:
+    options = pipeline.Options(
+        paths=["."], reading=ReadOptions(), settings=Settings(), fail_on_unchecked=fail_on_unchecked
+    )
+    return pipeline.validate_paths(options)
+
+
+def layouts(places: list[str]) -> st.SearchStrategy[list[tuple[str, str]]]:
+    """Return a strategy that puts the planted error and some neighbors into files, in any order."""
+    neighbors = st.lists(st.tuples(st.sampled_from(places), st.sampled_from(NEIGHBORS)), max_size=6)
+    planted = st.tuples(st.sampled_from(places), st.just(PLANTED))
+    return st.tuples(planted, neighbors).flatmap(lambda parts: st.permutations([parts[0], *parts[1]]))
+
+
+def create(layout: list[tuple[str, str]]) -> str:
+    """Write the files of a layout, and return the one with the planted error."""
+    contents: dict[str, object] = {}
+    for file, text in layout:
+        contents[file] = f"{contents.get(file, '')}---\n{text}\n"
+    write(contents)
+    return next(file for file, text in layout if text == PLANTED)
+
+
+@settings(max_examples=100, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
+@given(layouts(READ))
+def test_a_planted_error_is_reported_however_files_are_moved_joined_and_split(layout: list[tuple[str, str]]) -> None:
+    with tempfile.TemporaryDirectory() as directory, chdir(directory):
+        file = create(layout)
+        findings = validate().findings
+    assert (file, Severity.ERROR, "spec.replicas") in [(found.file, found.severity, found.field) for found in findings]
+
+
+@settings(max_examples=60, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
+@given(layouts(NOT_READ))
+def test_a_file_with_an_object_that_is_not_checked_fails_on_request(layout: list[tuple[str, str]]) -> None:
+    with tempfile.TemporaryDirectory() as directory, chdir(directory):
+        write({"k/kustomization.yaml": {"kind": "Component"}})
+        file = create(layout)
+        findings = validate(fail_on_unchecked=True).findings
+    assert any(file.startswith(finding.file) and finding.severity is Severity.ERROR for finding in findings)
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {".github/workflows/ci.yaml": "on: push", "values.yaml": "replicas: 2", "logo.png": "\0"},
+        {"README.md": "# Usage\n\n```yaml\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\n```\n"},
+        {".gitignore": ".venv", ".venv/a.yaml": stream(config_map("b"))},
+    ],
+)
+def test_files_without_objects_and_those_that_git_ignores_do_not_fail(files: dict[str, object]) -> None:
+    write(files | {"a.yaml": config_map("a")})
+    commit()
+    assert validate(fail_on_unchecked=True).findings == []
+    Path("b.txt").write_text("apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n")
+    assert [finding.file for finding in validate(fail_on_unchecked=True).findings] == ["b.txt"]
