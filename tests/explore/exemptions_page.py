@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from pathlib import Path
 
-from crdkit.explore.verdicts.exemptions.table import EXEMPTIONS, OBSTACLES, Exemption, Obstacle
+from crdkit.explore.verdicts.exemptions.table import EXEMPTIONS, STEP_EXEMPTIONS, Exemption, StepExemption
 
 PATH = Path(__file__).parents[2] / "docs/reference/exemptions.md"
 _PAGE = """\
@@ -29,15 +29,15 @@ A history passes if each of its differences has one of these exemptions.
 These apply to all remaining differences of a step. The report lists such a history with its differences and the
 evidence. A crash is never exempt.
 
-{obstacles}
+{step_exemptions}
 """
 
 
 def render() -> str:
-    return _PAGE.format(exemptions=_table(EXEMPTIONS), obstacles=_table(OBSTACLES))
+    return _PAGE.format(exemptions=_table(EXEMPTIONS), step_exemptions=_table(STEP_EXEMPTIONS))
 
 
-def _table(entries: Iterable[Exemption | Obstacle]) -> str:
+def _table(entries: Iterable[Exemption | StepExemption]) -> str:
     rows = [f"| `{entry.name}` | {entry.description} | {entry.reason} |" for entry in entries]
     return "\n".join(["| Name | When it applies | Why |", "|---|---|---|", *rows])
 

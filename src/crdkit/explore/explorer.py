@@ -18,7 +18,7 @@ from crdkit.explore.runs.setup import Setup
 from crdkit.explore.runs.worker import Job, JobEnded, Message, Question
 from crdkit.explore.traces.histories import History, LongReference, PlannedHistory, ReferenceRun
 from crdkit.explore.traces.trace import Trace
-from crdkit.explore.verdicts.evaluator import MAX_ATTEMPTS, Evaluator, Suspect
+from crdkit.explore.verdicts.evaluator import MAX_ATTEMPTS, Candidate, Evaluator
 from crdkit.explore.verdicts.waiting import Waiting
 
 logger = logging.getLogger(__name__)
@@ -47,7 +47,12 @@ class Explorer:
     """
 
     def __init__(
-        self, setup: Setup, evaluator: Evaluator, jobs: Jobs, progress: Progress, on_finding: Callable[[Suspect], None]
+        self,
+        setup: Setup,
+        evaluator: Evaluator,
+        jobs: Jobs,
+        progress: Progress,
+        on_finding: Callable[[Candidate], None],
     ) -> None:
         self._setup = setup
         self._evaluator = evaluator
@@ -98,17 +103,17 @@ class Explorer:
                 self._handle(process, message)
 
     def _has_work(self) -> bool:
-        """Return whether anything is left to do. A long reference counts only while a suspect depends on it."""
+        """Return whether anything is left to do. A long reference counts only while a candidate depends on it."""
         if self._backlog and time.monotonic() < self._deadline:
             return True
         histories = self._under_way()
         if not all(isinstance(history, LongReference) for history in histories):
             return True
-        return bool(histories) and any(not suspect.has_long_reference for suspect in self._recoverable_suspects())
+        return bool(histories) and any(not candidate.has_long_reference for candidate in self._recoverable_candidates())
 
-    def _recoverable_suspects(self) -> list[Suspect]:
-        suspects = (*self._evaluator.reference_suspects(), *self._evaluator.suspects())
-        return [suspect for suspect in suspects if suspect.cause.can_recover]
+    def _recoverable_candidates(self) -> list[Candidate]:
+        candidates = (*self._evaluator.reference_candidates(), *self._evaluator.candidates())
+        return [candidate for candidate in candidates if candidate.cause.can_recover]
 
     def _under_way(self) -> list[History]:
         """Return the histories that are being tried, or are about to be."""
@@ -201,20 +206,20 @@ class Explorer:
         self._follow_up()
 
     def _follow_up(self) -> None:
-        """Start what the suspects need in order to be confirmed, and announce those that are."""
+        """Start what the candidates need in order to be confirmed, and announce those that are."""
         under_way = {history.id for history in self._under_way()}
-        waiting = [suspect for suspect in self._recoverable_suspects() if not suspect.has_long_reference]
-        self._start_long_references({suspect.failure.step.index for suspect in waiting})
-        for suspect in self._evaluator.suspects():
-            if not (suspect.is_lasting and suspect.has_recurred) and under_way.isdisjoint(suspect.attempts):
-                self._rerun(suspect)
+        waiting = [candidate for candidate in self._recoverable_candidates() if not candidate.has_long_reference]
+        self._start_long_references({candidate.failure.step.index for candidate in waiting})
+        for candidate in self._evaluator.candidates():
+            if not (candidate.is_lasting and candidate.has_recurred) and under_way.isdisjoint(candidate.attempts):
+                self._rerun(candidate)
         for finding in self._evaluator.findings():
             if self._announced.isdisjoint(finding.failure.roots):
                 self._on_finding(finding)
             self._announced |= finding.failure.roots
 
-    def _rerun(self, suspect: Suspect) -> None:
-        for attempts in list(suspect.attempts.values())[:_MAX_RERUN_HISTORIES]:
+    def _rerun(self, candidate: Candidate) -> None:
+        for attempts in list(candidate.attempts.values())[:_MAX_RERUN_HISTORIES]:
             if len(attempts) < MAX_ATTEMPTS:
                 first = attempts[0].trace
                 # A rerun in another namespace would make every hash of the namespace look random.

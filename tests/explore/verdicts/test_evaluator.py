@@ -95,12 +95,12 @@ def test_ignored_edits_of_different_fields_have_different_causes() -> None:
         )
         for key in "ab"
     ]
-    assert [suspect.failure.title.inputs for suspect in explored(*traces).suspects()] == [("a",), ("b",)]
+    assert [candidate.failure.title.inputs for candidate in explored(*traces).candidates()] == [("a",), ("b",)]
 
 
 def test_a_further_difference_is_not_buried_in_a_known_cause() -> None:
     further = edit(BEFORE, FRESH, [*BEFORE, make("Service")], field="spec.other")
-    assert len(explored(WAITED, further).suspects()) == 2
+    assert len(explored(WAITED, further).candidates()) == 2
 
 
 @pytest.mark.parametrize(("undone", "has_failed"), [("1", False), ("0", False), ("2", True)])

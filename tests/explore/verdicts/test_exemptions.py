@@ -16,7 +16,7 @@ from crdkit.explore.traces.requests import Target
 from crdkit.explore.traces.trace import Failure, Line, Phase, Trace
 from crdkit.explore.verdicts.differences import Rule
 from crdkit.explore.verdicts.evaluator import Evaluator
-from crdkit.explore.verdicts.exemptions.table import NAMES, OBSTACLES
+from crdkit.explore.verdicts.exemptions.table import NAMES, STEP_EXEMPTIONS
 from tests.explore import exemptions_page
 from tests.explore.verdicts.builders import (
     LIVE_UID,
@@ -381,8 +381,8 @@ def evaluate(case: Case, disabled: str = "") -> tuple[set[str], bool]:
     source.policy = source.policy._replace(disabled=frozenset([disabled]))
     source.learn_from(evaluated)
     verdict = source.evaluate(evaluated)
-    names = {name for own in verdict.steps for name, _ in own.exempted} | {own.obstacle for own in verdict.steps}
-    assert bool(verdict.doubt) == any(obstacle.name in names for obstacle in OBSTACLES)
+    names = {name for own in verdict.steps for name, _ in own.exempted} | {own.exemption for own in verdict.steps}
+    assert bool(verdict.inconclusive_step) == any(exemption.name in names for exemption in STEP_EXEMPTIONS)
     return names, verdict.failure is not None
 
 
@@ -421,7 +421,7 @@ def test_each_exemption_has_a_trace_to_which_it_does_not_apply() -> None:
 )
 def test_other_evidence_that_a_fresh_create_fails(details: dict, evidence: str) -> None:
     source, evaluated = leftover(**details)
-    assert source.evaluate(evaluated).doubt.inconclusive == f"fresh-create-fails: {evidence}"
+    assert source.evaluate(evaluated).inconclusive_step.inconclusive == f"fresh-create-fails: {evidence}"
 
 
 def test_a_repeated_error_is_no_evidence_without_a_reference_of_equal_length() -> None:

@@ -84,12 +84,12 @@ def test_an_operator_may_shorten_a_name_after_a_rejection() -> None:
 
 def test_a_rejected_name_passes() -> None:
     verdict = renamed([], failure=Failure("denied", 422))
-    assert (verdict.failure, verdict.doubt, verdict.incomplete) == (None, None, "")
+    assert (verdict.failure, verdict.inconclusive_step, verdict.incomplete) == (None, None, "")
 
 
 def test_a_rejection_of_the_spec_says_nothing_about_the_name() -> None:
     verdict = renamed([], failure=Failure('Kite.example.com "b" is invalid: spec.engine: Unsupported value', 422))
-    assert (verdict.failure, verdict.doubt is not None) == (None, True)
+    assert (verdict.failure, verdict.inconclusive_step is not None) == (None, True)
 
 
 def with_neighbor(*values: str, has_acted: bool = True) -> Verdict:

@@ -141,11 +141,11 @@ class Report:
 
     def _finding(self, label: str, results: Sequence[Result]) -> Finding:
         first = results[0]
-        suspect = first.suspect
+        candidate = first.candidate
         assert first.verdict is not None
         assert first.step is not None
-        assert suspect is not None
-        attempts = suspect.attempts[first.history.id]
+        assert candidate is not None
+        attempts = candidate.attempts[first.history.id]
         words = [*self.exploration.paths, *self.exploration.options, "--only", first.history.id]
         return Finding(
             label=label,
@@ -155,7 +155,7 @@ class Report:
             trace=first.verdict.trace,
             step=first.step.step,
             reruns=len(attempts) - 1,
-            recurrences=suspect.recurrences(attempts),
+            recurrences=candidate.recurrences(attempts),
             explanation=timeline.decisive_write(first.verdict.trace, first.step, self.reference.traces[0]),
             last_output=self._last_output(first.step.step),
             replay=command_line(self.exploration, words),
@@ -186,9 +186,11 @@ def _failure(result: Result) -> StepVerdict:
 def _by_root(failed: Sequence[Result]) -> list[list[Result]]:
     """Group some failed histories into findings, the bugs first. Each begins with a history that has recurred."""
     groups: list[tuple[set[object], list[Result]]] = []
-    for result in sorted(failed, key=lambda result: not result.suspect or result.suspect.first is not result.verdict):
-        assert result.suspect is not None
-        roots = {*_failure(result).roots, (_failure(result).severity, result.suspect.cause)}
+    for result in sorted(
+        failed, key=lambda result: not result.candidate or result.candidate.first is not result.verdict
+    ):
+        assert result.candidate is not None
+        roots = {*_failure(result).roots, (_failure(result).severity, result.candidate.cause)}
         related = [group for group in groups if not roots.isdisjoint(group[0])]
         if not related:
             groups.append((roots, [result]))

@@ -16,7 +16,7 @@ from crdkit.explore.traces.keys import JOB, describe, key_of
 from crdkit.explore.traces.output import logged_errors, summarize
 from crdkit.explore.verdicts.causes import Severity
 from crdkit.explore.verdicts.differences import Rule
-from crdkit.explore.verdicts.evaluator import Result, Status, Suspect
+from crdkit.explore.verdicts.evaluator import Candidate, Result, Status
 from crdkit.explore.verdicts.reference import Reference
 
 _SHOWN: Final = 8
@@ -75,7 +75,7 @@ def varying_fields(reference: Reference) -> dict[str, list[str]]:
     return fields
 
 
-def announcement(finding: Suspect) -> str:
+def announcement(finding: Candidate) -> str:
     """Return the lines that are printed when a finding is confirmed."""
     failure = finding.failure
     return _joined([f"Found a {failure.severity}: {failure.title}.", f"  {finding.first.trace.history}"])
@@ -85,7 +85,9 @@ def render(report: Report) -> str:
     """Return the findings, the inconclusive histories, the fields without an edit and the exemptions that were used."""
     parts = list(map(describe_finding, report.findings))
     if inconclusive := report.with_status(Status.INCONCLUSIVE):
-        parts.append(_joined(["Inconclusive:", *(line for result in inconclusive for line in _doubt(result))]))
+        parts.append(
+            _joined(["Inconclusive:", *(line for result in inconclusive for line in _inconclusive_lines(result))])
+        )
     if unedited := report.exploration.unedited:
         lines = ["Fields that were not edited. To test one, give it a value in a sample:"]
         lines += [f"  {kind}: {abbreviate(fields, _SHOWN_FIELDS)}" for kind, fields in unedited.items()]
@@ -171,7 +173,7 @@ def _rejections(report: Report, check: str) -> str:
     return f" ({count} passed because the change was rejected)" if count else ""
 
 
-def _doubt(result: Result) -> list[str]:
+def _inconclusive_lines(result: Result) -> list[str]:
     lines = [f"  {result.history.id}: {result.reason.splitlines()[0][:_MAX_REASON_LENGTH]}"]
     if result.step and result.differences:
         lines.append(f"    After {result.step.step.title}:")

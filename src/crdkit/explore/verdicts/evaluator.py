@@ -46,7 +46,7 @@ class Result:
     """The step that has failed or is inconclusive."""
     reason: str = ""
     """Why the history is inconclusive."""
-    suspect: Suspect | None = None
+    candidate: Candidate | None = None
     """The cause for which it has failed."""
 
     @property
@@ -62,7 +62,7 @@ class Result:
 
 
 @dataclass
-class Suspect:
+class Candidate:
     """The histories that have failed for the same cause. It becomes a finding once it `is_confirmed`."""
 
     cause: Cause
@@ -70,7 +70,7 @@ class Suspect:
     """All attempts at each history, by its ID. The first has this cause."""
     has_long_reference: bool = False
     has_known_root: bool = False
-    """Whether a suspect of the same finding has recurred."""
+    """Whether a candidate of the same finding has recurred."""
 
     @property
     def first(self) -> Verdict:
@@ -189,9 +189,9 @@ class Evaluator:
             self._verdicts[history_id] = list(map(self.evaluate, self._traces.get(history_id, ())))
         return self._verdicts[history_id]
 
-    def suspects(self) -> list[Suspect]:
+    def candidates(self) -> list[Candidate]:
         """Return the failures of the planned histories, grouped by their cause."""
-        suspects: dict[Cause, Suspect] = {}
+        candidates: dict[Cause, Candidate] = {}
         for history in self.exploration.plan:
             verdicts = self.verdicts(history.id)
             failed = [index for index, verdict in enumerate(verdicts) if verdict.failure]
@@ -200,14 +200,16 @@ class Evaluator:
             first = verdicts[failed[0]]
             assert first.cause is not None
             assert first.failure is not None
-            suspect = suspects.setdefault(first.cause, Suspect(first.cause))
-            suspect.attempts[history.id] = [first, *(verdict for verdict in verdicts if verdict is not first)]
+            candidate = candidates.setdefault(first.cause, Candidate(first.cause))
+            candidate.attempts[history.id] = [first, *(verdict for verdict in verdicts if verdict is not first)]
             if first.failure.step.index in self.reference.long_steps:
-                suspect.has_long_reference = True
-        known = {root for suspect in suspects.values() if suspect.has_recurred for root in suspect.failure.roots}
-        for suspect in suspects.values():
-            suspect.has_known_root = not known.isdisjoint(suspect.failure.roots)
-        return list(suspects.values())
+                candidate.has_long_reference = True
+        known = {
+            root for candidate in candidates.values() if candidate.has_recurred for root in candidate.failure.roots
+        }
+        for candidate in candidates.values():
+            candidate.has_known_root = not known.isdisjoint(candidate.failure.roots)
+        return list(candidates.values())
 
     def reference_verdicts(self) -> list[Verdict]:
         """Return the verdicts on the problems that the references have themselves, the long ones last."""
@@ -217,40 +219,42 @@ class Evaluator:
                 self._reference_verdicts[trace.history.id] = evaluate_reference(trace, self.reference, self.policy)
         return [verdict for trace in traces for verdict in self._reference_verdicts[trace.history.id]]
 
-    def reference_suspects(self) -> list[Suspect]:
+    def reference_candidates(self) -> list[Candidate]:
         """Return the failures of the references. A violation lasts only if a long reference has it too."""
-        suspects: list[Suspect] = []
+        candidates: list[Candidate] = []
         for verdict in self.reference_verdicts():
             history = verdict.trace.history
             if verdict.failure is None or verdict.cause is None:
                 continue
             step = verdict.failure.step
-            alike = [other for other in suspects if other.failure.step.index == step.index]
-            if suspect := next((other for other in alike if other.cause.overlaps(verdict.cause)), None):
-                next(iter(suspect.attempts.values())).append(verdict)
+            alike = [other for other in candidates if other.failure.step.index == step.index]
+            if candidate := next((other for other in alike if other.cause.overlaps(verdict.cause)), None):
+                next(iter(candidate.attempts.values())).append(verdict)
             elif isinstance(history, ReferenceRun):
                 has_waited = step.timed_out or step.index in self.reference.long_steps
-                suspects.append(Suspect(verdict.cause, {history.id: [verdict]}, has_waited))
-        return [other for other in suspects if not self.policy.ignore.matches_history(other.first.trace.history.id)]
+                candidates.append(Candidate(verdict.cause, {history.id: [verdict]}, has_waited))
+        return [other for other in candidates if not self.policy.ignore.matches_history(other.first.trace.history.id)]
 
-    def findings(self) -> list[Suspect]:
-        """Return the confirmed suspects, the bugs first."""
-        confirmed = [suspect for suspect in (*self.reference_suspects(), *self.suspects()) if suspect.is_confirmed]
-        return sorted(confirmed, key=lambda suspect: suspect.failure.severity is not Severity.BUG)
+    def findings(self) -> list[Candidate]:
+        """Return the confirmed candidates, the bugs first."""
+        confirmed = [
+            candidate for candidate in (*self.reference_candidates(), *self.candidates()) if candidate.is_confirmed
+        ]
+        return sorted(confirmed, key=lambda candidate: candidate.failure.severity is not Severity.BUG)
 
     def results(self) -> list[Result]:
         """Return the outcome of each planned history, after that of a reference with a finding."""
         results = [
-            _result_of_suspect(suspect.first.trace.history, suspect)
-            for suspect in self.reference_suspects()
-            if suspect.is_confirmed or not suspect.has_long_reference
+            _result_of_candidate(candidate.first.trace.history, candidate)
+            for candidate in self.reference_candidates()
+            if candidate.is_confirmed or not candidate.has_long_reference
         ]
-        suspects = {history_id: suspect for suspect in self.suspects() for history_id in suspect.attempts}
+        candidates = {history_id: candidate for candidate in self.candidates() for history_id in candidate.attempts}
         for history in self.exploration.plan:
             if self.policy.ignore.matches_history(history.id):
                 results.append(Result(history, Status.ACCEPTED))
-            elif history.id in suspects:
-                results.append(_result_of_suspect(history, suspects[history.id]))
+            elif history.id in candidates:
+                results.append(_result_of_candidate(history, candidates[history.id]))
             else:
                 results.append(_result_without_failure(history, self.verdicts(history.id)))
         return results
@@ -269,19 +273,19 @@ def _has_timed_out(verdict: Verdict) -> bool:
     return verdict.failure is not None and verdict.failure.step.timed_out
 
 
-def _result_of_suspect(history: History, suspect: Suspect) -> Result:
-    first, *others = suspect.attempts[history.id]
-    is_own_failure_proven = _has_timed_out(first) or not suspect.cause.can_recover
-    passed = [verdict for verdict in others if not (verdict.failure or verdict.doubt or verdict.incomplete)]
+def _result_of_candidate(history: History, candidate: Candidate) -> Result:
+    first, *others = candidate.attempts[history.id]
+    is_own_failure_proven = _has_timed_out(first) or not candidate.cause.can_recover
+    passed = [verdict for verdict in others if not (verdict.failure or verdict.inconclusive_step or verdict.incomplete)]
     if passed and not is_own_failure_proven:
         return Result(history, Status.PASSED, passed[0])  # The first attempt did not wait long enough.
-    if suspect.is_confirmed:
-        return Result(history, Status.FAILED, first, first.failure, suspect=suspect)
-    if not suspect.is_lasting:
+    if candidate.is_confirmed:
+        return Result(history, Status.FAILED, first, first.failure, candidate=candidate)
+    if not candidate.is_lasting:
         reason = "no run has waited for these differences to go away; run the history again"
-    elif suspect.has_recurred:
+    elif candidate.has_recurred:
         reason = "there is no reference of equal length"
-    elif any(len(attempts) > 1 for attempts in suspect.attempts.values()):
+    elif any(len(attempts) > 1 for attempts in candidate.attempts.values()):
         reason = "the differences did not recur"
     else:
         reason = "the history was not rerun"
@@ -292,9 +296,11 @@ def _result_without_failure(history: History, verdicts: list[Verdict]) -> Result
     if not verdicts:
         return Result(history, Status.NOT_TRIED)
     for verdict in verdicts:
-        if not (verdict.doubt or verdict.incomplete):
+        if not (verdict.inconclusive_step or verdict.incomplete):
             return Result(history, Status.PASSED, verdict)
     verdict = verdicts[-1]
-    if verdict.doubt:
-        return Result(history, Status.INCONCLUSIVE, verdict, verdict.doubt, verdict.doubt.inconclusive)
+    if verdict.inconclusive_step:
+        return Result(
+            history, Status.INCONCLUSIVE, verdict, verdict.inconclusive_step, verdict.inconclusive_step.inconclusive
+        )
     return Result(history, Status.INCONCLUSIVE, verdict, reason=verdict.incomplete)

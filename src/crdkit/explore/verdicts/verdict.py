@@ -19,7 +19,7 @@ from crdkit.explore.verdicts.comparison import Comparison, TraceStates, failure_
 from crdkit.explore.verdicts.differences import Difference, Rule
 from crdkit.explore.verdicts.exemptions.context import Context
 from crdkit.explore.verdicts.exemptions.declines import is_own_mistake
-from crdkit.explore.verdicts.exemptions.table import EXEMPTIONS, OBSTACLES
+from crdkit.explore.verdicts.exemptions.table import EXEMPTIONS, STEP_EXEMPTIONS
 from crdkit.explore.verdicts.interventions import InterventionComparison, why_untested
 from crdkit.explore.verdicts.reference import Reference
 from crdkit.explore.verdicts.state import Masks
@@ -47,7 +47,7 @@ class StepVerdict:
     differences: list[Difference] = field(default_factory=list)
     exempted: list[tuple[str, Difference]] = field(default_factory=list)
     """The other differences, each after the name of its exemption."""
-    obstacle: str = ""
+    exemption: str = ""
     """The name of the exemption that makes the step inconclusive, if there is one."""
     inconclusive: str = ""
     """Why the differences are no finding although they remain."""
@@ -84,7 +84,7 @@ class Verdict:
         return causes.cause_of(self.trace.history, failure.step, failure.differences)
 
     @property
-    def doubt(self) -> StepVerdict | None:
+    def inconclusive_step(self) -> StepVerdict | None:
         """The first step that is inconclusive."""
         return next((step for step in self.steps if step.inconclusive), None)
 
@@ -207,10 +207,10 @@ def _compare(comparison: Comparison, differences: Sequence[Difference], policy: 
         return verdict
     verdict.differences.sort(key=causes.rank)
     context = replace(context, remaining=verdict.differences)
-    for obstacle in OBSTACLES:
-        if obstacle.name not in policy.disabled and (evidence := obstacle.evidence(context)):
-            verdict.obstacle = obstacle.name
-            verdict.inconclusive = f"{obstacle.name}: {evidence}"
+    for rule in STEP_EXEMPTIONS:
+        if rule.name not in policy.disabled and (evidence := rule.evidence(context)):
+            verdict.exemption = rule.name
+            verdict.inconclusive = f"{rule.name}: {evidence}"
             return verdict
     bugs = [found for found in verdict.differences if causes.severity_of(found, comparison) is Severity.BUG]
     verdict.severity = Severity.BUG if bugs else Severity.WARNING

@@ -81,7 +81,7 @@ class Waiting:
         if not _is_stalled(step):
             return False
         self.needed_references.add(step.index)
-        if current.obstacle:
+        if current.exemption:
             return True
         if verdict.cause is None:
             return False

@@ -22,7 +22,7 @@ from crdkit.apiserver.storage.types import Event
 from crdkit.simulation import gaps
 from crdkit.simulation.kubelet import checks, pod_status
 from crdkit.simulation.kubelet.behavior import ANNOTATION, Behavior, parse_behavior
-from crdkit.simulation.kubelet.pod_status import Container, Obstacle, Reference, State, containers_of, deadline
+from crdkit.simulation.kubelet.pod_status import Container, Reference, State, WaitingReason, containers_of, deadline
 from crdkit.simulation.kubelet.script import ExecHandler, LogEntry, Script
 from crdkit.simulation.objects import (
     CLAIM,
@@ -180,8 +180,8 @@ class NodeKubelet(Machine):
         await self.client.write("update" if stored else "create", LEASE, lease, self.user(node))
 
 
-def _held_back(behaviors: Sequence[Behavior]) -> Obstacle | None:
-    """Return the obstacle of a pod whose regular containers are all pending, which also holds back the others."""
+def _held_back(behaviors: Sequence[Behavior]) -> WaitingReason | None:
+    """Return why a pod waits if its regular containers are all pending, which also holds back the others."""
     is_held = all(behavior.outcome == "pending" for behavior in behaviors)
     return (behaviors[0].reason or "ContainerCreating", "") if is_held else None
 
@@ -236,19 +236,19 @@ class PodKubelet(Machine):
             gap.report(self, obj)
         self._waiting.pop(self.key_of(obj), None)
         decode = cache(json.decode)  # A pod can refer to one large object many times.
-        obstacle = None
+        waiting_reason = None
         if not any(container.state.has_run for container in containers):
             regular = [behaviors[container["name"]] for container in obj["spec"]["containers"]]
-            obstacle = self._volume_obstacle(obj, decode) or _held_back(regular)
+            waiting_reason = self._volume_waiting_reason(obj, decode) or _held_back(regular)
 
         def run(container: Container) -> State:
-            if not container.state.has_run and (cause := self._container_obstacle(obj, container.spec, decode)):
+            if not container.state.has_run and (cause := self._container_waiting_reason(obj, container.spec, decode)):
                 return container.state.waiting(*cause)
             return self.run_container(obj, container, behaviors[container.name])
 
         phase, states = pod_status.next_states(
             obj,
-            obstacle or await self.prepare(obj),
+            waiting_reason or await self.prepare(obj),
             now,
             run=run,
             stop=lambda container: self.stop_container(obj, container, behaviors[container.name]),
@@ -281,8 +281,8 @@ class PodKubelet(Machine):
 
     # Containers. A subclass overrides these methods to run programs.
 
-    async def prepare(self, pod: JsonObject) -> Obstacle | None:
-        """Set up what the containers of a pod need. Return an obstacle if they have to wait."""
+    async def prepare(self, pod: JsonObject) -> WaitingReason | None:
+        """Set up what the containers of a pod need. Return a reason if they have to wait."""
         return None
 
     def run_container(self, pod: JsonObject, container: Container, behavior: Behavior) -> State:
@@ -346,7 +346,7 @@ class PodKubelet(Machine):
         hosts = self._host_addresses(pod) if pod["spec"].get("hostNetwork") else []
         return pod["status"].get("podIP") or next(iter(hosts), "") or next(free)
 
-    def _volume_obstacle(self, pod: JsonObject, decode: _Decode) -> Obstacle | None:
+    def _volume_waiting_reason(self, pod: JsonObject, decode: _Decode) -> WaitingReason | None:
         """Return why the volumes of a pod cannot be mounted, and note which object the pod needs."""
         namespace = namespace_of(pod)
         for name, volume in claims_of(pod).items():
@@ -359,7 +359,9 @@ class PodKubelet(Machine):
                 return "ContainerCreating", message
         return self._missing_reference(pod, pod_status.volume_references(pod["spec"]), decode)
 
-    def _container_obstacle(self, pod: JsonObject, container: JsonObject, decode: _Decode) -> Obstacle | None:
+    def _container_waiting_reason(
+        self, pod: JsonObject, container: JsonObject, decode: _Decode
+    ) -> WaitingReason | None:
         """Return why a container cannot be created now. An earlier container may still create what it needs."""
         image = container["image"]
         # The tool ko replaces such a name with that of the image which it builds, and a program stands in for that.
@@ -369,8 +371,10 @@ class PodKubelet(Machine):
         missing = self._missing_reference(pod, pod_status.variable_references(container), decode)
         return missing or checks.user_fault(pod["spec"], container)
 
-    def _missing_reference(self, pod: JsonObject, references: Iterable[Reference], decode: _Decode) -> Obstacle | None:
-        """Return an obstacle for the first ConfigMap, Secret or key that is missing, and note that the pod needs it."""
+    def _missing_reference(
+        self, pod: JsonObject, references: Iterable[Reference], decode: _Decode
+    ) -> WaitingReason | None:
+        """Return a reason to wait if a ConfigMap, Secret or key is missing, and note that the pod needs it."""
         namespace = namespace_of(pod)
         for kind, name, keys, reason in references:
             if name == "kube-root-ca.crt" and keys == ["ca.crt"]:  # Every pod mounts it, even if it is not published.

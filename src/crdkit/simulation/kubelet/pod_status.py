@@ -98,7 +98,7 @@ class Container(NamedTuple):
 
 
 Transition: TypeAlias = Callable[[Container], State]
-Obstacle: TypeAlias = tuple[str, str]
+WaitingReason: TypeAlias = tuple[str, str]
 """The reason and the message with which a container waits, for example because a Secret is missing."""
 
 
@@ -202,7 +202,7 @@ def stopping_state(pod: JsonObject, container: Container, behavior: Behavior, no
 
 
 def next_states(
-    pod: JsonObject, obstacle: Obstacle | None, now: float, *, run: Transition, stop: Transition
+    pod: JsonObject, waiting_reason: WaitingReason | None, now: float, *, run: Transition, stop: Transition
 ) -> tuple[str, dict[str, State]]:
     """Return the phase of an unfinished pod, and the states of its containers by name.
 
@@ -218,8 +218,10 @@ def next_states(
             pass
         elif is_ending:
             state = stop(container)
-        elif (obstacle or is_initializing) and not state.has_run:
-            state = state.waiting(*obstacle if obstacle and container.role == "regular" else ["PodInitializing"])
+        elif (waiting_reason or is_initializing) and not state.has_run:
+            state = state.waiting(
+                *waiting_reason if waiting_reason and container.role == "regular" else ["PodInitializing"]
+            )
         else:
             state = run(container)
         states[container.name] = state

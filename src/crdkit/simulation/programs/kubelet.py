@@ -17,7 +17,7 @@ from crdkit.apiserver.storage.types import Event
 from crdkit.simulation import gaps
 from crdkit.simulation.kubelet.behavior import Behavior
 from crdkit.simulation.kubelet.kubelet import PodKubelet
-from crdkit.simulation.kubelet.pod_status import Container, Obstacle, State, containers_of, grace_period
+from crdkit.simulation.kubelet.pod_status import Container, State, WaitingReason, containers_of, grace_period
 from crdkit.simulation.kubelet.script import ExecHandler, ExecSession, LogEntry, Script, Stream
 from crdkit.simulation.objects import (
     CLAIM,
@@ -147,7 +147,7 @@ class ProgramKubelet(PodKubelet):
         self.queue.add(*await self.sandboxes.release(key, keep_output=keep_output))
 
     @override
-    async def prepare(self, pod: JsonObject) -> Obstacle | None:
+    async def prepare(self, pod: JsonObject) -> WaitingReason | None:
         key = self.key_of(pod)
         if key not in self.sandboxes.open:
             if is_deleted(pod) or not self.program_containers(pod):
@@ -173,7 +173,7 @@ class ProgramKubelet(PodKubelet):
         self.queue.add_after(key, _RESYNC_SECONDS)
         return None
 
-    def _wait_for_room(self, pod: JsonObject) -> Obstacle:
+    def _wait_for_room(self, pod: JsonObject) -> WaitingReason:
         self.sandboxes.waiting[self.key_of(pod)] = None
         gaps.MANY_PROGRAMS.report(self, pod)
         return "ContainerCreating", ""
@@ -262,7 +262,7 @@ class ProgramKubelet(PodKubelet):
 
     def _launch(
         self, pod: JsonObject, container: Container, program: Sequence[str], sandbox: Sandbox
-    ) -> Process | Obstacle:
+    ) -> Process | WaitingReason:
         # A kubelet starts one container after another, and waits for the hook of each.
         is_hook_running = any(not process.has_passed_post_start for process in sandbox.running())
         if sandbox.fault or sandbox.must_wait() or is_hook_running:

@@ -15,13 +15,13 @@ from typing import IO, Any, Self
 from crdkit.simulation.supervision.file_tree import SERVICE_ACCOUNT, Mount
 from crdkit.simulation.supervision.isolation import isolated
 
-_KEEPER = Path(__file__).with_name("keeper.py")
+_REAPER = Path(__file__).with_name("reaper.py")
 
 
 class Command:
     """Runs a program, which shares crdkit's terminal and open files. Use it as a context manager. POSIX only.
 
-    A small process in between, the keeper, stops the program and its descendants when the program exits, when the
+    A small process in between, the reaper, stops the program and its descendants when the program exits, when the
     block ends, or when crdkit dies. In the last case, it also deletes the directory ``temporary``. On Linux, the files
     in the directory ``service_account`` appear where a pod has them. ``output`` receives standard output and error.
     A command that ``is_detached`` has no terminal, no input and none of crdkit's other files.
@@ -43,29 +43,29 @@ class Command:
         reader, writer = os.pipe()
         self._lifeline = os.fdopen(writer, "wb", buffering=0)
         os.set_inheritable(reader, True)
-        keeper = [sys.executable, "-I", "-S", str(_KEEPER), str(reader), str(temporary or "")]
+        reaper = [sys.executable, "-I", "-S", str(_REAPER), str(reader), str(temporary or "")]
         files: dict[str, Any] = {"close_fds": False}  # make passes its job server in inherited files
         if is_detached:
             files = {"pass_fds": [reader], "stdin": subprocess.DEVNULL, "start_new_session": True}
         try:
-            self._keeper = subprocess.Popen(  # noqa: S603
-                [*keeper, *arguments], env=environment, stdout=output, stderr=output, **files
+            self._reaper = subprocess.Popen(  # noqa: S603
+                [*reaper, *arguments], env=environment, stdout=output, stderr=output, **files
             )
         finally:
             os.close(reader)
 
     @property
     def pid(self) -> int:
-        """The process ID of the keeper, from which all of the program's processes descend."""
-        return self._keeper.pid
+        """The process ID of the reaper, from which all of the program's processes descend."""
+        return self._reaper.pid
 
     def poll(self) -> int | None:
         """Return the exit status as `wait` does, or None if a process is still running."""
-        return None if self._keeper.poll() is None else self.wait()
+        return None if self._reaper.poll() is None else self.wait()
 
     def wait(self) -> int:
         """Wait until all processes are gone, and return the program's exit status as a shell would report it."""
-        status = self._keeper.wait()
+        status = self._reaper.wait()
         return status if status >= 0 else 128 - status
 
     def send_signal(self, number: int) -> None:

@@ -7,7 +7,7 @@ from typing import Any, cast
 
 import pytest
 
-from crdkit.simulation.kubelet.pod_status import Container, Obstacle, State
+from crdkit.simulation.kubelet.pod_status import Container, State, WaitingReason
 from crdkit.simulation.programs.containers.container import ProgramContainer
 from crdkit.simulation.programs.containers.process import Process
 from crdkit.simulation.programs.containers.restarts import Restarts
@@ -41,15 +41,15 @@ class Pod:
         self.policy = policy
         self.image = "app:1"
         self.now = 1000.0
-        self.obstacle: Obstacle | None = None
+        self.waiting_reason: WaitingReason | None = None
         self.processes: list[ScriptedProcess] = []
 
     def sync(self) -> State:
         spec = {"name": "main", "image": self.image}
 
-        def launch() -> Process | Obstacle:
-            if self.obstacle:
-                return self.obstacle
+        def launch() -> Process | WaitingReason:
+            if self.waiting_reason:
+                return self.waiting_reason
             self.processes.append(ScriptedProcess(spec))
             return cast("Process", self.processes[-1])
 
@@ -131,11 +131,11 @@ def test_new_image_replaces_the_program_once_it_has_exited() -> None:
     assert (pod.exit(0).restarts, pod.processes[1].container["image"]) == (1, "app:2")
 
 
-def test_obstacle_is_no_restart() -> None:
+def test_waiting_reason_is_no_restart() -> None:
     pod = Pod()
-    pod.obstacle = ("CreateContainerConfigError", "missing")
+    pod.waiting_reason = ("CreateContainerConfigError", "missing")
     assert pod.sync().details == {"reason": "CreateContainerConfigError", "message": "missing"}
-    pod.obstacle = None
+    pod.waiting_reason = None
     assert pod.sync().restarts == 0
 
 

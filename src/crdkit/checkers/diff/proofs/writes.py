@@ -28,7 +28,7 @@ def prove(probe: Probe, old: Sampler, new: Sampler) -> Proof | None:
     node = old.root.find(probe.path)
     if node is None or not (old.version.served and new.version.served):
         return None
-    for value, old_value in islice(_suspects(probe, node, old), _MAX_WRITES):
+    for value, old_value in islice(_candidates(probe, node, old), _MAX_WRITES):
         example = old.embed(probe.path, value)
         previous = None if old_value is None else old.embed(probe.path, old_value)
         for old_object, subresource in _writes(old, example, previous):
@@ -46,7 +46,7 @@ def prove(probe: Probe, old: Sampler, new: Sampler) -> Proof | None:
     return None
 
 
-def _suspects(probe: Probe, node: Node, old: Sampler) -> Iterator[tuple[Json, Json]]:
+def _candidates(probe: Probe, node: Node, old: Sampler) -> Iterator[tuple[Json, Json]]:
     """Yield values for a field that its old schema, ``node``, accepts but its new schema may reject or prune.
 
     Each is yielded as ``(value, None)`` to try it in a create, or ``(value, previous)`` to try it in an update.

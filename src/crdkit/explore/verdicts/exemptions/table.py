@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Final, NamedTuple, TypeAlias
 
 from crdkit.explore.verdicts.differences import Difference
-from crdkit.explore.verdicts.exemptions import declines, objects, obstacles, status, values
+from crdkit.explore.verdicts.exemptions import declines, inconclusive, objects, status, values
 from crdkit.explore.verdicts.exemptions.context import Context
 
 _Applies: TypeAlias = Callable[[Difference, Context], bool]
@@ -21,7 +21,7 @@ class Exemption(NamedTuple):
     reason: str
 
 
-class Obstacle(NamedTuple):
+class StepExemption(NamedTuple):
     """An exemption for all remaining differences of a step. It makes the history inconclusive."""
 
     name: str
@@ -155,46 +155,46 @@ EXEMPTIONS: Final = (
     ),
 )
 
-OBSTACLES: Final = (
-    Obstacle(
+STEP_EXEMPTIONS: Final = (
+    StepExemption(
         "fresh-create-fails",
-        obstacles.failing_fresh_create,
+        inconclusive.failing_fresh_create,
         "The fresh create of the edited sample fails: a create is rejected, a kopf handler fails, or objects are "
         "lacking while nothing is created, the condition Ready is False or a new error is logged again and again.",
         "The edit may be invalid in itself, and there is nothing to compare with.",
     ),
-    Obstacle(
+    StepExemption(
         "blocked-rollout",
-        obstacles.blocked_rollout,
+        inconclusive.blocked_rollout,
         "An edit keeps pods from becoming ready, even in a fresh create, and such a pod holds up the run.",
         "A rolling update stops at a broken pod on purpose.",
     ),
-    Obstacle(
+    StepExemption(
         "needs-application",
-        obstacles.needed_application,
+        inconclusive.needed_application,
         "After a change, the operator keeps failing to reach a pod, in a way that no fresh install does.",
         "Simulated pods run no application.",
     ),
-    Obstacle(
+    StepExemption(
         "pending-retry",
-        obstacles.pending_retry,
+        inconclusive.pending_retry,
         "After a fault, a kopf handler has failed once, and its retry is due after the end of the recovery timeout. "
         "Crashes, duplicates and lost data still count.",
         "The operator has not had a chance to recover. Raise `--recovery-timeout`.",
     ),
-    Obstacle(
+    StepExemption(
         "declined-in-status",
-        obstacles.declined_in_status,
+        inconclusive.declined_in_status,
         "The operator changes no other object, and the status has a text that no fresh install has until the edit is "
         "undone.",
         "The operator may be declining the edit on purpose, or be stuck. Only its author can say which.",
     ),
-    Obstacle(
+    StepExemption(
         "rewritten-spec",
-        obstacles.rewritten_spec,
+        inconclusive.rewritten_spec,
         "The spec of the edited sample differs from that of the fresh create.",
         "The operator or a webhook keeps values that it has written earlier, so the inputs are not the same.",
     ),
 )
 
-NAMES: Final = (*(exemption.name for exemption in EXEMPTIONS), *(obstacle.name for obstacle in OBSTACLES))
+NAMES: Final = (*(exemption.name for exemption in EXEMPTIONS), *(exemption.name for exemption in STEP_EXEMPTIONS))

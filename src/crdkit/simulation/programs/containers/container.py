@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from crdkit.simulation.kubelet.pod_status import Container, Obstacle, State
+from crdkit.simulation.kubelet.pod_status import Container, State, WaitingReason
 from crdkit.simulation.programs.containers.process import Process
 
 
@@ -27,7 +27,7 @@ class ProgramContainer:
         return self.current if self.current and self.current.exit_code is None else None
 
     def run(
-        self, container: Container, grace_seconds: float, now: float, launch: Callable[[], Process | Obstacle]
+        self, container: Container, grace_seconds: float, now: float, launch: Callable[[], Process | WaitingReason]
     ) -> State:
         """Return the next state of a container that should be running. ``launch`` starts its program if it can."""
         process = self.current
@@ -66,7 +66,7 @@ class ProgramContainer:
             return self._state.running(now, is_started=process.is_started, is_ready=process.is_ready)
         return _terminated(self._state, process)
 
-    def _start(self, result: Process | Obstacle, now: float) -> State:
+    def _start(self, result: Process | WaitingReason, now: float) -> State:
         if isinstance(result, tuple):
             return self._state.waiting(*result)
         self.previous = self.current

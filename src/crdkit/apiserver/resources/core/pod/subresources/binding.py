@@ -63,8 +63,8 @@ def _assign(binding: JsonObject, info: ResourceInfo, pod: JsonObject) -> None:
     metadata, requested = pod["metadata"], binding["metadata"]
     if mismatch := DeleteOptions(requested.get("uid"), requested.get("resourceVersion")).failed_precondition(metadata):
         raise storage_conflict(info, metadata["namespace"], metadata["name"], mismatch)
-    if obstacle := _obstacle(pod):
-        raise conflict(_SUBRESOURCE, metadata["name"], f"pod {metadata['name']} {obstacle}")
+    if problem := _problem(pod):
+        raise conflict(_SUBRESOURCE, metadata["name"], f"pod {metadata['name']} {problem}")
     pod["spec"]["nodeName"] = binding["target"]["name"]
     for name in ("annotations", "labels") if info.kube.has(Feature.BINDING_COPIES_LABELS) else ("annotations",):
         if requested.get(name):
@@ -74,7 +74,7 @@ def _assign(binding: JsonObject, info: ResourceInfo, pod: JsonObject) -> None:
     set_condition(pod, "PodScheduled", "True")
 
 
-def _obstacle(pod: JsonObject) -> str | None:
+def _problem(pod: JsonObject) -> str | None:
     if "deletionTimestamp" in pod["metadata"]:
         return "is being deleted, cannot be assigned to a host"
     if node := pod["spec"].get("nodeName"):

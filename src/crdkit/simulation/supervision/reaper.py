@@ -1,7 +1,7 @@
 """The process between crdkit and a `Command`'s program. It runs as a script, with only the standard library.
 
 crdkit holds the other end of a pipe. Each byte on it is a signal for the program, 0 asks to stop everything, and
-the end of the pipe means that crdkit has died. On Linux, the keeper adopts orphans, so daemons cannot escape it.
+the end of the pipe means that crdkit has died. On Linux, the reaper adopts orphans, so daemons cannot escape it.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ def _remove(directory: str) -> None:
     """Delete a directory tree, including directories that are not writable, as in Go's module cache."""
     for parent, names, _ in os.walk(directory):
         for path in (Path(parent, name) for name in names):
-            with contextlib.suppress(OSError):  # Another keeper has deleted it.
+            with contextlib.suppress(OSError):  # Another reaper has deleted it.
                 if not path.is_symlink():
                     path.chmod(0o700)
     shutil.rmtree(directory, ignore_errors=True)
